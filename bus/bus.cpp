@@ -106,8 +106,7 @@ Status Bus::open() {
     worker_.add(client_port_.gate().source(), Rank::clients);
     worker_.add(peer_inbox_, Rank::rest);
     for (LocalClients* local : shared_.config.local_clients) {
-        local->attach({std::bind_front(&KnownKeys::key_of_user, &keys_),
-                       [this](ClientRequests requests) {
+        local->attach({[this](ClientRequests requests) {
                            context_.send(shared_.address(ActorName::gateway), std::move(requests));
                        },
                        [this](const RepliesTaken& taken) { tell({ActorName::gateway}, taken); },

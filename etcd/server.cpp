@@ -13,6 +13,11 @@ constexpr Duration kDrainWithin = std::chrono::seconds(2);
 // Lua's JSON encoder, which APISIX uses, keeps 14 digits.
 constexpr std::int64_t kShortRevisionEnd = 100'000'000'000'000;
 
+TranslatorOptions with_secrets(TranslatorOptions options, Secrets& secrets) {
+    options.secrets = &secrets;
+    return options;
+}
+
 }  // namespace
 
 Server::Server(const ServerOptions& options, LocalClients& gateway, spdlog::logger& log)
@@ -20,7 +25,8 @@ Server::Server(const ServerOptions& options, LocalClients& gateway, spdlog::logg
       log_(log),
       needs_user_(options.needs_user),
       tls_(options.tls),
-      translator_(gateway, options.translator, steady_now()),
+      logins_(options.logins, [&gateway] { gateway.wake_receiver(); }),
+      translator_(gateway, with_secrets(options.translator, logins_), steady_now()),
       startup_(
           translator_, options.startup,
           [this](const std::string& text) { log_.info("etcd port: {}", text); },
@@ -65,22 +71,22 @@ std::unique_ptr<net::Session> Server::open_session(const net::Stream& stream,
     const bool is_grpc = greeting.starts_with(kHttp2Start);
     // etcd's clients leave an endpoint only if it has no connection.
     if (is_grpc && !translator_.serves()) return nullptr;
-    SessionContext context{translator_,
-                           {.number = translator_.new_route(), .socket = stream.socket()},
-                           std::move(on_output)};
-    if (needs_user_) {
-        context.route.user = net::common_name_of_peer(*stream.tls());
-        if (context.route.user.empty()) {
-            sockets_.complain("refused a TLS handshake from " + stream.peer() +
-                              ": the certificate must have exactly one common name");
-            return nullptr;
-        }
+    const std::string name = stream.tls() ? net::common_name_of_peer(*stream.tls()) : "";
+    if (needs_user_ && name.empty()) {
+        sockets_.complain("refused a TLS handshake from " + stream.peer() +
+                          ": the certificate must have exactly one common name");
+        return nullptr;
     }
+    SessionContext context{
+        translator_,
+        {translator_.new_route(), auth::client_credential(name), stream.socket()},
+        std::move(on_output)};
     return is_grpc ? make_grpc_session(std::move(context)) : make_json_session(std::move(context));
 }
 
 void Server::on_woken() {
     for (const SharedBytes& reply : gateway_.take_replies()) translator_.on_reply(reply.view());
+    logins_.finish_jobs();
     if (!drain_wanted_ || drained_by_) return;
     drained_by_ = translator_.now() + kDrainWithin;
     translator_.run_at(*drained_by_, [] {});  // The thread must have a turn then.

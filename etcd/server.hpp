@@ -9,6 +9,7 @@
 #include <spdlog/logger.h>
 
 #include "bus/client_port/local_clients.hpp"
+#include "etcd/auth/logins.hpp"
 #include "etcd/translator/startup.hpp"
 #include "net/server.hpp"
 
@@ -21,6 +22,7 @@ struct ServerOptions {
     std::size_t connections_max = 0;  // Further connections are closed at once.
     TranslatorOptions translator;
     StartupOptions startup = {};
+    LoginOptions logins = {};
 };
 
 // Its destructor sends the replies that have arrived, and closes all connections.
@@ -57,6 +59,7 @@ private:
     spdlog::logger& log_;
     const bool needs_user_;
     std::optional<net::TlsContext> tls_;
+    Logins logins_;
     Translator translator_;
     Startup startup_;
     std::atomic<bool> drain_wanted_{false};

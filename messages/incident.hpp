@@ -59,7 +59,19 @@ struct Incident {
         stopping,
         fell_behind,
         watch_limit,
-        transaction_limit
+        transaction_limit,
+        // These reasons concern users with passwords.
+        login_required,
+        token_invalid,
+        user_exists,
+        no_user,
+        role_exists,
+        no_role,
+        role_not_granted,
+        not_permitted,
+        no_root_user,
+        no_root_role,
+        root_needed,
     };
 
     Kind kind = started;
@@ -88,9 +100,19 @@ inline constexpr std::string_view kIncidentReasonNames[] = {"",
                                                             "stopping",
                                                             "fell-behind",
                                                             "watch-limit",
-                                                            "transaction-limit"};
-static_assert(std::size(kIncidentReasonNames) ==
-              std::size_t(Incident::Reason::transaction_limit) + 1);
+                                                            "transaction-limit",
+                                                            "login-required",
+                                                            "token-invalid",
+                                                            "user-exists",
+                                                            "no-user",
+                                                            "role-exists",
+                                                            "no-role",
+                                                            "role-not-granted",
+                                                            "not-permitted",
+                                                            "no-root-user",
+                                                            "no-root-role",
+                                                            "root-needed"};
+static_assert(std::size(kIncidentReasonNames) == std::size_t(Incident::Reason::root_needed) + 1);
 constexpr std::string_view to_string(Incident::Reason reason) {
     return kIncidentReasonNames[static_cast<std::size_t>(reason)];
 }

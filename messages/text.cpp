@@ -43,6 +43,7 @@ public:
     void value(Obstacle v) { one_of(v, {"lease_expired", "quota", "not_a_number", "too_large"}); }
     void value(Incarnation::Cause v) { one_of(v, {"formed", "restored", "recovered"}); }
     void value(ClientFault v) { text += std::to_string(static_cast<int>(v)); }
+    void value(Incident::Reason v) { text += v == Incident::Reason::none ? "none" : to_string(v); }
     void value(BackupFault v) {
         text += v == BackupFault::busy ? "busy" : v == BackupFault::gone ? "gone" : "no_room";
     }

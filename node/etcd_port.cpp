@@ -73,6 +73,7 @@ EtcdPort::EtcdPort(const NodeSettings& settings, const Options& options, bool ne
     server.startup = {.new_node = new_node,
                       .keeps_history = options.given("history"),
                       .keeps_value_limit = options.given("value-bytes-max")};
+    server.logins = {port.token_ttl, static_cast<unsigned>(port.bcrypt_cost)};
     if (!port.certificate.empty()) server.tls = {port.certificate, port.key, port.authority};
     clients_ = std::make_unique<LocalClients>();
     server_ = or_refuse(etcd::Server::open(server, *clients_, log));

@@ -31,6 +31,8 @@ struct EtcdSettings {
     // The paths of the PEM files; all are empty without TLS.
     std::string certificate, key, authority;
     std::string advertised;  // URLs, separated by commas; empty for the default.
+    Duration token_ttl = std::chrono::minutes(5);
+    std::uint64_t bcrypt_cost = 10;
     // It is set only by `raftbus etcd`, and then describes the port instead of the fields above.
     std::shared_ptr<const EtcdMemberSettings> member;
 };

@@ -299,14 +299,22 @@ void open_security(Parts& parts, const NodeSettings& settings, spdlog::logger& l
     const auth::Keyring& keyring = parts.state->keyring();
     if (parts.keys) {
         auth::Founding& founding = parts.keys->file.founding;
-        if (keyring.changed()) parts.keys->keyring = keyring;
+        if (keyring.has_keys()) parts.keys->keyring = keyring;
         if (keyring.nodes().serial >= founding.nodes.serial) founding.nodes = keyring.nodes();
         parts.gateway.keys = founding;
-    } else if (keyring.changed()) {
+    } else if (keyring.has_keys()) {
         log.warn(
             "this cluster uses authentication, but this node runs without --keys and serves its "
             "data to any client that can reach it");
     }
+    const auto is_tcp = [](const std::string& bind) { return bind.find("tcp://") != bind.npos; };
+    parts.gateway.open_ports = parts.keys
+                                   ? is_tcp(settings.plain_client)
+                                   : is_tcp(settings.client_bind) || is_tcp(settings.trace_bind);
+    if (parts.gateway.open_ports && keyring.accounts().required)
+        log.warn(
+            "this cluster requires passwords, but this node's native ports have no authentication: "
+            "the client port refuses requests for data, and the trace port is open to anyone");
     parts.audit = open_trail(settings.audit, parts, log);
     parts.archive = open_trail(settings.archive, parts, log);
 }

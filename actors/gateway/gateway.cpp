@@ -103,6 +103,7 @@ Gateway::Gateway(Context& context, const GatewayOptions& options)
       members_(context, options_, in_flight_, replies_, kRetryMembers),
       watches_(context, options_, in_flight_, replies_,
                {kRetryStreams, kProgress, kMoreNews, kLeaderless}),
+      access_(context, options, limits_, in_flight_, replies_, watches_, kConfirm),
       version_wait_(context, in_flight_, kVersionWait, options.session_patience),
       deadline_(context, kDeadline),
       stop_(context, kStop) {
@@ -116,14 +117,12 @@ Gateway::Gateway(Context& context, const GatewayOptions& options)
     writes_.on_renewed(decided);
     replies_.on_own_failure(decided);
     status_.on_settings(settings_in_force(options, {}));
-    if (!options.keys) return;
-    access_.emplace(context_, *options_.keys, limits_, in_flight_, replies_, watches_, kConfirm);
-    writes_.guarded_by(*access_);
-    status_.guarded_by(*access_);
+    writes_.guarded_by(access_);
+    status_.guarded_by(access_);
 }
 
 void Gateway::start() {
-    if (access_) access_->start();
+    access_.start();
 }
 
 // ---- requests
@@ -140,9 +139,10 @@ void Gateway::take(const ClientFrame& frame, std::optional<Moment> held_until) {
     const client::Decoded decoded = client::decode_request(frame.body->view(), limits_);
     const Moment deadline = held_until ? *held_until : deadline_of(decoded);
     auth::Caller caller;
-    if (!frame.public_key.empty() && !stopping()) {
-        caller = access_.value().pass({frame, decoded, deadline, held_until.has_value()});
-        if (!caller) return;
+    if (access_.concerns(frame) && !stopping()) {
+        const auto passed = access_.pass({frame, decoded, deadline, held_until.has_value()});
+        if (!passed) return;
+        caller = *passed;
     }
     if (const auto* failure = std::get_if<Failure>(&decoded.outcome))
         return replies_.refuse(frame.route, decoded.id, *failure);
@@ -204,7 +204,7 @@ RequestKey Gateway::admit(const ClientFrame& frame, const client::Decoded& decod
     const auto& request = std::get<client::Request>(decoded.outcome);
     const RequestId name = next_request();
     // The mark names keys, and the tracer's own may have been revoked.
-    if (context_.traced() && (!access_ || access_->keys.recent()))
+    if (context_.traced() && (!access_.keys.has_file() || access_.keys.recent()))
         mark_request(context_, name, request.operation, limits_);
     return in_flight_.add({
         .route = frame.route,
@@ -233,7 +233,7 @@ client::Consistency Gateway::consistency_of(const client::Operation& operation) 
 }
 
 std::uint32_t Gateway::lease_user_of(auth::Caller caller) const {
-    return caller ? lease_user(caller, access_->keys.keyring()) : 0;
+    return caller ? lease_user(caller, access_.keys.keyring()) : 0;
 }
 
 // Copies what is kept of the request: its frame may share the memory of a whole burst.
@@ -290,15 +290,12 @@ void Gateway::begin_other(RequestKey key, const client::Operation& operation, au
                 change(change_of(ChangeKind::promote, promote.node));
             },
             [&](const client::Audit& audit) { audits_.add(key, audit); },
-            [&](const client::Keys&) {
-                if (!caller) return replies_.give(key, needs_credential());
-                replies_.give(key, client::KeysReply{access_->keys.keyring()});
+            [&](const client::Keys& keys) {
+                if (const auto refusal = access_.refusal_to_list(caller))
+                    return replies_.give(key, *refusal);
+                replies_.give(key, client::KeysReply{access_.keys.keyring(), keys.name});
             },
-            [&](const client::ChangeKey& wanted) {
-                if (!caller) return replies_.give(key, needs_credential());
-                const std::string bytes = auth::encode_change(client::read_change(wanted, limits_));
-                writes_.add(key, {.kind = CommandKind::keys, .value = bytes, .author = by});
-            },
+            [&](const client::ChangeKey& wanted) { change_keyring(key, wanted, caller); },
             [&](const client::Watch& watch) { watches_.add(key, watch); },
             [&](const client::Cancel&) { watches_.cancel(key); },
             [&](const client::KeepAlive& sign) { watches_.keep_alive(key, sign.with_progress); },
@@ -356,14 +353,17 @@ void Gateway::retry_waiting() {
     version_wait_.retry([this](RequestKey key, std::string_view body) {
         const client::Decoded decoded = client::decode_request(body, limits_);
         const auto* request = std::get_if<client::Request>(&decoded.outcome);
+        const auth::Caller caller = in_flight_.find(key)->caller;
         if (!request)  // the limits have changed
             replies_.give(key, std::get<Failure>(decoded.outcome));
         else if (awaits_version(*request))
             return false;
         else if (const auto refusal = versions_.refusal(request->needs_version.value_or(0)))
             replies_.give(key, Failure{ErrorCode::unsupported, *refusal});
+        else if (const auto denial = access_.recheck(caller, request->operation))
+            replies_.give(key, *denial);
         else
-            begin(key, *request, in_flight_.find(key)->caller);
+            begin(key, *request, caller);
         return true;
     });
     if (catch_up_.done()) version_wait_.start_timer();
@@ -372,37 +372,37 @@ void Gateway::retry_waiting() {
 // ---- authentication
 
 Author Gateway::author(auth::Caller caller) const {
-    return caller ? access_->author(caller) : Author();
+    if (caller) return access_.author(caller);
+    return caller.is_guest() && versions_.cluster() >= kKnowsAccounts ? Author::guest() : Author();
 }
 
-// A client without a credential passes no gate, and may do everything except manage users.
-Failure Gateway::needs_credential() {
-    if (access_) return access_->unauthorized({}, "role admin");
-    return {ErrorCode::unsupported,
-            "this node runs without authentication: create key files with raftbus keys init "
-            "(docs/operations/security.md)"};
+void Gateway::change_keyring(RequestKey key, const client::ChangeKey& wanted, auth::Caller caller) {
+    const auth::KeyChange change = client::read_change(wanted, limits_);
+    if (const auto refusal = access_.refusal_to_change(caller, change))
+        return replies_.give(key, *refusal);
+    const std::string bytes = auth::encode_change(change);
+    writes_.add(key, {.kind = CommandKind::keys, .value = bytes, .author = author(caller)});
 }
 
 void Gateway::take_released() {
-    if (!access_) return;
-    while (const auto released = access_->release()) take(released->frame, released->deadline);
+    while (const auto released = access_.release()) take(released->frame, released->deadline);
 }
 
 void Gateway::on_access_timer() {
     take_released();
-    access_->check_watches();
+    access_.check_watches();
     if (versions_.cluster() < kKnowsKeys || stopping() || unserved_) return;
-    if (const auto change = access_->own_change(options_.timeout_default))
+    if (const auto change = access_.own_change(options_.timeout_default))
         writes_.add(change->first, {.kind = CommandKind::keys, .value = change->second});
 }
 
 void Gateway::on(const KeyringChanged& changed, const Envelope&) {
-    if (access_) access_->on(changed);
+    access_.on(changed);
     take_released();
 }
 
 void Gateway::on(const NodeKeys& nodes, const Envelope&) {
-    if (access_) access_->keys.on(nodes);
+    access_.keys.on(nodes);
 }
 
 // ---- messages of other actors
@@ -419,7 +419,7 @@ void Gateway::on(const LeaderChanged& leader, const Envelope&) {
     elections_.on_leader_changed(leader);
     members_.on_leader_changed(leader);
     watches_.on_leader_changed(leader);
-    if (access_) access_->keys.on_leader(leader.leader);
+    access_.keys.on_leader(leader.leader);
 }
 
 void Gateway::on(const OutcomesReady& ready, const Envelope&) {
@@ -427,7 +427,7 @@ void Gateway::on(const OutcomesReady& ready, const Envelope&) {
     writes_.on_outcomes(ready);
     watches_.on_news(ready.index);
     if (catch_up_.on_applied(ready.index)) caught_up();
-    if (access_) access_->keys.on_applied(ready.index);
+    access_.keys.on_applied(ready.index);
     take_released();
 }
 
@@ -436,7 +436,7 @@ void Gateway::on(const ReadIndexReply& reply, const Envelope& envelope) {
     if (catch_up_.on_answer(reply)) caught_up();
     // A state that was flushed at the end of the log applies nothing, so it has to be asked.
     if (!catch_up_.done() && !applied_) context_.tell(ActorName::state_machine, AskReport{});
-    if (access_) access_->keys.on(reply);
+    access_.keys.on(reply);
     take_released();
 }
 
@@ -454,13 +454,13 @@ void Gateway::on(const PeerUp& peer, const Envelope&) {
     status_.on_peer_up(peer.peer);
     writes_.on_peer_up(peer.peer);
     members_.on_peer_up(peer.peer);
-    if (access_) access_->keys.on_peer_up(peer.peer);
+    access_.keys.on_peer_up(peer.peer);
 }
 
 // Requests are left alone: the log will tell whether a proposal has reached it, and election
 // who leads.
 void Gateway::on(const PeerLost& peer, const Envelope&) {
-    if (access_) access_->keys.on_peer_lost(peer.peer);
+    access_.keys.on_peer_lost(peer.peer);
 }
 
 void Gateway::on(const Stop&, const Envelope&) {
@@ -471,7 +471,7 @@ void Gateway::on(const Stop&, const Envelope&) {
 }
 
 void Gateway::on(const WatchEvents& events, const Envelope&) {
-    if (access_ && !access_->keys.recent()) access_->check_watches();
+    if (access_.keys.in_force() && !access_.keys.recent()) access_.check_watches();
     watches_.on_news(events);
 }
 
@@ -526,7 +526,7 @@ void Gateway::on(const RepliesTaken& taken, const Envelope&) {
 // ---- time
 
 void Gateway::on_timer(TimerId id) {
-    if (access_ && access_->on_timer(id)) on_access_timer();
+    if (access_.on_timer(id)) on_access_timer();
     if (version_wait_.fired(id)) retry_waiting();
     catch_up_.on_timer(id);
     if (deadline_.fired(id)) expire(in_flight_.due(context_.now(), kExpireAtOnce));
@@ -554,7 +554,7 @@ void Gateway::expire(const std::vector<RequestKey>& keys) {
 }
 
 Failure Gateway::expired(RequestKey key, const InFlightRequest& request) {
-    if (request.held) return access_->expired(request);
+    if (request.held) return access_.expired(request);
     if (version_wait_.remove(key)) {
         if (leader_.leader && !catch_up_.done())
             return {ErrorCode::no_leader,
@@ -600,7 +600,7 @@ void Gateway::restart_deadlines() {
 }
 
 void Gateway::on_drained() {
-    if (access_) access_->keys.send_waiting();
+    access_.keys.send_waiting();
     renewals_.send_waiting();
     writes_.send_waiting();
     reads_.send_waiting();

@@ -160,7 +160,7 @@ private:
     void retry_waiting();
 
     Author author(auth::Caller caller) const;
-    client::Failure needs_credential();
+    void change_keyring(RequestKey key, const client::ChangeKey& wanted, auth::Caller caller);
     void take_released();
     void on_access_timer();
 
@@ -192,7 +192,7 @@ private:
     GatewayAudits audits_;
     GatewayMembers members_;
     GatewayWatches watches_;
-    std::optional<GatewayAccess> access_;  // nullopt: this node has no keys
+    GatewayAccess access_;
     VersionWait version_wait_;
 
     Timer deadline_;

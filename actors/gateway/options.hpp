@@ -29,7 +29,10 @@ struct GatewayOptions {
     std::uint64_t life = 0;
     bool leases = false;                 // clients may ask for consistency `lease`
     std::optional<auth::Founding> keys;  // from this node's key file; nullopt: it has none
-    std::string security = "loopback";   // for STATUS
+    // The node has a native TCP port without keys. No login can be required then, and if another
+    // node has required one, the clients of that port are guests.
+    bool open_ports = false;
+    std::string security = "loopback";  // for STATUS
     std::uint64_t key_bytes_max = 4 << 10;
     std::uint64_t value_bytes_max = 1 << 20;
     std::uint64_t requests_max = 100'000;            // in flight, of all clients together

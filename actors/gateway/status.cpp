@@ -131,7 +131,7 @@ void GatewayStatus::answer(const Asked& asked) {
         .cluster_name = options_.cluster,
         .incarnation = asked.replicator->incarnation,
         .security = options_.security,
-        .unauthorized = access_ ? access_->refused() : 0,
+        .unauthorized = access_->refused(),
         .behind = std::max({asked.replicator->leader_commit, asked.replicator->commit,
                             asked.state->applied})
                       .distance_from(asked.state->applied),
@@ -155,7 +155,9 @@ void GatewayStatus::answer(const Asked& asked) {
 
 client::StatusReply GatewayStatus::shown_to(auth::Caller caller, client::StatusReply status) const {
     if (caller) status.user = access_->holder(caller).name;
-    if (!caller || auth::Needs(access_->holder(caller).grant).inspect().met()) return status;
+    const bool sees_all = caller ? access_->keys.keyring().needs(caller).inspect().met()
+                                 : !caller.is_guest() || access_->honours(caller);
+    if (sees_all) return status;
     status.keys = 0;
     status.values = {};
     status.counts.leases = status.counts.history_bytes = 0;
@@ -164,15 +166,16 @@ client::StatusReply GatewayStatus::shown_to(auth::Caller caller, client::StatusR
 
 void GatewayStatus::tell_bus(const Asked& asked, const client::StatusReply& status) {
     std::string packed;
-    client::append_reply(packed, {}, access_ ? without_digests(status) : status);
+    const GatewayKeys& keys = access_->keys;
+    client::append_reply(packed, {}, keys.has_file() ? without_digests(status) : status);
     context_.tell(
         ActorName::bus,
         GatewayReport{
             asked.for_bus->ask, SharedBytes::own(std::move(packed)), replies_.tally().all(),
             asked.replicator->followers, asked.for_bus->watches, asked.election->leader_changes,
             asked.replicator->end, asked.state->counts, in_flight_.busiest(),
-            access_ ? next_expiry(access_->keys.keyring(), context_.wall_time()) : WallTime(),
-            !access_ || access_->keys.recent()});
+            keys.has_file() ? next_expiry(keys.keyring(), context_.wall_time()) : WallTime(),
+            !keys.has_file() || keys.recent()});
 }
 
 std::vector<client::MemberInfo> GatewayStatus::described(const std::vector<Member>& members) const {

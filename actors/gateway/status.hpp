@@ -75,7 +75,7 @@ private:
     InFlight& in_flight_;
     Replies& replies_;
     const VersionGate& versions_;
-    const GatewayAccess* access_ = nullptr;  // null: this node has no keys
+    const GatewayAccess* access_ = nullptr;  // The gateway sets it before its first turn.
     Moment started_;
     std::map<NodeId, Introduction> introductions_;
     std::map<NodeId, Moment> introduced_;  // when this node last told each peer where it is

@@ -87,7 +87,9 @@ inline Failure not_done(const AnswerTooLarge& large) {
 }
 
 inline Failure not_done(const Rejected& rejected) {
-    return not_executed(ErrorCode::bad_request, std::string(rejected.why.view()));
+    Failure failure = not_executed(ErrorCode::bad_request, std::string(rejected.why.view()));
+    failure.reason = rejected.reason;
+    return failure;
 }
 
 [[gnu::cold]] inline Failure describe(const Obstructed& refusal) {

@@ -236,7 +236,8 @@ void GatewayWrites::give(RequestKey key, client::Op op, const CommandOutcome& ou
 void GatewayWrites::give_denial(RequestKey key, const Denied& denied) {
     const InFlightRequest* request = in_flight_.find(key);
     if (request == nullptr) return;
-    replies_.give(key, access_ ? access_->unauthorized(request->caller, denied.needs.view())
+    const bool guarded = access_->keys.has_file() || request->caller || request->caller.is_guest();
+    replies_.give(key, guarded ? access_->unauthorized(request->caller, denied.needs.view())
                                : write_failures::not_done(SessionExpired{}, {}));
 }
 

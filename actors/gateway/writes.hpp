@@ -87,7 +87,7 @@ private:
     Context& context_;
     InFlight& in_flight_;
     Replies& replies_;
-    GatewayAccess* access_ = nullptr;  // null: this node has no keys
+    GatewayAccess* access_ = nullptr;  // The gateway sets it before its first turn.
     std::function<void(RequestKey, const Renewed&)> renewed_;
     Proposals proposals_;
     WritePacer pacer_;

@@ -88,12 +88,6 @@ std::string KnownKeys::refusal(std::string_view key) const {
     return options_->keyring.refusal(options_->keyring.by_key(key), wall_now());
 }
 
-std::string KnownKeys::key_of_user(std::string_view name) const {
-    if (!options_) return {};
-    const auth::Caller user = options_->keyring.by_name(name);
-    return user ? options_->keyring.holder(user).keys.current : "the key of an unknown user";
-}
-
 std::string KnownKeys::tracer_refusal(const std::string& key) const {
     if (std::string why = refusal(key); !why.empty()) return why;
     const auth::Holder& who = options_->keyring.holder(options_->keyring.by_key(key));

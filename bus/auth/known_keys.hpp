@@ -33,9 +33,6 @@ public:
     bool sent_by(NodeId peer, const zmq::message_t& frame) const;
     // Why a client's key is not honoured; empty: it is.
     std::string refusal(std::string_view key) const;
-    // Returns the user's current public key, or a key that the gateway does not honour if there is
-    // no such user. On a node without keys the result is empty.
-    std::string key_of_user(std::string_view name) const;
 
     Zap::Verdict judge_peer(const std::string& address, const std::string& key);
     Zap::Verdict judge_tracer(const std::string& address, const std::string& key);

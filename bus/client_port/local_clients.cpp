@@ -4,6 +4,7 @@
 #include <cstring>
 #include <random>
 
+#include "messages/auth/credential.hpp"
 #include "messages/codec.hpp"
 #include "messages/protocol/route.hpp"
 
@@ -96,9 +97,10 @@ bool LocalClients::take(std::size_t) {
         if (i == 0 || route.number != burst[i - 1].route.number) {
             frame.route = packed(route.number);
             handlers_.on_route(frame.route.view(), route.socket);
-            frame.public_key =
-                route.user.empty() ? SharedBytes() : SharedBytes::own(handlers_.key_of(route.user));
         }
+        const std::string_view credential =
+            route.credential.empty() ? auth::kNodeCredential : route.credential;
+        if (frame.public_key.view() != credential) frame.public_key = SharedBytes::copy(credential);
         frame.body = SharedBytes::own(std::move(burst[i].body));
         requests.frames.push_back(frame);
     }

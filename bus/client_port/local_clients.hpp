@@ -36,8 +36,6 @@ public:
     // ---- for the bus's thread
 
     struct Handlers {
-        // Returns the public key that stands for a user; it is empty on a node without keys.
-        std::function<std::string(std::string_view user)> key_of;
         std::function<void(ClientRequests)> on_requests;
         std::function<void(const RepliesTaken&)> on_taken;
         std::function<void(std::string_view route, int socket)> on_route;

@@ -10,9 +10,9 @@ namespace raftbus {
 // The gateway treats each route as a connection of its own, so its limits apply to each.
 struct LocalRoute {
     std::uint64_t number = 0;
-    // The translator has authenticated this user of the keyring. It is empty without TLS, and for
-    // the translator's own requests.
-    std::string user = {};
+    // What the translator has established about the client (messages/auth/credential.hpp). It is
+    // empty for the node's own requests.
+    std::string credential = {};
     int socket = -1;  // The client's connection, for statistics; -1 for the node's own requests.
 };
 

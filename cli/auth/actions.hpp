@@ -33,6 +33,8 @@ void add_node(Session& session);
 void rotate_node(Session& session);
 void refresh(Session& session);
 
+// Creates a backup's users with passwords and their roles, unless the cluster has its own.
+void restore_accounts(const auth::Accounts& backup, Session& session);
 // For `raftbus restore`, after which no revoked name may be alive again.
 void revoke_as_in(const auth::Keyring& backup, Session& session);
 void suspend_others(Session& session);

@@ -248,14 +248,16 @@ void refresh(Session& session) {
 // ---- restores
 
 void revoke_as_in(const auth::Keyring& backup, Session& session) {
-    if (!backup.changed()) return;
+    restore_accounts(backup.accounts(), session);
+    if (!backup.has_keys()) return;
     session.output.note(
         "the backup's users are not restored, because some may have been revoked since the backup; "
         "create them again with raftbus keys add");
     if (!session.client->key()) return;
     const Value keyring = ask_keyring(session);
     for (const Value& name : keyring["names"].list()) {
-        if (name["standing"].text() == "revoked" || !backup.ended(name["public_key"].text()))
+        if (name["account"].is_true() || name["standing"].text() == "revoked" ||
+            !backup.ended(name["public_key"].text()))
             continue;
         if (name["public_key"].text() == session.client->key().own.public_key)
             throw Failure(

@@ -41,6 +41,39 @@ Value::Map summary_of(const Value& entry) {
             {"expires", expires ? auth::date_text(expires) : "never"}};
 }
 
+// Returns the keys that the account's roles permit it to read, or to write.
+Value permitted_cell(const Value& account, const Value& roles, auth::Access access) {
+    std::string text;
+    for (const Value& name : account["roles"].list()) {
+        if (name.text() == auth::kRoot) return "*";
+        for (const Value& role : roles.list()) {
+            if (role["name"].text() != name.text()) continue;
+            for (const Value& one : role["permissions"].list()) {
+                const auth::Permission permission{
+                    std::string(one["key"].text()), std::string(one["end"].text()),
+                    auth::access_from(one["access"].text()).value_or(auth::Access::read)};
+                if (!permission.allows(access)) continue;
+                text.append(text.empty() ? "" : " ").append(permission.key);
+                if (!permission.range_end.empty()) text += ".." + permission.end().value_or("");
+            }
+        }
+    }
+    return text.empty() ? Value() : Value(Blob{text});
+}
+
+// What `list` shows of a user with a password.
+Value::Map summary_of_account(const Value& account, const Value& roles) {
+    std::string names;
+    for (const Value& role : account["roles"].list())
+        names.append(names.empty() ? "" : ",").append(role.text());
+    return {{"name", Blob{std::string(account["name"].text())}},
+            {"role", names.empty() ? Value() : Value(Blob{names})},
+            {"standing", "password"},
+            {"read", permitted_cell(account, roles, auth::Access::read)},
+            {"write", permitted_cell(account, roles, auth::Access::write)},
+            {"expires", "never"}};
+}
+
 }  // namespace
 
 Value ask_keyring(Session& session) {
@@ -65,7 +98,9 @@ void list(Session& session) {
     for (const auto& [column, cell] : summary_of({})) records.columns.push_back(column);
     for (const std::string_view field : {"names", "nodes"})
         for (const Value& entry : keyring[field].list())
-            records.add_rows(Value::List{summary_of(entry)});
+            if (!entry["account"].is_true()) records.add_rows(Value::List{summary_of(entry)});
+    for (const Value& account : keyring["accounts"].list())
+        records.add_rows(Value::List{summary_of_account(account, keyring["roles"])});
     print_list(session.output, records);
 }
 

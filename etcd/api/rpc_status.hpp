@@ -23,7 +23,19 @@ enum class Code : std::uint8_t {
     unimplemented = 12,
     internal = 13,
     unavailable = 14,
+    unauthenticated = 16,
 };
+
+// Returns the name that gRPC's Go library and its metrics use.
+inline std::string_view name_of(Code code) {
+    constexpr std::string_view kNames[] = {
+        "OK",       "Canceled",       "Unknown",          "InvalidArgument",   "DeadlineExceeded",
+        "NotFound", "AlreadyExists",  "PermissionDenied", "ResourceExhausted", "FailedPrecondition",
+        "Aborted",  "OutOfRange",     "Unimplemented",    "Internal",          "Unavailable",
+        "DataLoss", "Unauthenticated"};
+    static_assert(std::size(kNames) == static_cast<std::size_t>(Code::unauthenticated) + 1);
+    return kNames[static_cast<std::size_t>(code)];
+}
 
 struct RpcStatus {
     Code code = Code::ok;

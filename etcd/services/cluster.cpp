@@ -93,10 +93,6 @@ void serve_move_leader(Exchange& exchange, const MoveLeaderRequest& request) {
     });
 }
 
-void serve_authenticate(Exchange& exchange, const Empty&) {
-    exchange.finish(etcd_error(Code::failed_precondition, "authentication is not enabled"));
-}
-
 void serve_version(Exchange& exchange, const Empty&) {
     exchange.reply(VersionPage{{kEtcdVersion}, {kEtcdVersion}});
 }

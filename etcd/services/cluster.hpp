@@ -13,8 +13,6 @@ void serve_alarm(Exchange& exchange, const AlarmRequest& request);
 // Succeeds at once, because the store returns its space without being asked.
 void serve_defragment(Exchange& exchange, const Empty& request);
 void serve_move_leader(Exchange& exchange, const MoveLeaderRequest& request);
-// Reports that passwords are not enabled, so that a client with a password continues without it.
-void serve_authenticate(Exchange& exchange, const Empty& request);
 void serve_version(Exchange& exchange, const Empty& request);
 
 }  // namespace raftbus::etcd

@@ -23,23 +23,51 @@ void reply_with_current_header(Exchange& exchange, Response response) {
     });
 }
 
-// Reads the lease, and its keys from `start` on if that is set.
-void read_lease(Exchange& exchange, const std::shared_ptr<LeaseTimeToLiveResponse>& response,
-                const std::optional<Bytes>& start) {
-    Value::Map request{{"op", "LEASES"}, {"lease", native_number(response->id)}};
-    if (start) request.insert(request.end(), {{"start", Blob{*start}}, {"no_end", true}});
-    exchange.ask(std::move(request), [&exchange, response](const Value& reply) {
+using LeaseReport = std::shared_ptr<LeaseTimeToLiveResponse>;
+
+Value::Map lease_request(const LeaseReport& report, Value::Map span) {
+    span.emplace_back("op", "LEASES");
+    span.emplace_back("lease", native_number(report->id));
+    return span;
+}
+
+// Sends the report once the user has been permitted to read each of its keys from `checked` on.
+void reply_if_readable(Exchange& exchange, const LeaseReport& report, std::size_t checked) {
+    if (checked == report->keys.size())
+        return reply_with_current_header(exchange, std::move(*report));
+    const Bytes& key = report->keys[checked];
+    exchange.ask(lease_request(report, {{"start", Blob{key}}, {"end", Blob{key + '\0'}}}),
+                 [&exchange, report, checked](const Value&) {
+                     reply_if_readable(exchange, report, checked + 1);
+                 });
+}
+
+// Reads the lease, and its keys from `start` on if that is set. If the user may not read all keys
+// of the store, the node reads them, and the user's permission is then checked for each.
+void read_lease(Exchange& exchange, const LeaseReport& report, const std::optional<Bytes>& start,
+                bool as_node = false) {
+    const auto take = [&exchange, report, start, as_node](const Value& reply) {
+        if (failed_with(reply, "UNAUTHORIZED") && start && !as_node)
+            return exchange.ask(
+                lease_request(report, {}), [&exchange, report, start](const Value& own) {
+                    const bool visible = !own["leases"][0].empty();
+                    read_lease(exchange, report, visible ? start : std::nullopt, visible);
+                });
+        if (!succeeded(reply)) return exchange.finish(status_of(reply));
         const Value& lease = reply["leases"][0];
         if (lease.empty())
-            return reply_with_current_header(exchange,
-                                             LeaseTimeToLiveResponse{{}, response->id, -1});
-        for (const Value& key : reply["keys"].list()) response->keys.emplace_back(key.text());
+            return reply_with_current_header(exchange, LeaseTimeToLiveResponse{{}, report->id, -1});
+        for (const Value& key : reply["keys"].list()) report->keys.emplace_back(key.text());
         if (reply["more"].is_true())
-            return read_lease(exchange, response, response->keys.back() + '\0');
-        response->ttl = seconds_in(lease["left_ms"]);
-        response->granted_ttl = seconds_in(lease["ttl_ms"]);
-        reply_with_current_header(exchange, std::move(*response));
-    });
+            return read_lease(exchange, report, report->keys.back() + '\0', as_node);
+        report->ttl = seconds_in(lease["left_ms"]);
+        report->granted_ttl = seconds_in(lease["ttl_ms"]);
+        reply_if_readable(exchange, report, as_node ? 0 : report->keys.size());
+    };
+    Value::Map request = lease_request(
+        report, start ? Value::Map{{"start", Blob{*start}}, {"no_end", true}} : Value::Map{});
+    as_node ? exchange.ask_as_node(std::move(request), take)
+            : exchange.try_to(std::move(request), take);
 }
 
 struct ListedLease {

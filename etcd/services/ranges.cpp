@@ -114,7 +114,7 @@ private:
 
     void count_rest() {
         const CountCache::Entry* const known = exchange_.translator().counts().find(
-            exchange_.call().route.user, {rest_.revision, request_.key, request_.range_end});
+            exchange_.call().route.credential, {rest_.revision, request_.key, request_.range_end});
         // A range that starts beyond its end is not a part of the known range.
         if (known == nullptr || !range_contains(request_.key, request_.range_end, request_.key))
             return ask({{"op", "COUNT"}}, rest_, &RangeRead::on_count);
@@ -135,7 +135,7 @@ private:
         response.count += unread;
         if (unread > 0 && !request_.count_only) {
             response.more = true;
-            exchange_.translator().counts().add({exchange_.call().route.user, rest_, unread});
+            exchange_.translator().counts().add({exchange_.call().route.credential, rest_, unread});
         }
         then_(std::move(response));
     }

@@ -3,6 +3,7 @@
 
 #include "etcd/services/keys.hpp"
 #include "etcd/services/ranges.hpp"
+#include "messages/auth/credential.hpp"
 
 namespace raftbus::etcd {
 namespace {
@@ -71,7 +72,8 @@ public:
             levels_.push_back({op.request_txn.get(), result.response_txn.get()});
         }
         // A user needs the permission for all keys of the Txn, also for those that were not read.
-        if (!unread_.empty() && (revision_ == 0 || !exchange_.call().route.user.empty()))
+        if (!unread_.empty() &&
+            (revision_ == 0 || auth::claims_user(exchange_.call().route.credential)))
             return probe();
         if (revision_ > 0) return finish();
         otherwise_(std::move(txn_));

@@ -18,6 +18,11 @@ constexpr Duration kMemoryRetry = 100ms;
 // Several revisions share a response up to this size.
 constexpr std::uint64_t kBatchBytes = 128 << 10;
 
+// etcd's clients recognize a watch that authentication has refused by this form of the error.
+std::string as_go_error(const RpcStatus& status) {
+    return "rpc error: code = " + std::string(name_of(status.code)) + " desc = " + status.message;
+}
+
 // The exchange's request handler owns the stream.
 class WatchStream {
 public:
@@ -216,7 +221,9 @@ private:
         if (status.code == Code::unavailable) return interrupt(status);
         if (failed_with(failure, "BUSY") && !at_limit)
             return interrupt(own_error(Code::unavailable, message));
-        const std::string reason = at_limit ? "raftbus: " + std::string(message) : status.message;
+        const std::string reason = at_limit ? "raftbus: " + std::string(message)
+                                   : failed_with(failure, "UNAUTHORIZED") ? as_go_error(status)
+                                                                          : status.message;
         if (!creating) return cancel(id, reason);
         watchers_.erase(id);
         refuse(reason);

@@ -238,7 +238,7 @@ std::uint64_t Exchange::watch(Value::Map request, OnReply on_message) {
     leave_lists();
     supervise();
     if (!watch_route_) {
-        watch_route_ = {translator_.new_route(), call_.route.user, call_.route.socket};
+        watch_route_ = {translator_.new_route(), call_.route.credential, call_.route.socket};
         native.set_flow(*watch_route_, LocalFlow::open);
     }
     request.emplace_back("op", "WATCH");

@@ -24,6 +24,7 @@ struct Call {
     std::optional<Duration> timeout = {};  // The client waits this long.
     bool needs_leader = false;             // The client prefers an error to waiting for a leader.
     std::string query = {};                // The query of a page's URL.
+    std::string token = {};                // The translator moves its content into the route.
 };
 
 // The transport's end of a call. Its methods must not destroy the exchange.

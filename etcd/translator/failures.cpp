@@ -1,7 +1,38 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "etcd/translator/failures.hpp"
 
+#include <algorithm>
+#include <array>
+
+#include "messages/check.hpp"
+
 namespace raftbus::etcd {
+namespace {
+
+struct AuthError {
+    Incident::Reason reason;
+    Code code;
+    std::string_view text;
+};
+constexpr auto kAuthErrors = [] {
+    using enum Incident::Reason;
+    using enum Code;
+    return std::to_array<AuthError>({
+        {login_required, invalid_argument, "user name is empty"},
+        {token_invalid, unauthenticated, "invalid auth token"},
+        {user_exists, failed_precondition, "user name already exists"},
+        {no_user, failed_precondition, "user name not found"},
+        {role_exists, failed_precondition, "role name already exists"},
+        {no_role, failed_precondition, "role name not found"},
+        {role_not_granted, failed_precondition, "role is not granted to the user"},
+        {not_permitted, failed_precondition, "permission is not granted to the role"},
+        {no_root_user, failed_precondition, "root user does not exist"},
+        {no_root_role, failed_precondition, "root user does not have root role"},
+        {root_needed, invalid_argument, "invalid auth management"},
+    });
+}();
+
+}  // namespace
 
 RpcStatus status_of(const Value& failure) {
     const std::string_view error = failure["error"].text(), message = failure["message"].text();
@@ -12,6 +43,8 @@ RpcStatus status_of(const Value& failure) {
     if (error == "BAD_REVISION") return future_revision();
     if (error == "LEASE_EXPIRED") return lease_not_found();
     if (error == "CONDITION_FAILED") return etcd_error(Code::invalid_argument, "key not found");
+    for (const auto& [reason, code, text] : kAuthErrors)
+        if (failed_because(failure, reason)) return etcd_error(code, text);
     if (error == "UNAUTHORIZED") return etcd_error(Code::permission_denied, "permission denied");
     if (error == "NO_SPACE" || error == "QUOTA_EXCEEDED")
         return etcd_error(Code::resource_exhausted, "mvcc: database space exceeded");
@@ -27,6 +60,12 @@ RpcStatus status_of(const Value& failure) {
                          message);
     if (error == "UNSUPPORTED") return own_error(Code::failed_precondition, message);
     return own_error(error == "BAD_REQUEST" ? Code::invalid_argument : Code::internal, message);
+}
+
+RpcStatus status_of(Incident::Reason reason) {
+    const auto* const found = std::ranges::find(kAuthErrors, reason, &AuthError::reason);
+    CHECK(found != kAuthErrors.end());
+    return etcd_error(found->code, found->text);
 }
 
 bool is_throttled(const Value& reply) {

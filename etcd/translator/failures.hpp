@@ -28,6 +28,8 @@ inline bool lost_its_key(const Value& message) {
 
 // A write whose outcome is unknown always times out, so that no client takes it for refused.
 RpcStatus status_of(const Value& failure);
+// The reason must be one that concerns users with passwords.
+RpcStatus status_of(Incident::Reason reason);
 // Returns true if a limit on the load has refused the request, so that it may pass later.
 bool is_throttled(const Value& reply);
 

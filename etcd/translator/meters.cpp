@@ -6,12 +6,6 @@
 namespace raftbus::etcd {
 namespace {
 
-// The position of each name is the number of its code.
-constexpr std::string_view kCodeNames[] = {
-    "OK",       "Canceled",      "Unknown",          "InvalidArgument",   "DeadlineExceeded",
-    "NotFound", "AlreadyExists", "PermissionDenied", "ResourceExhausted", "FailedPrecondition",
-    "Aborted",  "OutOfRange",    "Unimplemented",    "Internal",          "Unavailable"};
-
 Meters::Calls labels_of(const Method& method) {
     // These names are in the order of Shape.
     constexpr std::string_view kTypes[] = {"unary", "server_stream", "bidi_stream"};
@@ -33,7 +27,6 @@ void Meters::count_call(const Method* method, Code code) {
 }
 
 std::vector<Meters::Calls> Meters::calls() const {
-    static_assert(std::size(kCodeNames) == kCodes);
     std::vector<Calls> all;
     for (std::size_t row = 0; row < calls_.size(); ++row) {
         for (std::size_t code = 0; code < kCodes; ++code) {
@@ -42,7 +35,7 @@ std::vector<Meters::Calls> Meters::calls() const {
             Calls& calls =
                 all.emplace_back(row < kMethodsMax ? labels_of(all_methods()[row])
                                                    : Calls{"unary", "other", "other", {}});
-            calls.code = kCodeNames[code];
+            calls.code = name_of(static_cast<Code>(code));
             calls.count = count;
         }
     }

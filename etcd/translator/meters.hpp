@@ -34,7 +34,7 @@ public:
     std::atomic<bool> ready{false};  // The port has started, and serves.
 
 private:
-    static constexpr std::size_t kCodes = static_cast<std::size_t>(Code::unavailable) + 1;
+    static constexpr std::size_t kCodes = static_cast<std::size_t>(Code::unauthenticated) + 1;
     // The rows are in the order of all_methods(), followed by one for all other methods.
     std::array<std::array<std::atomic<std::uint64_t>, kCodes>, kMethodsMax + 1> calls_{};
 };

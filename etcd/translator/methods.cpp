@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "etcd/translator/methods.hpp"
 
+#include "etcd/services/auth.hpp"
 #include "etcd/services/cluster.hpp"
 #include "etcd/services/health.hpp"
 #include "etcd/services/leases.hpp"
@@ -56,6 +57,25 @@ constexpr Method kMethods[] = {
     {"/etcdserverpb.Maintenance/MoveLeader", "/v3/maintenance/transfer-leadership",
      one<serve_move_leader>},
     {"/etcdserverpb.Auth/Authenticate", "/v3/auth/authenticate", one<serve_authenticate>},
+    {"/etcdserverpb.Auth/AuthEnable", "/v3/auth/enable", one<serve_auth_enable>},
+    {"/etcdserverpb.Auth/AuthDisable", "/v3/auth/disable", one<serve_auth_disable>},
+    {"/etcdserverpb.Auth/AuthStatus", "/v3/auth/status", one<serve_auth_status>},
+    {"/etcdserverpb.Auth/UserAdd", "/v3/auth/user/add", one<serve_user_add>},
+    {"/etcdserverpb.Auth/UserGet", "/v3/auth/user/get", one<serve_user_get>},
+    {"/etcdserverpb.Auth/UserList", "/v3/auth/user/list", one<serve_user_list>},
+    {"/etcdserverpb.Auth/UserDelete", "/v3/auth/user/delete", one<serve_user_delete>},
+    {"/etcdserverpb.Auth/UserChangePassword", "/v3/auth/user/changepw",
+     one<serve_user_change_password>},
+    {"/etcdserverpb.Auth/UserGrantRole", "/v3/auth/user/grant", one<serve_user_grant_role>},
+    {"/etcdserverpb.Auth/UserRevokeRole", "/v3/auth/user/revoke", one<serve_user_revoke_role>},
+    {"/etcdserverpb.Auth/RoleAdd", "/v3/auth/role/add", one<serve_role_add>},
+    {"/etcdserverpb.Auth/RoleGet", "/v3/auth/role/get", one<serve_role_get>},
+    {"/etcdserverpb.Auth/RoleList", "/v3/auth/role/list", one<serve_role_list>},
+    {"/etcdserverpb.Auth/RoleDelete", "/v3/auth/role/delete", one<serve_role_delete>},
+    {"/etcdserverpb.Auth/RoleGrantPermission", "/v3/auth/role/grant",
+     one<serve_role_grant_permission>},
+    {"/etcdserverpb.Auth/RoleRevokePermission", "/v3/auth/role/revoke",
+     one<serve_role_revoke_permission>},
     {"/grpc.health.v1.Health/Check", "", one<serve_health_check>, Shape::unary, Purpose::report},
     {"/grpc.health.v1.Health/Watch", "", one<serve_health_watch>, Shape::response_stream},
     {"", "/version", one<serve_version>, Shape::unary, Purpose::report},
@@ -75,7 +95,6 @@ struct Alternative {
 };
 constexpr Alternative kAlternatives[] = {
     {"/etcdserverpb.Cluster/", "/v3/cluster/", "raftbus members"},
-    {"/etcdserverpb.Auth/", "/v3/auth/", "raftbus keys"},
     {"/etcdserverpb.Maintenance/Snapshot", "/v3/maintenance/snapshot", "raftbus backup"},
     {"/etcdserverpb.Maintenance/Hash", "/v3/maintenance/hash",
      "raftbus status, which compares digests"},

@@ -26,6 +26,11 @@ Translator::Translator(LocalSender& gateway, TranslatorOptions options, Moment n
       now_(now) {}
 
 std::shared_ptr<Exchange> Translator::begin(Call call, Responder& responder) {
+    if (!call.token.empty() && options_.secrets != nullptr) {
+        const auto connection = auth::read_client_credential(call.route.credential).value();
+        call.route.credential = auth::client_credential(
+            connection.common_name, options_.secrets->check_token(call.token, now_));
+    }
     auto exchange = std::make_shared<Exchange>(*this, std::move(call), responder);
     const Duration age = view_.age(now_);
     const bool waits = age >= kStatusUsableFor || phase_ == Phase::starting || !view_.able() ||

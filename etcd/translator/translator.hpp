@@ -14,6 +14,7 @@
 #include "etcd/translator/list_queue.hpp"
 #include "etcd/translator/meters.hpp"
 #include "etcd/translator/node_view.hpp"
+#include "etcd/translator/secrets.hpp"
 
 namespace raftbus::etcd {
 
@@ -24,6 +25,8 @@ struct TranslatorOptions {
     std::uint64_t memory_bytes = 256 << 20;
     // Returns the size of the node's data on disk.
     std::function<std::uint64_t()> data_bytes = [] { return 1; };
+    // It must outlive the translator. Without it, the calls that need a password are not served.
+    Secrets* secrets = nullptr;
 };
 
 // A client's connection, as the translator sees it.

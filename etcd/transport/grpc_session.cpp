@@ -67,6 +67,7 @@ public:
         if (name == ":path") path_ = value.substr(0, kPathBytesMax);
         if (name == "content-type") is_grpc_ = value.starts_with("application/grpc");
         if (name == "grpc-timeout") call_.timeout = timeout_from(value);
+        if (name == "token" || name == "authorization") call_.token = token_from(value);
         if (name == "hasleader") call_.needs_leader = value == "true";
     }
 

@@ -26,6 +26,8 @@ int http_status_of(Code code) {
             return 400;
         case Code::not_found:
             return 404;
+        case Code::unauthenticated:
+            return 401;
         case Code::permission_denied:
             return 403;
         case Code::resource_exhausted:
@@ -108,7 +110,9 @@ private:
         const bool needs_leader = leader != nullptr && absl::EqualsIgnoreCase(*leader, "true");
         call_.exchange = context_.translator.begin(
             {method, Format::json, context_.route, timeout_from(head.header("grpc-timeout")),
-             needs_leader, std::string(is_page ? head.query() : "")},
+             needs_leader, std::string(is_page ? head.query() : ""),
+             token_from(head.header(head.find("authorization") ? "authorization"
+                                                               : "grpc-metadata-token"))},
             *this);
     }
 

@@ -19,6 +19,13 @@ std::optional<Duration> timeout_from(std::string_view text) {
     return Duration(unit == 0 ? number / 1'000 : number * kMicroseconds[unit]);
 }
 
+std::string token_from(std::string_view header) {
+    constexpr std::string_view kScheme = "Bearer ";
+    constexpr std::size_t kTokenBytesMax = 1'024;
+    if (header.starts_with(kScheme)) header.remove_prefix(kScheme.size());
+    return std::string(header.substr(0, kTokenBytesMax));
+}
+
 Pool pool_of_response(const Method& method, std::uint64_t bytes) {
     if (method.streams()) return Pool::events;
     return bytes > Budget::kSmallBytes ? Pool::lists : Pool::calls;

@@ -27,6 +27,8 @@ struct SessionContext {
 
 // Reads the header grpc-timeout. Returns nullopt unless the text is up to eight digits and a unit.
 std::optional<Duration> timeout_from(std::string_view text);
+// Reads the header token or authorization. A token that is too long is cut, and thus invalid.
+std::string token_from(std::string_view header);
 // Returns the pool that a response of this size counts against while it waits for its client.
 Pool pool_of_response(const Method& method, std::uint64_t bytes);
 

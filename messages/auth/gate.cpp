@@ -10,7 +10,8 @@ namespace {
 void add_key_needs(const client::KeyUse& use, Needs& needs) {
     switch (use.extent) {
         case client::KeyUse::Extent::key:
-            use.writes ? needs.write(use.key) : needs.read(use.key);
+            if (use.writes) needs.write(use.key);
+            if (!use.writes || use.returns_previous) needs.read(use.key);
             return;
         case client::KeyUse::Extent::prefix:
             use.writes ? needs.write_range(use.key, client::end_of_prefix(use.key))

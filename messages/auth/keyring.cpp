@@ -5,6 +5,7 @@
 #include <array>
 #include <charconv>
 #include <ctime>
+#include <set>
 
 #include "messages/msgpack/fields.hpp"
 
@@ -37,7 +38,7 @@ WallTime later(WallTime now, std::uint64_t ms) {
 
 bool is_lasting_admin(const Holder& holder) {
     return holder.grant.role == Role::admin && holder.standing == Standing::active &&
-           !holder.expires;
+           !holder.expires && !holder.account;
 }
 
 Holder new_admin(std::string name, std::string key) {
@@ -45,7 +46,8 @@ Holder new_admin(std::string name, std::string key) {
 }
 
 void suspend(Holder& holder) {
-    if (holder.standing == Standing::active) holder.standing = Standing::suspended;
+    if (holder.standing == Standing::active && !holder.account)
+        holder.standing = Standing::suspended;
 }
 
 }  // namespace
@@ -58,8 +60,8 @@ std::string_view to_string(Standing standing) {
 }
 
 std::string_view to_string(Action action) {
-    constexpr std::array<std::string_view, 8> kNames = {"add",     "grant",  "rotate", "revoke",
-                                                        "suspend", "resume", "found",  "endorse"};
+    constexpr std::array<std::string_view, 9> kNames = {
+        "add", "grant", "rotate", "revoke", "suspend", "resume", "found", "endorse", "account"};
     return kNames.at(static_cast<std::size_t>(action));
 }
 
@@ -82,6 +84,7 @@ std::string fault_in(const KeyChange& change) {
     using enum Action;
     const Action action = change.action;
     const Grant& given = change.grant;
+    if (action == account) return fault_in(change.account);
     if (action > endorse || given.role > Role::admin) return "unknown action or role";
     if (action == suspend) return change.name.empty() ? "" : "suspend does not accept a user name";
     if (!is_name(change.name))
@@ -116,6 +119,7 @@ Result<KeyChange> decode_change(std::string_view bytes) {
 }
 
 std::string describe(const KeyChange& change) {
+    if (change.action == Action::account) return describe(change.account);
     if (change.action == Action::found) return "keys from a node's key file";
     if (change.action == Action::suspend) return "suspend all other users";
     if (change.action == Action::endorse)
@@ -143,8 +147,20 @@ Result<Keyring> Keyring::decode(std::string_view bytes) {
     for (const Holder& holder : content.holders)
         if (holder.grant.role > Role::admin || holder.standing > Standing::revoked)
             return Error{"unknown role or user status"};
+    if (std::string fault = content.accounts.normalize(); !fault.empty()) return Error{fault};
     Keyring keyring;
     keyring.take(std::move(content));
+    return keyring;
+}
+
+Result<Keyring> Keyring::of(Accounts accounts, LogIndex changed) {
+    if (std::string fault = accounts.normalize(); !fault.empty()) return Error{fault};
+    Content content{.accounts = std::move(accounts)};
+    give_places_to_accounts(content);
+    if (packed(content).size() > kBytesMax)
+        return Error{"the users and roles take more than 1 MiB: delete some of them"};
+    Keyring keyring;
+    keyring.commit(std::move(content), changed);
     return keyring;
 }
 
@@ -161,7 +177,9 @@ void Keyring::take(Content content) {
     std::uint32_t place = 0;
     for (const Holder& holder : holders()) {
         const PublicKeys& keys = holder.keys;
-        by_name_[holder.name] = by_key_[keys.current] = {++place, keys.rotations};
+        const Caller caller{++place, keys.rotations};
+        if (!holder.name.empty()) by_name_[holder.name] = caller;
+        if (!holder.account) by_key_[keys.current] = caller;
         if (!keys.previous.empty()) by_key_[keys.previous] = {place, keys.rotations - 1};
     }
 }
@@ -176,11 +194,38 @@ Caller Keyring::by_name(std::string_view name, std::uint32_t rotations) const {
     return found == by_name_.end() ? Caller() : Caller{found->second.holder, rotations};
 }
 
+Caller Keyring::by_certificate(std::string_view common_name) const {
+    const auto found = by_name_.find(common_name);
+    return found == by_name_.end() ? Caller() : found->second;
+}
+
+Caller Keyring::by_login(const Login& login) const {
+    const Caller caller = by_certificate(login.user);
+    const bool valid = caller && holder(caller).account && caller.rotations == login.generation &&
+                       accounts().has_signer(login.signer);
+    return valid ? caller : Caller{.kind = Caller::Kind::bad_token};
+}
+
+Needs Keyring::needs(Caller caller) const {
+    const Holder& who = holder(caller);
+    const Account* const user = who.account ? accounts().user(who.name) : nullptr;
+    return user != nullptr ? Needs(who.grant, accounts(), *user) : Needs(who.grant);
+}
+
 std::string Keyring::refusal(Caller caller, WallTime now) const {
+    if (caller.is_guest())
+        return accounts().required ? "this cluster requires a login: use the etcd port with a user "
+                                     "and a password, or the socket in a node's data directory"
+                                   : "";
+    if (caller.kind == Caller::Kind::bad_token) return "the token is invalid: log in again";
     if (!caller || caller.holder > holders().size())
         return "this credential is unknown to the cluster: an admin can create one with raftbus "
                "keys add";
     const Holder& who = holder(caller);
+    if (who.account)
+        return who.standing == Standing::active && caller.rotations == who.keys.rotations
+                   ? ""
+                   : "the user was deleted, or has a new password: log in again";
     const auto its_key = [&](const std::string& what) {
         return "the credential of " + who.name + what;
     };
@@ -224,13 +269,66 @@ Result<bool> Keyring::apply(const KeyChange& wanted, const Occasion& occasion) {
     if (wanted.action <= Action::grant &&
         packed(next).size() > std::max(kBytesMax, encode().size()))
         return Error{"the keyring is full, at 1 MiB: use fewer users, or shorter prefixes"};
-    next.changed = occasion.index;
+    commit(std::move(next), occasion.index);
+    return true;
+}
+
+std::optional<Rejection> Keyring::apply(const AccountChange& change, const Occasion& occasion) {
+    if (change.action == AccountAction::add_user && by_name(change.user))
+        return Rejection{Incident::Reason::user_exists, "a user of that name already exists"};
+    Content next = content_;
+    if (auto rejection = change_accounts(next.accounts, change, occasion.voters)) return rejection;
+    if (next == content_) return std::nullopt;
+    give_places_to_accounts(next);
+    const bool grows = change.action != AccountAction::sign &&
+                       change.action != AccountAction::set_password &&
+                       packed(next).size() > std::max(kBytesMax, encode().size());
+    if (grows)
+        return Rejection{.message = "the keyring is full, at 1 MiB: delete some users or roles"};
+    commit(std::move(next), occasion.index);
+    return std::nullopt;
+}
+
+// An account owns no lease and no session, so its place can pass to another account.
+void Keyring::give_places_to_accounts(Content& next) {
+    const auto holder_of = [](const Account& user) {
+        return Holder{.name = user.name,
+                      .keys = {.rotations = user.generation},
+                      .grant = {user.has_role(kRoot) ? Role::admin : Role::app},
+                      .account = true};
+    };
+    std::set<std::string> placed;
+    std::vector<std::size_t> vacant;
+    for (std::size_t place = 0; place < next.holders.size(); ++place) {
+        Holder& who = next.holders[place];
+        if (!who.account) continue;
+        const Account* const user = next.accounts.user(who.name);
+        const LogIndex changed = who.changed;
+        who = user ? holder_of(*user) : Holder{.standing = Standing::revoked, .account = true};
+        who.changed = changed;
+        if (user)
+            placed.insert(user->name);
+        else
+            vacant.push_back(place);
+    }
+    for (const Account& user : next.accounts.users) {
+        if (placed.contains(user.name)) continue;
+        if (vacant.empty()) {
+            next.holders.push_back(holder_of(user));
+        } else {
+            next.holders[vacant.back()] = holder_of(user);
+            vacant.pop_back();
+        }
+    }
+}
+
+void Keyring::commit(Content next, LogIndex index) {
+    next.changed = index;
     if (next.nodes != nodes()) next.nodes.serial = std::max(next.nodes.serial, nodes().serial + 1);
     for (std::size_t i = 0; i < next.holders.size(); ++i)
         if (i >= holders().size() || next.holders[i] != holders()[i])
-            next.holders[i].changed = occasion.index;
+            next.holders[i].changed = index;
     take(std::move(next));
-    return true;
 }
 
 Status Keyring::change(Content& next, const KeyChange& change, const Occasion& occasion) const {
@@ -239,7 +337,7 @@ Status Keyring::change(Content& next, const KeyChange& change, const Occasion& o
             "nodes can only create the initial user list and endorse an admin; other changes "
             "require an admin"};
     if (change.action == Action::found) {
-        if (next.holders.empty()) next.holders.push_back(new_admin(change.name, change.key));
+        if (!has_keys()) next.holders.push_back(new_admin(unused_name(change.name), change.key));
         if (change.nodes.serial > next.nodes.serial) next.nodes = change.nodes;
     } else if (change.action == Action::endorse) {
         endorse(next, change, occasion);
@@ -258,6 +356,8 @@ Status Keyring::change_name(Content& next, const KeyChange& change,
     const Caller known = by_name(change.name);
     if (!known && change.action != Action::add)
         return Error{"there is no user " + change.name + ": raftbus keys list shows all"};
+    if (known && holder(known).account)
+        return Error{change.name + " is a user with a password: change it with etcdctl user"};
     Holder& who =
         known ? next.holders[known.holder - 1] : next.holders.emplace_back(Holder{change.name});
     if (change.action == Action::revoke) {
@@ -278,7 +378,8 @@ Status Keyring::change_name(Content& next, const KeyChange& change,
     if (change.action == Action::resume) who.standing = Standing::active;
     if (change.action <= Action::grant) who.grant = change.grant;
     if (change.action == Action::rotate && who.keys.current != change.key &&
-        (who.grant.role == Role::admin || known.holder == 1)) {
+        (who.grant.role == Role::admin ||
+         &who == &*std::ranges::find(next.holders, false, &Holder::account))) {
         if (next.retired.size() == kRetiredMax) next.retired.erase(next.retired.begin() + 1);
         next.retired.push_back(who.keys.current);
     }
@@ -333,16 +434,21 @@ void Keyring::endorse(Content& next, const KeyChange& change, const Occasion& oc
         return std::ranges::count(next.endorsements, NodeKey{voter, {change.key}}) > 0;
     });
     if (2 * votes <= std::ssize(occasion.voters)) return;
-    std::string name = "recovered-" + std::to_string(occasion.index.value);
-    while (by_name(name)) name += '-';
+    const std::string name = unused_name("recovered-" + std::to_string(occasion.index.value));
     next.holders.push_back(new_admin(name, change.key));
     next.recovered.push_back(change.key);
     next.endorsements.clear();
 }
 
+std::string Keyring::unused_name(std::string name) const {
+    while (by_name(name)) name += '-';
+    return name;
+}
+
 void Keyring::suspend_all_but_admins(LogIndex index) {
     if (!changed()) return;
     content_.changed = index;
+    content_.accounts.signers.clear();
     for (Holder& holder : content_.holders)
         if (holder.grant.role != Role::admin) suspend(holder);
 }

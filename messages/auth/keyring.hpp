@@ -3,11 +3,14 @@
 // keys of the nodes. Part of the replicated state: only commands change it.
 //
 // Owns: its bytes, which changes are valid, and whether a key is honoured. A name is never removed,
-// so that a revoked one cannot be given out again. Pure. Must not know: any secret key.
+// so that a revoked one cannot be given out again; only the place of a deleted account is reused.
+// Pure. Must not know: any secret key.
 #pragma once
 
 #include <map>
 
+#include "messages/auth/accounts.hpp"
+#include "messages/auth/credential.hpp"
 #include "messages/auth/messages.hpp"
 #include "messages/auth/roles.hpp"
 #include "messages/result.hpp"
@@ -25,15 +28,29 @@ struct Holder {
     WallTime expires;  // 0: never
     Standing standing = Standing::active;
     LogIndex changed;  // last
-    RAFTBUS_FIELDS(Holder, name, keys, grant, expires, standing, changed);
+    // It stands for the Account of this name, and keys.rotations is that account's generation. The
+    // name is empty once the account was deleted.
+    bool account = false;
+    RAFTBUS_FIELDS(Holder, name, keys, grant, expires, standing, changed, account);
+    // Nodes of all versions must encode a keyring without accounts alike.
+    std::size_t fields_in_use() const { return account ? 7 : 6; }
 };
 
 // A name, and which of its keys it used.
 struct Caller {
     std::uint32_t holder = 0;     // its place in the keyring, from 1; 0: it has no name
     std::uint32_t rotations = 0;  // when that key was the current one
+    // What a caller without a name is.
+    enum class Kind : std::uint8_t {
+        other,      // It has an unknown key, or it came by a port that trusts all its clients.
+        guest,      // It has no credential, and is served only while no login is required.
+        bad_token,  // Its token is invalid.
+        node,       // The request is the node's own.
+    };
+    Kind kind = Kind::other;
     explicit operator bool() const { return holder != 0; }
-    RAFTBUS_STATE(holder, rotations);
+    bool is_guest() const { return kind == Kind::guest; }
+    RAFTBUS_STATE(holder, rotations, kind);
 };
 
 enum class Action : std::uint8_t {
@@ -46,6 +63,7 @@ enum class Action : std::uint8_t {
     // Nodes propose these two, from their key files:
     found,    // the first admin, unless there is a keyring; the keys of nodes, if they are newer
     endorse,  // a key that becomes an admin's once a majority of the voters has endorsed it
+    account,  // KeyChange::account describes the change.
 };
 std::string_view to_string(Action action);
 
@@ -57,7 +75,9 @@ struct KeyChange {
     std::optional<std::uint64_t> life_ms;  // add, grant, rotate; 0: for ever; nullopt: unchanged
     std::uint64_t grace_ms = 0;            // rotate: how long the old key is still honoured
     NodeKeys nodes;                        // found
-    RAFTBUS_FIELDS(KeyChange, action, name, key, grant, life_ms, grace_ms, nodes);
+    AccountChange account = {};
+    RAFTBUS_FIELDS(KeyChange, action, name, key, grant, life_ms, grace_ms, nodes, account);
+    std::size_t fields_in_use() const { return action == Action::account ? 8 : 7; }
 };
 
 // What is wrong with the change in any keyring; empty: nothing.
@@ -94,10 +114,15 @@ public:
 
     static Result<Keyring> decode(std::string_view bytes);
     std::string encode() const;
+    // Returns a keyring that has only these accounts, as if the entry `changed` had created them.
+    static Result<Keyring> of(Accounts accounts, LogIndex changed);
 
     // The index of the last change; 0: the cluster has no keyring.
     LogIndex changed() const { return content_.changed; }
     const std::vector<Holder>& holders() const { return content_.holders; }
+    const Accounts& accounts() const { return content_.accounts; }
+    // Returns false while no key file has founded the keyring, which may have accounts already.
+    bool has_keys() const { return !by_key_.empty(); }
     const NodeKeys& nodes() const { return content_.nodes; }
     // Keys that became admins' by endorsement, oldest first.
     const std::vector<std::string>& recovered() const { return content_.recovered; }
@@ -105,6 +130,11 @@ public:
     // False if the key, or the name, is unknown.
     Caller by_key(std::string_view key) const;
     Caller by_name(std::string_view name, std::uint32_t rotations = 0) const;
+    // These two methods return the user that a certificate, or a token, stands for.
+    Caller by_certificate(std::string_view common_name) const;
+    Caller by_login(const Login& login) const;
+    // The caller must have a name. The result is valid until the keyring changes.
+    Needs needs(Caller caller) const;
     const Holder& holder(Caller caller) const { return holders().at(caller.holder - 1); }
     // Why the caller may do nothing at that time, and the next step; empty: it is honoured.
     std::string refusal(Caller caller, WallTime now) const;
@@ -121,7 +151,9 @@ public:
     };
     // False: it was so already. After an error nothing has changed.
     Result<bool> apply(const KeyChange& change, const Occasion& occasion);
-    // The cluster was recovered from one survivor.
+    // After a rejection, or if the change had no effect, changed() stays as it was.
+    std::optional<Rejection> apply(const AccountChange& change, const Occasion& occasion);
+    // The cluster was recovered from one survivor. Accounts stay active, but their tokens end.
     void suspend_all_but_admins(LogIndex index);
 
 private:
@@ -132,7 +164,10 @@ private:
         std::vector<NodeKey> endorsements;   // at most one of each node
         std::vector<std::string> recovered;  // endorsed keys that have become admins'
         std::vector<std::string> retired;    // earlier keys of admins, which key files may name
-        RAFTBUS_FIELDS(Content, changed, holders, nodes, endorsements, recovered, retired);
+        Accounts accounts;
+        RAFTBUS_FIELDS(Content, changed, holders, nodes, endorsements, recovered, retired,
+                       accounts);
+        std::size_t fields_in_use() const { return accounts == Accounts() ? 6 : 7; }
     };
 
     Status change(Content& next, const KeyChange& change, const Occasion& occasion) const;
@@ -140,6 +175,9 @@ private:
     Status change_node(NodeKeys& next, const KeyChange& change, const Occasion& occasion) const;
     void endorse(Content& next, const KeyChange& change, const Occasion& occasion) const;
     Status give_key(PublicKeys& keys, const KeyChange& change, WallTime now) const;
+    std::string unused_name(std::string name) const;
+    static void give_places_to_accounts(Content& next);
+    void commit(Content next, LogIndex index);
     void take(Content content);
 
     Content content_;

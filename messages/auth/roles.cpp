@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <array>
-#include <functional>
 
 #include "messages/protocol/protocol.hpp"
 
@@ -16,17 +15,6 @@ const std::string* prefix_of(std::string_view key, const std::vector<std::string
     for (const std::string& prefix : prefixes)
         if (key.starts_with(prefix)) return &prefix;
     return nullptr;
-}
-
-// Hops from the end of one prefix to the end of the next.
-template <class PrefixOf>
-bool covered(std::string_view start, std::optional<std::string_view> end, PrefixOf prefix_of_key) {
-    for (std::optional<std::string> at(start); at && (!end || at->compare(*end) < 0);) {
-        const std::string* const prefix = prefix_of_key(*at);
-        if (prefix == nullptr) return false;
-        at = client::end_of_prefix(*prefix);
-    }
-    return true;
 }
 
 }  // namespace
@@ -48,46 +36,85 @@ Needs& Needs::role(Role least) {
 
 Needs& Needs::write(std::string_view key) {
     role(Role::app);
-    if (!decided() && !prefix_of(key, grant_.write)) missing_ = "write " + client::printable(key);
+    if (!decided() && !permits(Access::write, key)) missing_ = "write " + client::printable(key);
     return *this;
 }
 
 Needs& Needs::read(std::string_view key) {
-    if (!decided() && !readable_prefix_of(key)) missing_ = "read " + client::printable(key);
+    if (!decided() && !permits(Access::read, key)) missing_ = "read " + client::printable(key);
     return *this;
 }
 
 Needs& Needs::read_prefix(std::string_view prefix) {
-    const auto readable = std::bind_front(&Needs::readable_prefix_of, this);
-    if (!decided() && !covered(prefix, client::end_of_prefix(prefix), readable))
+    if (!decided() && !permits(Access::read, prefix, client::end_of_prefix(prefix)))
         missing_ = "read " + client::printable(prefix) + "*";
     return *this;
 }
 
 Needs& Needs::read_range(std::string_view start, std::optional<std::string_view> end) {
-    if (!decided() && !covered(start, end, std::bind_front(&Needs::readable_prefix_of, this)))
+    if (!decided() && !permits(Access::read, start, end))
         missing_ = "read " + client::printable(start) + ".." + client::printable(end.value_or(""));
     return *this;
 }
 
 Needs& Needs::write_range(std::string_view start, std::optional<std::string_view> end) {
     role(Role::app);
-    const auto writable = [&](std::string_view key) { return prefix_of(key, grant_.write); };
-    if (!decided() && !covered(start, end, writable))
+    if (!decided() && !permits(Access::write, start, end))
         missing_ = "write " + client::printable(start) + ".." + client::printable(end.value_or(""));
     return *this;
 }
 
-const std::string* Needs::readable_prefix_of(std::string_view key) const {
-    const std::string* const prefix = prefix_of(key, grant_.read);
-    return prefix ? prefix : prefix_of(key, grant_.write);
+Needs& Needs::read_as_much_as(const Needs& other) {
+    for (const auto* prefixes : {&other.grant_.read, &other.grant_.write})
+        for (const std::string& prefix : *prefixes) read_prefix(prefix);
+    if (other.user_ == nullptr) return role(other.grant_.role);
+    for (const std::string& name : other.user_->roles) {
+        const NamedRole* const before = other.accounts_->role(name);
+        const NamedRole* const now =
+            user_ && user_->has_role(name) ? accounts_->role(name) : nullptr;
+        if (before == nullptr || (now != nullptr && *now == *before)) continue;
+        for (const Permission& permission : before->permissions)
+            if (permission.allows(Access::read)) read_range(permission.key, permission.end());
+    }
+    return role(other.grant_.role);
 }
 
-bool shows_as_much(const Grant& now, const Grant& before) {
-    Needs needs(now);
-    for (const auto* prefixes : {&before.read, &before.write})
-        for (const std::string& prefix : *prefixes) needs.read_prefix(prefix);
-    return needs.role(before.role).met();
+const std::string* Needs::prefix_with(Access access, std::string_view key) const {
+    const std::string* const prefix =
+        access == Access::read ? prefix_of(key, grant_.read) : nullptr;
+    return prefix != nullptr ? prefix : prefix_of(key, grant_.write);
+}
+
+const Permission* Needs::permission_with(Access access, std::string_view key) const {
+    for (const std::string& name : user_->roles) {
+        const NamedRole* const named = accounts_->role(name);
+        if (named == nullptr) continue;
+        for (const Permission& permission : named->permissions)
+            if (permission.allows(access) && permission.contains(key)) return &permission;
+    }
+    return nullptr;
+}
+
+bool Needs::permits(Access access, std::string_view key) const {
+    return user_ != nullptr ? permission_with(access, key) != nullptr
+                            : prefix_with(access, key) != nullptr;
+}
+
+// Hops from the end of one prefix or permission to the end of the next.
+bool Needs::permits(Access access, std::string_view start,
+                    std::optional<std::string_view> end) const {
+    for (std::optional<std::string> at(start); at && (!end || at->compare(*end) < 0);) {
+        if (user_ != nullptr) {
+            const Permission* const permission = permission_with(access, *at);
+            if (permission == nullptr) return false;
+            at = permission->end();
+        } else {
+            const std::string* const prefix = prefix_with(access, *at);
+            if (prefix == nullptr) return false;
+            at = client::end_of_prefix(*prefix);
+        }
+    }
+    return true;
 }
 
 }  // namespace raftbus::auth

@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "messages/auth/accounts.hpp"
 #include "messages/fields.hpp"
 
 namespace raftbus::auth {
@@ -43,6 +44,9 @@ struct Grant {
 class Needs {
 public:
     explicit Needs(const Grant& grant) : grant_(grant) {}
+    // The permissions of the user's named roles take the place of the grant's prefixes.
+    Needs(const Grant& grant, const Accounts& accounts, const Account& user)
+        : grant_(grant), accounts_(&accounts), user_(&user) {}
 
     Needs& role(Role least);
     Needs& write(std::string_view key);
@@ -51,6 +55,8 @@ public:
     // `end` is exclusive; nullopt: to the last key. Adjacent prefixes may cover a range together.
     Needs& read_range(std::string_view start, std::optional<std::string_view> end);
     Needs& write_range(std::string_view start, std::optional<std::string_view> end);
+    // Adds all that another user, or an earlier version of this one, may read.
+    Needs& read_as_much_as(const Needs& other);
     // For what shows all keys at once: the log, backups, the audit, traces, digests.
     Needs& inspect() { return role(Role::operator_).read_prefix({}); }
 
@@ -59,14 +65,17 @@ public:
     bool met() const { return missing_.empty(); }
 
 private:
-    const std::string* readable_prefix_of(std::string_view key) const;
+    // These two methods return null if nothing permits that access to the key.
+    const std::string* prefix_with(Access access, std::string_view key) const;
+    const Permission* permission_with(Access access, std::string_view key) const;
+    bool permits(Access access, std::string_view key) const;
+    bool permits(Access access, std::string_view start, std::optional<std::string_view> end) const;
     bool decided() const { return !met() || grant_.role == Role::admin; }
 
     const Grant& grant_;
+    const Accounts* accounts_ = nullptr;  // These two are null for a native user.
+    const Account* user_ = nullptr;
     std::string missing_;
 };
-
-// True if `now` lets a name see all that `before` did.
-bool shows_as_much(const Grant& now, const Grant& before);
 
 }  // namespace raftbus::auth

@@ -56,7 +56,9 @@ struct ClientFrame {
     SharedBytes route;
     std::optional<SharedBytes> body;  // nullopt: `fault` says why
     ClientFault fault = ClientFault::none;
-    SharedBytes public_key = {};  // that its sender has proved; empty: it came by a plain port
+    // The key that its sender has proved, or a credential (messages/auth/credential.hpp). It is
+    // empty if the request came by a plain port.
+    SharedBytes public_key = {};
     RAFTBUS_FIELDS(ClientFrame, route, body, fault, public_key);
 };
 // bus -> gateway: the requests that arrived since the last message.

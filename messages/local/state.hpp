@@ -11,6 +11,7 @@
 
 #include "messages/bytes.hpp"
 #include "messages/fields.hpp"
+#include "messages/incident.hpp"
 #include "messages/local/reads.hpp"
 #include "messages/raft/batch.hpp"
 #include "messages/types.hpp"
@@ -77,7 +78,8 @@ struct Denied {
 // The keyring cannot be changed in that way. Nothing was done.
 struct Rejected {
     SharedBytes why;
-    RAFTBUS_FIELDS(Rejected, why);
+    Incident::Reason reason = Incident::Reason::none;
+    RAFTBUS_FIELDS(Rejected, why, reason);
 };
 // Why a valid write cannot be carried out. Sessions store these numbers, so new ones come last.
 enum class Obstacle : std::uint8_t {

@@ -67,6 +67,7 @@ struct BackupReply {
 
 struct KeysReply {
     const auth::Keyring& keyring;
+    std::string_view name = {};  // See Keys::name.
 };
 struct AuditReply {
     const AuditRead& page;

@@ -87,6 +87,8 @@ public:
 
     auth::KeyChange key_change() {
         using auth::Action;
+        if (const auto wanted = auth::account_action_from(fields_.text(Field::action).value_or("")))
+            return {.action = Action::account, .account = account_change(*wanted)};
         auth::KeyChange change{.action = action()};
         change.name = fields_.text(Field::name).value_or("");
         change.key = fields_.text(Field::public_key).value_or("");
@@ -383,9 +385,22 @@ private:
 
     // ---- administration
 
-    ChangeKey read(As<ChangeKey>) {
-        key_change();  // only to validate it
-        return {body_};
+    Keys read(As<Keys>) { return {fields_.text(Field::name).value_or("")}; }
+    ChangeKey read(As<ChangeKey>) { return {body_, key_change().action == auth::Action::account}; }
+    auth::AccountChange account_change(auth::AccountAction wanted) {
+        auth::AccountChange change{.action = wanted};
+        change.user = fields_.text(Field::name).value_or("");
+        change.role = fields_.text(Field::role).value_or("");
+        change.password_hash = fields_.text(Field::password_hash).value_or("");
+        change.permission.key = fields_.bytes(Field::key, limits_.key_bytes_max).value_or("");
+        change.permission.range_end = fields_.bytes(Field::end, limits_.key_bytes_max).value_or("");
+        const auto access = auth::access_from(fields_.text(Field::access).value_or("read"));
+        if (!access) bad("field 'access' must be 'read', 'write' or 'readwrite'");
+        change.permission.access = access.value_or(auth::Access::read);
+        change.signer.key = fields_.text(Field::public_key).value_or("");
+        if (wanted == auth::AccountAction::sign) change.signer.node = node_id(number(Field::node));
+        if (std::string fault = auth::fault_in(change); !fault.empty()) bad(std::move(fault));
+        return change;
     }
     auth::Action action() {
         using enum auth::Action;

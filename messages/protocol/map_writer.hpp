@@ -215,8 +215,9 @@ public:
         MapWriter(sink_.flushed()).field("node", node.node).fields_of(node.keys);
     }
     void write(const auth::Holder& holder) {
-        MapWriter(sink_.flushed())
-            .field("name", std::string_view(holder.name))
+        MapWriter map(sink_.flushed());
+        if (holder.account) map.field("account", true);
+        map.field("name", std::string_view(holder.name))
             .field("standing", to_string(holder.standing))
             .field("role", to_string(holder.grant.role))
             .field("read", Prefixes{holder.grant.read})
@@ -226,6 +227,29 @@ public:
             .field("expires_at_ms", Milliseconds{holder.expires})
             .field("revision", holder.changed)
             .fields_of(holder.keys);
+    }
+    void write(const auth::Account& user) {
+        MapWriter(sink_.flushed())
+            .field("name", std::string_view(user.name))
+            .field("password_hash", std::string_view(user.password_hash))
+            .field("roles", Prefixes{user.roles})
+            .field("generation", std::uint64_t{user.generation});
+    }
+    void write(const auth::NamedRole& role) {
+        MapWriter(sink_.flushed())
+            .field("name", std::string_view(role.name))
+            .field("permissions", role.permissions);
+    }
+    void write(const auth::Permission& permission) {
+        MapWriter(sink_.flushed())
+            .field("key", Binary{permission.key})
+            .field("end", Binary{permission.range_end})
+            .field("access", to_string(permission.access));
+    }
+    void write(const auth::Signer& signer) {
+        MapWriter(sink_.flushed())
+            .field("node", signer.node)
+            .field("public_key", std::string_view(signer.key));
     }
     void write(const AuditRecord& record) {
         MapWriter(sink_.flushed())

@@ -40,6 +40,8 @@ std::optional<KeyUse> keys_of(const T& operation) {
     constexpr bool writes = kInfo<T>.kind == OpKind::write;
     if constexpr (std::is_same_v<T, Watch>) {
         return use_of(operation);
+    } else if constexpr (requires { operation.previous; }) {
+        return KeyUse{KeyUse::Extent::key, operation.key, {}, writes, operation.previous};
     } else if constexpr (requires { operation.key; }) {
         if (!writes && operation.key.empty()) return std::nullopt;  // The key is a filter.
         return KeyUse{KeyUse::Extent::key, operation.key, {}, writes};

@@ -41,7 +41,7 @@ RAFTBUS_REQUEST_FIELDS(op, id, timeout_ms, trace, session, seq, key, value, if_r
                        max_revision, only, after, keys_max, bytes_max, no_end, left_ms, owner,
                        skip_only, with_ttl, keep_ttl, with_version, keep_value, existing, whole,
                        lease_id, all_ids, with_progress, revision, compare, is, to, sort, new_term,
-                       schedule, epoch, peer_urls, client_urls);
+                       schedule, epoch, peer_urls, client_urls, password_hash, access);
 #undef RAFTBUS_REQUEST_FIELDS
 
 enum class Consistency : std::uint8_t { linearizable, lease, local };
@@ -79,6 +79,7 @@ struct KeyUse {
     std::string_view key;                      // The key, the prefix, or the start of the range.
     std::optional<std::string_view> end = {};  // A range without an end includes the last key.
     bool writes = false;
+    bool returns_previous = false;  // The write also reads the key.
 
     bool same_keys_as(const KeyUse& other) const {
         return extent == other.extent && key == other.key && end == other.end;
@@ -354,10 +355,15 @@ struct Incarnate {
     }
 };
 
-struct Keys {};
+struct Keys {
+    std::string_view
+        name;  // The reply has only the account of this name; empty: it has everything.
+};
 // A valid change of the keyring, which read_change() takes apart.
 struct ChangeKey {
     std::string_view map;  // the request
+    bool of_account = false;
+    std::uint32_t min_version() const { return of_account ? kKnowsAccounts : 0; }
 };
 struct Audit {
     LogIndex from;

@@ -157,11 +157,19 @@ void append_reply(std::string& out, const ReplyHead& head, const BackupReply& re
 }
 
 void append_reply(std::string& out, const ReplyHead& head, const KeysReply& reply) {
-    MapWriter(out, head)
-        .field("revision", reply.keyring.changed())
-        .field("names", reply.keyring.holders())
-        .field("nodes", reply.keyring.nodes().nodes)
-        .field("serial", reply.keyring.nodes().serial);
+    const auth::Accounts& accounts = reply.keyring.accounts();
+    MapWriter map(out, head);
+    map.field("revision", reply.keyring.changed());
+    if (reply.name.empty())
+        map.field("names", reply.keyring.holders())
+            .field("nodes", reply.keyring.nodes().nodes)
+            .field("serial", reply.keyring.nodes().serial);
+    if (accounts == auth::Accounts()) return;
+    map.field("login_required", accounts.required).field("signers", accounts.signers);
+    if (reply.name.empty())
+        map.field("accounts", accounts.users).field("roles", accounts.roles);
+    else if (const auth::Account* const user = accounts.user(reply.name))
+        map.field("accounts", std::vector{*user});
 }
 
 void append_reply(std::string& out, const ReplyHead& head, const AuditReply& reply) {

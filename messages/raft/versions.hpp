@@ -71,6 +71,9 @@ inline constexpr std::uint32_t kKnowsLeaseBeforeKey = 12;
 inline constexpr std::uint32_t kKnowsMemberLabels = 12;
 // From this version on, the setting txn-parts-max admits transactions of more than 1,024 parts.
 inline constexpr std::uint32_t kKnowsLargeTransactions = 12;
+// From this version on, the keyring may have users with passwords, and commands state whether a
+// client without a credential has sent them (messages/auth/accounts.hpp).
+inline constexpr std::uint32_t kKnowsAccounts = 12;
 
 // "1", or "1..2".
 inline std::string to_text(const Versions& versions) {

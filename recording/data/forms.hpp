@@ -28,20 +28,20 @@ RAFTBUS_PARTS(auth::Founding, admin, nodes, endorsed);
 RAFTBUS_PARTS(StreamLimits, client_messages_max, client_bytes_max, bytes_max, patience);
 RAFTBUS_PARTS(HistoryLimits, time_ms, revisions, bytes);
 RAFTBUS_PARTS(GatewayOptions, cluster, version, versions, client, trace, moved, life, leases, keys,
-              security, key_bytes_max, value_bytes_max, requests_max, requests_per_client_max,
-              bytes_max, unread_bytes_max, unread_bytes_per_client_max, batch_bytes_max,
-              scan_items_max, scan_bytes_max, session_patience, session_life_ms, watches_max,
-              watches_per_client_max, watch_bytes_max, watch_id_bytes_max, proxied_silence_max,
-              proxied_silence_scarce, watch_leaderless_max, streams, pieces, timeout_default,
-              timeout_max, history, collect_rate, catches_up, key_versions, etcd, page,
-              common_options, txn_parts_max);
+              open_ports, security, key_bytes_max, value_bytes_max, requests_max,
+              requests_per_client_max, bytes_max, unread_bytes_max, unread_bytes_per_client_max,
+              batch_bytes_max, scan_items_max, scan_bytes_max, session_patience, session_life_ms,
+              watches_max, watches_per_client_max, watch_bytes_max, watch_id_bytes_max,
+              proxied_silence_max, proxied_silence_scarce, watch_leaderless_max, streams, pieces,
+              timeout_default, timeout_max, history, collect_rate, catches_up, key_versions, etcd,
+              page, common_options, txn_parts_max);
 
 RAFTBUS_PARTS(client::Limits, key_bytes_max, value_bytes_max, leases, key_versions, txn_parts_max);
 RAFTBUS_PARTS(client::Failure, code, message, current, unknown, first, told, seq, incarnation,
               needs, time, reason);
 RAFTBUS_PARTS(client::LogEntry, index, term, leader, kind, key, value, steps);
 RAFTBUS_PARTS(client::LogStep, branch, kind, keys);
-RAFTBUS_PARTS(client::KeyUse, extent, key, end, writes);
+RAFTBUS_PARTS(client::KeyUse, extent, key, end, writes, returns_previous);
 
 RAFTBUS_PARTS(OutcomeNoteLimits, page_bytes, bytes_max, inline_bytes_max, appended_bytes_max);
 RAFTBUS_PARTS(CommandLimits, leases_max, quotas_max, lease_expiry_max, portion_before_commands,

@@ -10,6 +10,7 @@ from cluster import NEWEST, PATIENCE, Cluster, eventually
 
 SETTINGS = {"history-bytes": 1 << 30, "value-bytes-max": 1536 << 10, "key-versions": 1}
 BYTE_FIELDS = {"key", "value", "range_end", "name", "keys"}
+DENIED_WATCH = "rpc error: code = PermissionDenied desc = etcdserver: permission denied"
 
 
 def configure(cluster):

@@ -7,7 +7,7 @@ import time
 import unittest
 
 from cluster import PATIENCE, Cluster, eventually
-from etcd_port import JsonClient, configure, etcdctl
+from etcd_port import DENIED_WATCH, JsonClient, configure, etcdctl
 from metrics_test import figure, get, with_http
 from secure import SecureCluster
 
@@ -45,7 +45,7 @@ class Tls(unittest.TestCase):
                               ("kv/compaction", {"revision": 1})):
             self.assertEqual(client.ask(path, **request).get("code"), 7, path)
         refusal = next(self.connect("shop").stream("watch", {"create_request": hidden}))
-        self.assertEqual(refusal["cancel_reason"], "etcdserver: permission denied")
+        self.assertEqual(refusal["cancel_reason"], DENIED_WATCH)
         self.cluster.cli("keys", "revoke", "shop")
         self.assertEqual(client.ask("kv/range", key="shop/a").get("code"), 7)
 
@@ -67,7 +67,7 @@ class Tls(unittest.TestCase):
         revision = self.connect("admin").put("shop/a")
         self.assertEqual(next(responses)["events"][0]["kv"]["mod_revision"], revision)
         self.cluster.cli("keys", "revoke", "shop")
-        self.assertEqual(next(responses)["cancel_reason"], "etcdserver: permission denied")
+        self.assertEqual(next(responses)["cancel_reason"], DENIED_WATCH)
 
     def test_a_node_that_starts_with_an_expired_certificate_says_so(self):
         self.issue("brief", "--host", "127.0.0.1", "--expires", "1s")

@@ -20,11 +20,12 @@ constexpr std::uint64_t kSecondsPerLine = 60;
 
 }  // namespace
 
-GatewayAccess::GatewayAccess(Context& context, const auth::Founding& founding,
+GatewayAccess::GatewayAccess(Context& context, const GatewayOptions& options,
                              const client::Limits& limits, InFlight& in_flight, Replies& replies,
                              GatewayWatches& watches, TimerId confirm)
-    : keys(context, founding),
+    : keys(context, options.keys),
       context_(context),
+      open_ports_(options.open_ports),
       limits_(limits),
       in_flight_(in_flight),
       replies_(replies),
@@ -35,23 +36,45 @@ GatewayAccess::GatewayAccess(Context& context, const auth::Founding& founding,
         [this](auth::Caller caller) { return std::string_view(holder(caller).name); });
 }
 
-auth::Caller GatewayAccess::pass(const Arrival& arrival) {
-    const auth::Caller caller = keys.keyring().by_key(arrival.frame.public_key.view());
+// While no login is required, tokens are ignored, and so are certificates on a node without keys.
+auth::Caller GatewayAccess::identify(std::string_view credential) const {
+    using Kind = auth::Caller::Kind;
+    if (credential.empty()) return {.kind = Kind::guest};
+    if (credential == auth::kNodeCredential) return {.kind = Kind::node};
+    const auto client = auth::read_client_credential(credential);
+    if (!client) return keys.keyring().by_key(credential);
+    if (client->login && keys.login_required()) return keys.keyring().by_login(*client->login);
+    if (client->common_name.empty() || !keys.in_force()) return {.kind = Kind::guest};
+    return keys.keyring().by_certificate(client->common_name);
+}
+
+// Even if a login is required, a guest may ask what every user may ask about the node.
+bool GatewayAccess::admits_guest(const client::Operation& operation) const {
+    const client::OpInfo& info = info_of(client::op_of(operation));
+    return !keys.login_required() ||
+           (info.role == auth::Role::watcher && info.certainty == auth::Certainty::none);
+}
+
+std::optional<auth::Caller> GatewayAccess::pass(const Arrival& arrival) {
+    const auth::Caller caller = identify(arrival.frame.public_key.view());
+    const auto* request = std::get_if<client::Request>(&arrival.decoded.outcome);
+    if (caller.kind == auth::Caller::Kind::node) return caller;
+    if (caller.is_guest() && (request == nullptr || admits_guest(request->operation)))
+        return caller;
     if (!honours(caller)) {
         turn_away(arrival, caller);
-        return {};
+        return std::nullopt;
     }
-    const auto* request = std::get_if<client::Request>(&arrival.decoded.outcome);
     // A CANCEL only frees resources, so no limit refuses it.
     const bool cancels = request && std::holds_alternative<client::Cancel>(request->operation);
     const bool unlimited = arrival.released || cancels;
     if (const auto why = unlimited ? std::nullopt : over_limit(caller, arrival.frame)) {
         refuse(arrival, {ErrorCode::busy, *why});
-        return {};
+        return std::nullopt;
     }
     if (request == nullptr) return caller;  // to be told what is wrong with it
 
-    auth::Needs needs(holder(caller).grant);
+    auth::Needs needs = keys.keyring().needs(caller);
     const auth::Certainty certainty = auth::gate(request->operation, limits_, needs);
     const bool passes_its_watch = cancels && account(caller).held > 0;
     if (!arrival.released && (!needs.met() || !sure_enough(certainty) || passes_its_watch))
@@ -60,7 +83,48 @@ auth::Caller GatewayAccess::pass(const Arrival& arrival) {
         refuse(arrival, unauthorized(caller, needs.missing()));
     else
         return caller;
-    return {};
+    return std::nullopt;
+}
+
+std::optional<Failure> GatewayAccess::recheck(auth::Caller caller,
+                                              const client::Operation& operation) {
+    if (caller.is_guest() && !admits_guest(operation)) return unauthorized(caller, {});
+    if (!caller) return std::nullopt;
+    if (!honours(caller)) return unauthorized(caller, {});
+    auth::Needs needs = keys.keyring().needs(caller);
+    auth::gate(operation, limits_, needs);
+    if (needs.met()) return std::nullopt;
+    return unauthorized(caller, needs.missing());
+}
+
+// A client without a credential passes no gate, and may do everything except manage the users of a
+// node with keys.
+std::optional<Failure> GatewayAccess::refusal_to_list(auth::Caller caller) {
+    if (caller || caller.kind == auth::Caller::Kind::node) return std::nullopt;
+    const bool of_accounts = caller.is_guest() || keys.keyring().accounts() != auth::Accounts();
+    if (!keys.has_file() && of_accounts) return std::nullopt;
+    return needs_credential();
+}
+
+std::optional<Failure> GatewayAccess::refusal_to_change(auth::Caller caller,
+                                                        const auth::KeyChange& change) {
+    const bool of_account = change.action == auth::Action::account;
+    if (!of_account && !keys.has_file()) return needs_credential();
+    const bool trusted =
+        of_account && (!keys.has_file() || caller.kind == auth::Caller::Kind::node);
+    if (!caller && !trusted) return needs_credential();
+    if (of_account && change.account.action == auth::AccountAction::enable && open_ports_)
+        return Failure{ErrorCode::unsupported,
+                       "this node's native TCP ports would bypass the passwords: start the nodes "
+                       "with raftbus etcd, or with --keys"};
+    return std::nullopt;
+}
+
+Failure GatewayAccess::needs_credential() {
+    if (keys.has_file()) return unauthorized({}, "role admin");
+    return {ErrorCode::unsupported,
+            "this node runs without authentication: create key files with raftbus keys init "
+            "(docs/operations/security.md)"};
 }
 
 bool GatewayAccess::sure_enough(auth::Certainty certainty) const {
@@ -116,27 +180,31 @@ void GatewayAccess::on(const KeyringChanged& changed) {
     const auth::Keyring before = keys.on(changed);
     for (const RequestKey key : in_flight_.all()) {
         const InFlightRequest& request = *in_flight_.find(key);
-        const auth::Caller caller = request.caller;
         const bool reads = is_read(request.op) ||
                            (info_of(request.op).has(client::kLong) && !is_write(request.op));
-        if (!caller || !reads || holder(caller) == before.holder(caller)) continue;
-        if (!honours(caller))
-            replies_.give(key, unauthorized(caller, {}));
-        else if (!auth::shows_as_much(holder(caller).grant, before.holder(caller).grant))
-            replies_.give(key,
-                          Failure{ErrorCode::busy,
-                                  "the user's permissions have just changed: retry the request"});
+        if (!reads) continue;
+        if (const auto failure = after_change(request.caller, before)) replies_.give(key, *failure);
     }
+    start();
     check_watches();
-    watches_.end_if([&](const GatewayWatches::Named& watch) -> std::optional<Failure> {
-        auth::Needs needs(holder(watch.caller).grant);
-        auth::gate(watch.asked, limits_, needs);
-        if (needs.met()) return std::nullopt;
-        return unauthorized(watch.caller, needs.missing());
-    });
+    if (keys.in_force())
+        watches_.end_if(
+            [&](const GatewayWatches::Named& watch) { return recheck(watch.caller, watch.asked); });
+}
+
+std::optional<Failure> GatewayAccess::after_change(auth::Caller caller,
+                                                   const auth::Keyring& before) {
+    if (caller.is_guest() && !honours(caller)) return unauthorized(caller, {});
+    if (!caller || (!holder(caller).account && holder(caller) == before.holder(caller)))
+        return std::nullopt;
+    if (!honours(caller)) return unauthorized(caller, {});
+    if (keys.keyring().needs(caller).read_as_much_as(before.needs(caller)).met())
+        return std::nullopt;
+    return Failure{ErrorCode::busy, "the user's permissions have just changed: retry the request"};
 }
 
 void GatewayAccess::check_watches() {
+    if (!keys.in_force()) return;
     const bool recent = keys.recent();
     watches_.end_if([&](const GatewayWatches::Named& watch) -> std::optional<Failure> {
         if (!honours(watch.caller)) {
@@ -144,7 +212,8 @@ void GatewayAccess::check_watches() {
             failure.told = watch.told;  // The client may resume the watch with another key.
             return failure;
         }
-        if (!recent) return watch_failures::over(watch_failures::kUnconfirmed, watch.told);
+        if (!recent && watch.caller)
+            return watch_failures::over(watch_failures::kUnconfirmed, watch.told);
         return std::nullopt;
     });
 }
@@ -210,8 +279,8 @@ void GatewayAccess::hold(const Arrival& arrival, auth::Caller caller, Moment dea
 }
 
 std::optional<GatewayAccess::Released> GatewayAccess::release() {
-    while (!held_.empty() &&
-           (keys.confirmed_since(held_.front().since) || !in_flight_.has(held_.front().key))) {
+    while (!held_.empty() && (!keys.in_force() || keys.confirmed_since(held_.front().since) ||
+                              !in_flight_.has(held_.front().key))) {
         Held first = std::move(held_.front());
         held_.pop_front();
         --account(first.caller).held;
@@ -247,6 +316,9 @@ Failure GatewayAccess::unauthorized(auth::Caller caller, std::string_view needs)
         failure.time = context_.wall_time();
         if (caller && holder(caller).expires && failure.time >= holder(caller).expires)
             failure.reason = Incident::Reason::key_expired;
+        if (caller.is_guest()) failure.reason = Incident::Reason::login_required;
+        if (caller.kind == auth::Caller::Kind::bad_token || (caller && holder(caller).account))
+            failure.reason = Incident::Reason::token_invalid;
     } else {
         failure.message = (caller ? holder(caller).name : "a client without a credential") +
                           " lacks the permission \"" + failure.needs + "\"";

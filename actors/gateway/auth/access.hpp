@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// access: decides about each request that comes with a key: it passes, is refused, or is held until
+// access: decides about each request that has a credential: it passes, is refused, or is held until
 // a majority has confirmed the keyring (docs/operations/security.md).
 //
 // A refusal is held, too, unless the name is revoked: this node may lag behind the entry that
@@ -9,6 +9,7 @@
 #pragma once
 
 #include "actors/gateway/auth/keys.hpp"
+#include "actors/gateway/options.hpp"
 #include "actors/gateway/requests/replies.hpp"
 #include "actors/timer.hpp"
 #include "messages/auth/budget.hpp"
@@ -21,13 +22,15 @@ class GatewayWatches;
 
 class GatewayAccess {
 public:
-    GatewayAccess(Context& context, const auth::Founding& founding, const client::Limits& limits,
+    GatewayAccess(Context& context, const GatewayOptions& options, const client::Limits& limits,
                   InFlight& in_flight, Replies& replies, GatewayWatches& watches, TimerId confirm);
 
     GatewayKeys keys;
 
-    // Starts to confirm the keyring periodically.
-    void start() { confirm_.start(Confirmations::kEvery); }
+    // Confirms the keyring periodically, for as long as it is in force.
+    void start() {
+        if (keys.in_force() && !confirm_.running()) confirm_.start(Confirmations::kEvery);
+    }
     // Returns true if the timer was this one's, and a confirmation has been requested.
     bool on_timer(TimerId id);
     // Installs a new keyring, and ends the reads and watches that it forbids.
@@ -46,8 +49,18 @@ public:
         Moment deadline;
         bool released = false;  // it was held, and the keyring is confirmed since
     };
-    // The caller, if the request passes. Otherwise it was answered, or is held.
-    auth::Caller pass(const Arrival& arrival);
+    // Returns false if the request came by a port that trusts all its clients.
+    bool concerns(const ClientFrame& frame) const {
+        return !frame.public_key.empty() || (open_ports_ && keys.login_required());
+    }
+    // Returns the caller if the request passes. Otherwise it was answered, or is held.
+    std::optional<auth::Caller> pass(const Arrival& arrival);
+    // Returns why a request that has passed, and has waited since, may no longer begin.
+    std::optional<client::Failure> recheck(auth::Caller caller, const client::Operation& operation);
+    // These two methods return why a caller that has passed may not read, or change, the keyring.
+    std::optional<client::Failure> refusal_to_list(auth::Caller caller);
+    std::optional<client::Failure> refusal_to_change(auth::Caller caller,
+                                                     const auth::KeyChange& change);
 
     struct Released {
         ClientFrame frame;
@@ -83,6 +96,10 @@ private:
     std::string refusal(auth::Caller caller) const {
         return keys.keyring().refusal(caller, context_.wall_time());
     }
+    auth::Caller identify(std::string_view credential) const;
+    bool admits_guest(const client::Operation& operation) const;
+    std::optional<client::Failure> after_change(auth::Caller caller, const auth::Keyring& before);
+    client::Failure needs_credential();
     bool sure_enough(auth::Certainty certainty) const;
     std::optional<std::string> over_limit(auth::Caller caller, const ClientFrame& frame);
     void charge(auth::Caller caller, std::uint64_t bytes);
@@ -92,6 +109,7 @@ private:
     Account& account(auth::Caller caller);
 
     Context& context_;
+    const bool open_ports_;  // See GatewayOptions::open_ports.
     const client::Limits& limits_;
     InFlight& in_flight_;
     Replies& replies_;

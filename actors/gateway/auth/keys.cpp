@@ -10,16 +10,22 @@ namespace {
 constexpr std::uint64_t kQuestionsFrom = std::uint64_t{1} << 63;
 constexpr std::uint64_t kTicksPerGossip = 10;
 
+Confirmations new_confirmations(Context& context) {
+    return Confirmations(ReadNumber(kQuestionsFrom + context.random(kQuestionsFrom / 2)));
+}
+
 }  // namespace
 
-GatewayKeys::GatewayKeys(Context& context, const auth::Founding& founding)
+GatewayKeys::GatewayKeys(Context& context, const std::optional<auth::Founding>& founding)
     : context_(context),
-      founding_(founding),
-      keyring_(auth::provisional_keyring(founding)),
-      confirmations_(ReadNumber(kQuestionsFrom + context.random(kQuestionsFrom / 2))) {}
+      has_file_(founding.has_value()),
+      founding_(founding.value_or(auth::Founding())),
+      keyring_(founding ? auth::provisional_keyring(*founding) : auth::Keyring()),
+      confirmations_(founding ? new_confirmations(context)
+                              : Confirmations(ReadNumber(kQuestionsFrom))) {}
 
 std::optional<auth::KeyChange> GatewayKeys::to_propose() const {
-    if (!leader_ || (founded() && !recent())) return std::nullopt;
+    if (!has_file_ || !leader_ || (founded() && !recent())) return std::nullopt;
     if (!founded() || founding_.nodes.serial > keyring_.nodes().serial)
         return auth::founding_change(founding_);
     const NodeId self = context_.self().node;
@@ -29,10 +35,18 @@ std::optional<auth::KeyChange> GatewayKeys::to_propose() const {
 }
 
 auth::Keyring GatewayKeys::on(const KeyringChanged& changed) {
+    const bool was_in_force = in_force();
     auth::Keyring before =
         std::exchange(keyring_, std::move(auth::Keyring::decode(changed.keyring.view()).value()));
-    if (keyring_.nodes().serial >= founding_.nodes.serial) founding_.nodes = keyring_.nodes();
+    if (!was_in_force && in_force()) {
+        confirmations_ = new_confirmations(context_);
+        ask();
+    }
     confirmations_.applied(changed.index);
+    if (!has_file_) return before;
+    // A cluster that has only accounts so far is about to be founded.
+    if (!keyring_.has_keys()) keyring_.apply(auth::founding_change(founding_), {}).value();
+    if (keyring_.nodes().serial >= founding_.nodes.serial) founding_.nodes = keyring_.nodes();
     tell_bus();
     for (std::size_t i = before.recovered().size();
          before.changed() && i < keyring_.recovered().size(); ++i)
@@ -44,7 +58,7 @@ auth::Keyring GatewayKeys::on(const KeyringChanged& changed) {
 }
 
 void GatewayKeys::on(const NodeKeys& nodes) {
-    if (nodes.serial <= founding_.nodes.serial || nodes.serial >= kIndexEnd) return;
+    if (!has_file_ || nodes.serial <= founding_.nodes.serial || nodes.serial >= kIndexEnd) return;
     founding_.nodes = nodes;
     tell_bus();
 }
@@ -82,7 +96,7 @@ void GatewayKeys::send_waiting() {
 }
 
 void GatewayKeys::ask() {
-    if (!leader_) return;
+    if (!leader_ || !in_force()) return;
     context_.send({leader_, ActorName::replicator}, ReadIndex{confirmations_.ask(context_.now())});
 }
 

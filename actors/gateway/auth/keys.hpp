@@ -17,7 +17,13 @@ namespace raftbus {
 
 class GatewayKeys {
 public:
-    GatewayKeys(Context& context, const auth::Founding& founding);
+    // `founding` is nullopt if the node has no key file.
+    GatewayKeys(Context& context, const std::optional<auth::Founding>& founding);
+
+    bool has_file() const { return has_file_; }
+    bool login_required() const { return keyring_.accounts().required; }
+    // While this is false, no request depends on the keyring, and nothing confirms it.
+    bool in_force() const { return has_file_ || login_required(); }
 
     // Until the state has a keyring, it is the one that this node would found.
     const auth::Keyring& keyring() const { return keyring_; }
@@ -49,6 +55,7 @@ private:
     void tell_bus();
 
     Context& context_;
+    const bool has_file_;
     auth::Founding founding_;  // with the newest keys of nodes
     auth::Keyring keyring_;
     Confirmations confirmations_;

@@ -427,7 +427,7 @@ void GatewayWatches::end_all(const client::Failure& failure) {
 void GatewayWatches::end_if(const std::function<std::optional<Failure>(const Named&)>& judge) {
     std::vector<std::pair<WatchNumber, Failure>> ending;
     for (const auto& [number, watched] : watches_) {
-        if (!watched.caller) continue;
+        if (!watched.caller && !watched.caller.is_guest()) continue;
         client::Watch asked{
             .key = watched.key.view(), .prefix = watched.prefix, .range = watched.range};
         if (watched.end) asked.end = watched.end->view();

@@ -64,7 +64,7 @@ template <class Accepts>
 
 std::uint32_t fields_of(const Command& command) {
     if (!command.traceparent.empty()) return kTraceparent + 1;
-    if (!command.author.name.empty()) return kTime + 1;
+    if (!command.author.name.empty() || command.author.is_guest()) return kTime + 1;
     if (command.value_crc) return kValueCrc + 1;
     if (command.seq) return kSeq + 1;
     if (command.ttl_ms) return kTtl + 1;
@@ -159,10 +159,10 @@ bool take_or_nil(MsgpackReader& in, std::optional<T>& value) {
     return field.kind == MsgpackKind::nil || get(field, value.emplace());
 }
 
-// The name is empty only if it has to be there for a later field.
+// The name is empty only for a guest, or if it has to be there for a later field.
 bool take(MsgpackReader& in, Author& author, bool needed) {
-    return take(in, author.name) && (!needed || !author.name.empty()) &&
-           take(in, author.rotations) && take(in, author.time_ms);
+    return take(in, author.name) && take(in, author.rotations) && take(in, author.time_ms) &&
+           (!needed || !author.name.empty() || author.is_guest());
 }
 
 // Takes a bin of less than 64 KiB off `rest`. False if `rest` does not begin with one.

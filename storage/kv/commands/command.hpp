@@ -80,6 +80,9 @@ struct Author {
     std::uint32_t rotations = 0;  // tells which of the name's keys it used
     std::uint64_t time_ms = 0;    // by the wall clock of the node that took the request
 
+    // Returns the author of a client that may write only while no login is required.
+    static Author guest() { return {.rotations = 1}; }
+    bool is_guest() const { return name.empty() && rotations != 0; }
     WallTime time() const { return WallTime(static_cast<std::int64_t>(time_ms) * 1000); }
     bool operator==(const Author&) const = default;
 };

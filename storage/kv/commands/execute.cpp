@@ -416,16 +416,21 @@ private:
 
     CommandOutcome change_keys(const Command& command, std::uint64_t index) {
         const auto configuration = decode_configuration(parts_.progress.configuration.body.view());
-        const Result<bool> changed =
-            parts_.keyring.apply(auth::decode_change(command.value).value(),
-                                 {LogIndex(index), command.author.time(), caller_,
-                                  configuration ? configuration->voters() : std::vector<NodeId>()});
+        const auth::KeyChange change = auth::decode_change(command.value).value();
+        const auth::Keyring::Occasion occasion{
+            LogIndex(index), command.author.time(), caller_,
+            configuration ? configuration->voters() : std::vector<NodeId>()};
+        std::optional<auth::Rejection> rejection;
+        if (change.action == auth::Action::account)
+            rejection = parts_.keyring.apply(change.account, occasion);
+        else if (const Result<bool> done = parts_.keyring.apply(change, occasion); !done)
+            rejection = {.message = done.error().message};
         digest(crc32c(parts_.keyring.encode()));
-        if (changed && *changed)
+        if (parts_.keyring.changed() == occasion.index)
             keys_.tell_keyring_change();
         else
             parts_.outcome_notes.add_nothing(index);
-        if (!changed) return Rejected{SharedBytes::copy(changed.error().message)};
+        if (rejection) return Rejected{SharedBytes::copy(rejection->message), rejection->reason};
         return Written{index, false};
     }
 

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "storage/kv/commands/permission.hpp"
 
+#include <algorithm>
+#include <set>
+
 #include "messages/auth/gate.hpp"
 #include "storage/kv/commands/leased_sessions.hpp"
 #include "storage/kv/commands/transaction.hpp"
@@ -10,6 +13,7 @@ namespace {
 
 auth::Needs& add_needs(const TransactionStep& step, auth::Needs& needs) {
     if (step.kind == StepKind::nested) return needs;
+    if (step.previous) needs.write(step.key).read(step.key);
     if (!step.on_range()) return step.reads() ? needs.read(step.key) : needs.write(step.key);
     return step.reads() ? needs.read_range(step.key, step.end)
                         : needs.write_range(step.key, step.end);
@@ -60,20 +64,42 @@ bool uses_foreign_lease(const Command& command, std::uint32_t user, const Leases
            std::ranges::any_of(transaction.otherwise, foreign, &TransactionStep::lease);
 }
 
+// Like etcd's users, an account may attach a key to a lease only if it may write all its keys.
+void add_needs_of_leases(const Command& command, const Leases& leases, auth::Needs& needs) {
+    if (command.kind != CommandKind::transaction || leases.ids().empty()) return;
+    const Transaction transaction = read_transaction(command.value).value();
+    std::set<std::uint64_t> ids;
+    for (const auto* steps : {&transaction.then, &transaction.otherwise})
+        for (const TransactionStep& step : *steps)
+            if (leases.find(step.lease) != nullptr) ids.insert(step.lease);
+    for (const std::uint64_t id : ids)
+        for (const auto& key : leases.find(id)->keys) needs.write(key);
+}
+
 }  // namespace
 
 std::uint32_t lease_user(auth::Caller caller, const auth::Keyring& keyring) {
-    return caller && keyring.holder(caller).grant.role != auth::Role::admin ? caller.holder : 0;
+    if (!caller || keyring.holder(caller).grant.role == auth::Role::admin) return 0;
+    return keyring.holder(caller).account ? Leases::kAnyAccount : caller.holder;
+}
+
+std::uint32_t lease_owner(auth::Caller caller, const auth::Keyring& keyring) {
+    return caller && !keyring.holder(caller).account ? caller.holder : 0;
 }
 
 std::optional<Denied> denial(const Command& command, auth::Caller caller, const KvParts& parts) {
     const auth::Keyring& keyring = parts.keyring;
     const Sessions& sessions = parts.sessions;
+    if (command.author.is_guest() && keyring.accounts().required) return Denied{};
     if (!command.author.name.empty()) {
         if (!keyring.refusal(caller, command.author.time()).empty()) return Denied{};
-        auth::Needs needs(keyring.holder(caller).grant);
-        if (!add_needs(command, needs).met()) return Denied{SharedBytes::copy(needs.missing())};
-        if (uses_foreign_lease(command, lease_user(caller, keyring), parts.leases))
+        const std::uint32_t user = lease_user(caller, keyring);
+        auth::Needs needs = keyring.needs(caller);
+        // An admin has every permission, so its transaction need not be read.
+        if (user != 0) add_needs(command, needs);
+        if (user == Leases::kAnyAccount) add_needs_of_leases(command, parts.leases, needs);
+        if (!needs.met()) return Denied{SharedBytes::copy(needs.missing())};
+        if (user != 0 && uses_foreign_lease(command, user, parts.leases))
             return Denied{SharedBytes::copy("own lease")};
     }
     if (command.seq && sessions.owner(command.session).value_or(caller.holder) != caller.holder)

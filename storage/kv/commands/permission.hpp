@@ -16,5 +16,7 @@ std::optional<Denied> denial(const Command& command, auth::Caller caller, const 
 
 // For Lease::usable_by(): a name uses only its own leases, unless it is an admin's.
 std::uint32_t lease_user(auth::Caller caller, const auth::Keyring& keyring);
+// Returns Lease::owner for a lease that the caller creates.
+std::uint32_t lease_owner(auth::Caller caller, const auth::Keyring& keyring);
 
 }  // namespace raftbus

@@ -59,6 +59,8 @@ private:
         return outcome;
     }
 
+    std::uint32_t owner() const { return lease_owner(caller_, parts_.keyring); }
+
     // On a secured cluster, each user leaves leases for the others.
     std::optional<Obstructed> lease_limit() const {
         const std::uint64_t all = parts_.leases.ids().size(), limit = parts_.limits.leases_max;
@@ -75,7 +77,7 @@ private:
         if (const auto obstacle = lease_limit()) return refuse(*obstacle);
         std::uint64_t id = parts_.sessions.fresh_id(parts_.incarnation.id, revision_);
         while (parts_.leases.find(id) || parts_.sessions.owner(id)) id = id % (kIndexEnd - 1) + 1;
-        parts_.leases.grant(id, command_.ttl_ms, clock_, caller_.holder);
+        parts_.leases.grant(id, command_.ttl_ms, clock_, owner());
         const bool with_session = !numbers_.empty();
         if (with_session)
             keep_leased_sessions(
@@ -94,8 +96,7 @@ private:
             return refuse(Obstructed{.by = Obstacle::lease_exists, .wanted = id});
         if (const auto obstacle = lease_limit()) return refuse(*obstacle);
         const Duration covered = renewal_slack(UINT64_MAX) / 2;
-        parts_.leases.grant(id, command_.ttl_ms, WallTime(clock_.value + covered.count()),
-                            caller_.holder);
+        parts_.leases.grant(id, command_.ttl_ms, WallTime(clock_.value + covered.count()), owner());
         tell_lease(id, false);
         reply_.granted(id, command_.ttl_ms, false);
         return reply_.finish();
@@ -118,9 +119,10 @@ private:
         if (known && !parts_.leases.alive(id, clock_)) return lease_is_gone(id);
         if (const auto obstacle = known ? std::nullopt : lease_limit()) return refuse(*obstacle);
         const bool named = owner > 0 && owner <= parts_.keyring.holders().size();
+        const auth::Caller owning =
+            named ? auth::Caller{static_cast<std::uint32_t>(owner)} : caller_;
         if (!known)
-            parts_.leases.grant(id, command_.ttl_ms, clock_,
-                                named ? static_cast<std::uint32_t>(owner) : caller_.holder);
+            parts_.leases.grant(id, command_.ttl_ms, clock_, lease_owner(owning, parts_.keyring));
         // The time that a renewal may have promised to the holder is never cut short.
         const Leases::Lease& lease = *parts_.leases.find(id);
         const WallTime promised(keys_.expiry_after(lease.ttl_ms).value +
@@ -176,7 +178,7 @@ private:
     bool check_permissions(const Leases::Lease& lease, Work& work) {
         if (checked_all_ || parts_.version < kKnowsBounds || !lease_user(caller_, parts_.keyring))
             return true;
-        auth::Needs needs(parts_.keyring.holder(caller_).grant);
+        auth::Needs needs = parts_.keyring.needs(caller_);
         for (auto key = lease.keys.upper_bound(checked_); key != lease.keys.end() && needs.met();
              ++key) {
             if (!work.left()) return false;

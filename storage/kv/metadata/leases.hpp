@@ -44,8 +44,12 @@ public:
         std::optional<std::uint64_t> evicted_at_seq = {};
         LeaseKeys keys = {};
         // `name`: a place in the keyring; 0: one that may use all leases.
-        bool usable_by(std::uint32_t name) const { return name == 0 || name == owner; }
+        bool usable_by(std::uint32_t name) const {
+            return name == 0 || name == owner || (name == kAnyAccount && owner == 0);
+        }
     };
+    // Users with passwords own no leases. Like etcd's users, they share those without an owner.
+    static constexpr std::uint32_t kAnyAccount = UINT32_MAX;
 
     // No lease has the id (CHECKed).
     void grant(std::uint64_t id, std::uint64_t ttl_ms, WallTime clock, std::uint32_t owner);

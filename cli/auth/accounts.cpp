@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: MPL-2.0
+// accounts: restores the users with passwords, so that a restored cluster is as closed as its
+// original was.
+#include <fmt/format.h>
+
+#include <string_view>
+#include <utility>
+
+#include "cli/auth/actions.hpp"
+
+namespace raftbus::cli::keys {
+namespace {
+
+// Returns the reply. A user or a role that exists is no failure, so a restore can be repeated.
+Value change_account(Session& session, auth::AccountAction action, Value::Map fields) {
+    fields.emplace_back("op", "CHANGE-KEY");
+    fields.emplace_back("action", to_string(action));
+    const Reply reply = session.client->call(std::move(fields), Effect::writes);
+    const std::string_view reason = reply.body["reason"].text();
+    const bool exists = reason == to_string(Incident::Reason::user_exists) ||
+                        reason == to_string(Incident::Reason::role_exists);
+    const bool may_fail = action == auth::AccountAction::enable;
+    return exists || may_fail ? reply.body : succeeded(reply).body;
+}
+
+}  // namespace
+
+void restore_accounts(const auth::Accounts& backup, Session& session) {
+    using enum auth::AccountAction;
+    if (backup.users.empty() && backup.roles.empty()) return;
+    if (session.client->call({{"op", "KEYS"}}, Effect::reads).body["login_required"].is_true())
+        return session.output.note(
+            "the backup's users with passwords are not restored, because this cluster has its own");
+    for (const auth::NamedRole& role : backup.roles) {
+        change_account(session, add_role, {{"role", role.name}});
+        // etcd's old releases stored an empty key where later ones store a zero byte.
+        for (const auth::Permission& one : role.permissions)
+            if (const std::string key = one.key.empty() ? std::string(1, '\0') : one.key;
+                one.contains(key))
+                change_account(session, permit,
+                               {{"role", role.name},
+                                {"key", Blob{key}},
+                                {"end", Blob{one.range_end}},
+                                {"access", to_string(one.access)}});
+    }
+    for (const auth::Account& user : backup.users) {
+        const Value added = change_account(
+            session, add_user, {{"name", user.name}, {"password_hash", user.password_hash}});
+        if (!added["ok"].is_true())
+            change_account(session, set_password,
+                           {{"name", user.name}, {"password_hash", user.password_hash}});
+        for (const std::string& role : user.roles)
+            if (role == auth::kRoot || backup.role(role) != nullptr)
+                change_account(session, grant_role, {{"name", user.name}, {"role", role}});
+    }
+    session.output.note(fmt::format(
+        "restored {} users with passwords; repeat every change of them made since the backup",
+        backup.users.size()));
+    if (!backup.required) return;
+    if (const Value enabled = change_account(session, enable, {}); !enabled["ok"].is_true())
+        session.output.note(fmt::format("warning: this cluster does not require the passwords: {}",
+                                        enabled["message"].text()));
+}
+
+}  // namespace raftbus::cli::keys

@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: MPL-2.0
+// password_hasher: computes bcrypt hashes on a thread of its own, so that no request waits for one.
+#pragma once
+
+#include <condition_variable>
+#include <cstddef>
+#include <deque>
+#include <functional>
+#include <mutex>
+#include <stop_token>
+#include <string>
+#include <thread>
+
+namespace raftbus::etcd {
+
+// One thread, the owner, calls all methods. Jobs end in the order in which they were added. The
+// hashing thread starts with the first job.
+class PasswordHasher {
+public:
+    // The hash is empty if the password or the setting is invalid.
+    using OnHash = std::function<void(std::string hash)>;
+    static constexpr std::size_t kJobsMax = 128;
+
+    // The hashing thread calls `wake_owner` when finish_jobs() has something to do.
+    explicit PasswordHasher(std::function<void()> wake_owner)
+        : wake_owner_(std::move(wake_owner)) {}
+
+    // Returns a setting with a random salt. The work doubles with each step of the cost.
+    static std::string new_setting(unsigned cost);
+    // An existing hash can be the setting; the result equals it if the password is correct. Returns
+    // false, and does nothing, if kJobsMax jobs are unfinished.
+    bool add(std::string password, std::string setting, OnHash then);
+    // Calls the functions of the jobs that are done.
+    void finish_jobs();
+
+private:
+    struct Job {
+        std::string password, setting;
+    };
+    void run(const std::stop_token& stop);
+
+    const std::function<void()> wake_owner_;
+    std::deque<OnHash> callbacks_;  // Each unfinished job has one. Only the owner uses them.
+
+    std::mutex mutex_;  // It guards the two queues.
+    std::condition_variable_any job_added_;
+    std::deque<Job> jobs_;
+    std::deque<std::string> hashes_;
+    std::jthread thread_;  // It uses the other members, so it comes last.
+};
+
+}  // namespace raftbus::etcd

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: MPL-2.0
+// tokens: issues and checks the tokens that clients get for their passwords.
+//
+// A token has a user, the generation of its password, the time of issue, the issuer's public key,
+// and an Ed25519 signature. Each process has its own key pair, and the gateway accepts only the
+// public keys in the keyring. Tokens thus work on every node, although neither the log nor a backup
+// has a secret with which one could be forged.
+#pragma once
+
+#include <openssl/types.h>
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+
+#include "messages/auth/credential.hpp"
+#include "messages/types.hpp"
+
+namespace raftbus::etcd {
+
+// Like etcd's, a token expires at a node once that node has not seen it for the TTL. One thread
+// uses an instance.
+class Tokens {
+public:
+    // If more tokens are in use, the others expire one TTL after their issue.
+    static constexpr std::size_t kRememberedMax = 16'384;
+
+    explicit Tokens(Duration ttl);
+
+    const std::string& signer() const { return signer_; }
+    std::string issue(std::string_view user, std::uint32_t generation, WallTime time) const;
+    // Returns an empty login if the token is forged or has expired. The result is valid until the
+    // next call.
+    auth::Login check(const std::string& token, Moment now, WallTime time);
+
+private:
+    struct Content {
+        std::string user, signer;
+        std::uint32_t generation = 0;
+        Moment used_at;
+    };
+    std::optional<Content> verified(std::string_view token, WallTime time) const;
+    const Content& remember(const std::string& token, Content content);
+
+    const Duration ttl_;
+    std::shared_ptr<EVP_PKEY> key_;
+    std::string signer_;  // The public key, in base64.
+    std::unordered_map<std::string, Content> remembered_;
+    Content unremembered_;  // The last token that did not fit into remembered_.
+    Moment purge_at_;       // Expired tokens are not looked for before this time.
+};
+
+}  // namespace raftbus::etcd

@@ -1,0 +1,319 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "etcd/services/auth.hpp"
+
+#include <algorithm>
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "etcd/translator/failures.hpp"
+
+namespace raftbus::etcd {
+namespace {
+
+using auth::AccountAction;
+using OnAccounts = std::function<void(const auth::Accounts& accounts, std::uint64_t revision)>;
+
+RpcStatus invalid(std::string_view text) {
+    return etcd_error(Code::invalid_argument, text);
+}
+
+RpcStatus needs_secrets() {
+    return own_error(Code::unimplemented, "this port does not handle passwords");
+}
+
+// Returns a function that runs only while the call is open.
+template <class Result>
+std::function<void(Result)> if_open(Exchange& exchange, std::function<void(Result)> then) {
+    return [weak = exchange.weak_from_this(), then = std::move(then)](Result result) {
+        if (const auto call = weak.lock(); call && call->open()) then(std::move(result));
+    };
+}
+
+// ---- reading
+
+// Waits until this node knows every change that was acknowledged before the call.
+void once_current(Exchange& exchange, std::function<void()> then) {
+    exchange.ask_as_node({{"op", "GET"}, {"key", Blob{std::string(1, '\0')}}},
+                         [&exchange, then = std::move(then)](const Value& reply) {
+                             succeeded(reply) ? then() : exchange.finish(status_of(reply));
+                         });
+}
+
+OnReply with_accounts_of_reply(Exchange& exchange, OnAccounts then) {
+    return [&exchange, then = std::move(then)](const Value& reply) {
+        if (!succeeded(reply)) return exchange.finish(status_of(reply));
+        then(accounts_in(reply), reply["revision"].number());
+    };
+}
+
+// While a login is required, only root may read the accounts.
+void read_accounts(Exchange& exchange, OnAccounts then) {
+    once_current(exchange, [&exchange, then = std::move(then)] {
+        exchange.try_to({{"op", "KEYS"}}, with_accounts_of_reply(exchange, then));
+    });
+}
+
+// Any other user may read the part that `is_own` accepts for it.
+void read_own_accounts(Exchange& exchange, const std::function<bool(const auth::Account&)>& is_own,
+                       const OnAccounts& then) {
+    const auto as_user = [&exchange, is_own, then](const RpcStatus& denied, const Value& status) {
+        const auto check = [&exchange, is_own, then, denied,
+                            name = std::string(status["user"].text())](
+                               const auth::Accounts& accounts, std::uint64_t revision) {
+            const auth::Account* const user = accounts.user(name);
+            user != nullptr&& is_own(*user) ? then(accounts, revision) : exchange.finish(denied);
+        };
+        exchange.ask_as_node({{"op", "KEYS"}}, with_accounts_of_reply(exchange, check));
+    };
+    once_current(exchange, [&exchange, as_user, then] {
+        exchange.try_to({{"op", "KEYS"}}, [&exchange, as_user, then](const Value& reply) {
+            if (!failed_with(reply, "UNAUTHORIZED"))
+                return with_accounts_of_reply(exchange, then)(reply);
+            exchange.ask({{"op", "STATUS"}}, std::bind_front(as_user, status_of(reply)));
+        });
+    });
+}
+
+// ---- changing
+
+Value::Map change_request(AccountAction action, Value::Map fields) {
+    fields.emplace_back("op", "CHANGE-KEY");
+    fields.emplace_back("action", to_string(action));
+    return fields;
+}
+
+void change(Exchange& exchange, AccountAction action, Value::Map fields = {}) {
+    exchange.ask(change_request(action, std::move(fields)), [&exchange](const Value& reply) {
+        exchange.reply(HeaderResponse{exchange.header(reply["revision"].number())});
+    });
+}
+
+// The permission is checked before the password is hashed, because hashing is expensive.
+void change_password(Exchange& exchange, AccountAction action, const std::string& user,
+                     const std::string& password) {
+    Secrets* const secrets = exchange.translator().options().secrets;
+    if (secrets == nullptr) return exchange.finish(needs_secrets());
+    const auto store = if_open<std::string>(exchange, [&exchange, action, user](std::string hash) {
+        if (hash.empty())
+            return exchange.finish(
+                own_error(Code::invalid_argument,
+                          "a password must have fewer than 512 bytes, and no zero byte"));
+        change(exchange, action, {{"name", user}, {"password_hash", std::move(hash)}});
+    });
+    exchange.ask({{"op", "KEYS"}, {"name", user}},
+                 [&exchange, secrets, password, store](const Value&) {
+                     if (!secrets->hash(password, store)) exchange.finish(too_many_requests());
+                 });
+}
+
+// ---- logging in
+
+// The first token of a process is issued once the keyring has the process's public key.
+void reply_with_token(Exchange& exchange, Secrets& secrets, const auth::Account& user,
+                      bool signer_known) {
+    const auto reply = [&exchange, token = secrets.issue_token(user.name, user.generation)] {
+        exchange.reply(AuthenticateResponse{exchange.header(), {token}});
+    };
+    if (signer_known) return reply();
+    exchange.ask_as_node(change_request(AccountAction::sign, {{"node", exchange.header().member_id},
+                                                              {"public_key", secrets.signer()}}),
+                         [&exchange, reply](const Value& changed) {
+                             succeeded(changed) ? reply() : exchange.finish(status_of(changed));
+                         });
+}
+
+void log_in(Exchange& exchange, const AuthenticateRequest& request,
+            const auth::Accounts& accounts) {
+    Secrets* const secrets = exchange.translator().options().secrets;
+    // After this error, a client that has a password continues without it.
+    if (!accounts.required)
+        return exchange.finish(
+            etcd_error(Code::failed_precondition, "authentication is not enabled"));
+    if (secrets == nullptr) return exchange.finish(needs_secrets());
+    const auth::Account* const known = accounts.user(request.name.value);
+    const auth::Account user = known != nullptr ? *known : auth::Account{};
+    const bool signer_known = accounts.has_signer(secrets->signer());
+    const auto conclude =
+        if_open<bool>(exchange, [&exchange, secrets, user, signer_known](bool correct) {
+            if (correct) return reply_with_token(exchange, *secrets, user, signer_known);
+            exchange.finish(invalid("authentication failed, invalid user ID or password"));
+        });
+    if (!secrets->verify(
+            {exchange.call().route.socket, user.name, request.password.value, user.password_hash},
+            conclude))
+        exchange.finish(too_many_requests());
+}
+
+// Returns false, and ends the call, if a name is empty. No user and no role has such a name.
+bool has_name(Exchange& exchange, const Text& name, const char* kind) {
+    if (name.value.empty()) exchange.finish(invalid(std::string(kind) + " name is empty"));
+    return !name.value.empty();
+}
+
+}  // namespace
+
+auth::Accounts accounts_in(const Value& reply) {
+    const auto text_of = [](const Value& field) { return std::string(field.text()); };
+    auth::Accounts accounts{.required = reply["login_required"].is_true()};
+    for (const Value& entry : reply["accounts"].list()) {
+        auth::Account& user = accounts.users.emplace_back();
+        user.name = text_of(entry["name"]);
+        user.password_hash = text_of(entry["password_hash"]);
+        user.generation = static_cast<std::uint32_t>(entry["generation"].number());
+        for (const Value& role : entry["roles"].list()) user.roles.push_back(text_of(role));
+    }
+    for (const Value& entry : reply["roles"].list()) {
+        auth::NamedRole& role = accounts.roles.emplace_back();
+        role.name = text_of(entry["name"]);
+        for (const Value& one : entry["permissions"].list())
+            role.permissions.push_back({text_of(one["key"]), text_of(one["end"]),
+                                        auth::access_from(one["access"].text()).value()});
+    }
+    for (const Value& entry : reply["signers"].list())
+        accounts.signers.push_back({NodeId(static_cast<NodeId::rep>(entry["node"].number())),
+                                    text_of(entry["public_key"])});
+    return accounts;
+}
+
+void serve_authenticate(Exchange& exchange, const AuthenticateRequest& request) {
+    once_current(exchange, [&exchange, request] {
+        // Without a name, the reply would have all accounts.
+        const std::string name = request.name.value.empty() ? "\n" : request.name.value;
+        exchange.ask_as_node(
+            {{"op", "KEYS"}, {"name", name}},
+            with_accounts_of_reply(
+                exchange, [&exchange, request](const auth::Accounts& accounts, std::uint64_t) {
+                    log_in(exchange, request, accounts);
+                }));
+    });
+}
+
+void serve_auth_enable(Exchange& exchange, const Empty&) {
+    change(exchange, AccountAction::enable);
+}
+
+void serve_auth_disable(Exchange& exchange, const Empty&) {
+    change(exchange, AccountAction::disable);
+}
+
+void serve_auth_status(Exchange& exchange, const Empty&) {
+    read_accounts(exchange, [&exchange](const auth::Accounts& accounts, std::uint64_t revision) {
+        exchange.reply(AuthStatusResponse{exchange.header(), accounts.required,
+                                          std::max<std::uint64_t>(revision, 1)});
+    });
+}
+
+// ---- users
+
+void serve_user_add(Exchange& exchange, const UserAddRequest& request) {
+    if (!has_name(exchange, request.name, "user")) return;
+    if (request.options.no_password)
+        return change(exchange, AccountAction::add_user, {{"name", request.name.value}});
+    change_password(exchange, AccountAction::add_user, request.name.value, request.password.value);
+}
+
+void serve_user_get(Exchange& exchange, const NameRequest& request) {
+    const std::string& name = request.name.value;
+    read_own_accounts(
+        exchange, [name](const auth::Account& user) { return user.name == name; },
+        [&exchange, name](const auth::Accounts& accounts, std::uint64_t) {
+            const auth::Account* const user = accounts.user(name);
+            if (user == nullptr) return exchange.finish(status_of(Incident::Reason::no_user));
+            RolesResponse response{exchange.header()};
+            for (const std::string& role : user->roles) response.roles.push_back({role});
+            exchange.reply(response);
+        });
+}
+
+void serve_user_list(Exchange& exchange, const Empty&) {
+    read_accounts(exchange, [&exchange](const auth::Accounts& accounts, std::uint64_t) {
+        UserListResponse response{exchange.header()};
+        for (const auth::Account& user : accounts.users) response.users.push_back({user.name});
+        exchange.reply(response);
+    });
+}
+
+void serve_user_delete(Exchange& exchange, const NameRequest& request) {
+    change(exchange, AccountAction::delete_user, {{"name", request.name.value}});
+}
+
+void serve_user_change_password(Exchange& exchange, const UserChangePasswordRequest& request) {
+    if (!has_name(exchange, request.name, "user")) return;
+    if (!request.password.value.empty())
+        return change_password(exchange, AccountAction::set_password, request.name.value,
+                               request.password.value);
+    if (!request.hashed_password.value.empty())
+        return exchange.finish(own_error(Code::invalid_argument,
+                                         "hashedPassword is not supported: send the password"));
+    change(exchange, AccountAction::set_password, {{"name", request.name.value}});
+}
+
+void serve_user_grant_role(Exchange& exchange, const UserGrantRoleRequest& request) {
+    change(exchange, AccountAction::grant_role,
+           {{"name", request.user.value}, {"role", request.role.value}});
+}
+
+void serve_user_revoke_role(Exchange& exchange, const UserRevokeRoleRequest& request) {
+    change(exchange, AccountAction::revoke_role,
+           {{"name", request.name.value}, {"role", request.role.value}});
+}
+
+// ---- roles
+
+void serve_role_add(Exchange& exchange, const NameRequest& request) {
+    if (has_name(exchange, request.name, "role"))
+        change(exchange, AccountAction::add_role, {{"role", request.name.value}});
+}
+
+void serve_role_get(Exchange& exchange, const RoleRequest& request) {
+    const std::string& name = request.role.value;
+    read_own_accounts(
+        exchange, [name](const auth::Account& user) { return user.has_role(name); },
+        [&exchange, name](const auth::Accounts& accounts, std::uint64_t) {
+            const auth::NamedRole* const role = accounts.role(name);
+            if (role == nullptr) return exchange.finish(status_of(Incident::Reason::no_role));
+            RoleGetResponse response{exchange.header()};
+            for (const auth::Permission& one : role->permissions)
+                response.permissions.push_back(
+                    {static_cast<PermissionType>(one.access), one.key, one.range_end});
+            if (name == auth::kRoot)
+                response.permissions = {{PermissionType::readwrite, {}, Bytes(1, '\0')}};
+            exchange.reply(response);
+        });
+}
+
+void serve_role_list(Exchange& exchange, const Empty&) {
+    read_accounts(exchange, [&exchange](const auth::Accounts& accounts, std::uint64_t) {
+        RolesResponse response{exchange.header()};
+        for (const auth::NamedRole& role : accounts.roles) response.roles.push_back({role.name});
+        exchange.reply(response);
+    });
+}
+
+void serve_role_delete(Exchange& exchange, const RoleRequest& request) {
+    change(exchange, AccountAction::delete_role, {{"role", request.role.value}});
+}
+
+void serve_role_grant_permission(Exchange& exchange, const RoleGrantPermissionRequest& request) {
+    if (!request.permission) return exchange.finish(invalid("permission not given"));
+    const auto& [type, key, range_end] = *request.permission;
+    const auth::Permission permission{key, range_end, static_cast<auth::Access>(type)};
+    if (key.empty() || !permission.contains(key))
+        return exchange.finish(invalid("invalid auth management"));
+    change(exchange, AccountAction::permit,
+           {{"role", request.name.value},
+            {"key", Blob{key}},
+            {"end", Blob{range_end}},
+            {"access", to_string(permission.access)}});
+}
+
+void serve_role_revoke_permission(Exchange& exchange, const RoleRevokePermissionRequest& request) {
+    change(exchange, AccountAction::forbid,
+           {{"role", request.role.value},
+            {"key", Blob{request.key}},
+            {"end", Blob{request.range_end}}});
+}
+
+}  // namespace raftbus::etcd
