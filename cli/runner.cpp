@@ -237,7 +237,11 @@ Exit Runner::run_without_verb(const std::vector<std::string>& arguments) {
 }
 
 Exit Runner::run_verb(const Verb& verb, const std::vector<std::string>& arguments) {
-    Options options = parse_arguments(options_of(verb), arguments);
+    Options options;
+    if (verb.has_own_syntax)
+        options.words = arguments;
+    else
+        options = parse_arguments(options_of(verb), arguments);
     if (options.on("help")) {
         out_ << help_for(verb);
         return Exit::done;

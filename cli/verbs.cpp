@@ -25,10 +25,10 @@ const std::vector<Verb>& all_verbs() {
          status_verb(),   members_verb(), log_verb(),       heartbeat_verb(), elect_verb(),
          snapshot_verb(), keys_verb(),    audit_verb(),     lock_verb(),      watch_verb(),
          trace_verb(),    replay_verb(),  top_verb(),       page_verb(),      log_level_verb(),
-         debug_verb(),    shell_verb(),   menu_verb(),      node_verb(),      demo_verb(),
-         config_verb(),   quota_verb(),   check_verb(),     repair_verb(),    recover_verb(),
-         backup_verb(),   restore_verb(), export_verb(),    import_verb(),    mirror_verb(),
-         bench_verb(),
+         debug_verb(),    shell_verb(),   menu_verb(),      node_verb(),      etcd_verb(),
+         demo_verb(),     config_verb(),  quota_verb(),     check_verb(),     repair_verb(),
+         recover_verb(),  backup_verb(),  restore_verb(),   export_verb(),    import_verb(),
+         mirror_verb(),   bench_verb(),
 #ifdef RAFTBUS_SIM
          sim_verb(),
 #endif

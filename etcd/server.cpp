@@ -13,28 +13,37 @@ constexpr Duration kDrainWithin = std::chrono::seconds(2);
 // Lua's JSON encoder, which APISIX uses, keeps 14 digits.
 constexpr std::int64_t kShortRevisionEnd = 100'000'000'000'000;
 
-TranslatorOptions with_secrets(TranslatorOptions options, Secrets& secrets) {
-    options.secrets = &secrets;
-    return options;
-}
-
 }  // namespace
 
 Server::Server(const ServerOptions& options, LocalClients& gateway, spdlog::logger& log)
     : gateway_(gateway),
       log_(log),
+      listeners_(options.listeners),
+      names_users_(options.names_users),
       needs_user_(options.needs_user),
       tls_(options.tls),
       logins_(options.logins, [&gateway] { gateway.wake_receiver(); }),
-      translator_(gateway, with_secrets(options.translator, logins_), steady_now()),
-      startup_(
-          translator_, options.startup,
-          [this](const std::string& text) { log_.info("etcd port: {}", text); },
-          std::bind_front(&Server::on_complaint, this)),
+      scrapes_([&gateway] { gateway.wake_receiver(); }),
+      translator_(gateway, translator_options(options), steady_now()),
+      compaction_(translator_, options.retention),
       sockets_(*this, {.thread_name = "raftbus-etcd",
                        .tls = tls_ ? &*tls_ : nullptr,
                        .connections_max = options.connections_max,
-                       .stall_max = kStallMax}) {}
+                       .stall_max = kStallMax}) {
+    const auto inform = [this](const std::string& text) { log_.info("etcd port: {}", text); };
+    const auto warn = std::bind_front(&Server::on_complaint, this);
+    if (options.member)
+        startup_.emplace<MemberStartup>(translator_, *options.member, inform, warn);
+    else
+        startup_.emplace<Startup>(translator_, options.startup, inform, warn);
+}
+
+TranslatorOptions Server::translator_options(const ServerOptions& options) {
+    TranslatorOptions translator = options.translator;
+    translator.secrets = &logins_;
+    if (options.member) translator.scrape = std::bind_front(&Scrapes::ask, &scrapes_);
+    return translator;
+}
 
 Result<std::unique_ptr<Server>> Server::open(const ServerOptions& options, LocalClients& gateway,
                                              spdlog::logger& log) {
@@ -45,10 +54,17 @@ Result<std::unique_ptr<Server>> Server::open(const ServerOptions& options, Local
         log.warn(
             "etcd port: the node's certificate has expired, so clients will refuse it; replace its "
             "files");
-    if (const Status bound = server->sockets_.listen(options.address); !bound)
+    for (const auto& [url, offer] : options.listeners) {
+        CHECK(!url.tls || server->tls_, "an https listener must not become plain");
+        const Status bound = server->sockets_.listen(url.address, !url.tls);
+        if (bound) continue;
+        const char* const flag =
+            offer == Offer::pages ? "--listen-metrics-urls" : "--listen-client-urls";
         return Error{fmt::format(
-            "cannot listen for etcd clients on {}:{}: {}; choose another address with --etcd",
-            options.address.host, options.address.port, bound.error().message)};
+            "cannot listen for etcd clients on {}:{}: {}; choose another address with {}",
+            url.address.host, url.address.port, bound.error().message,
+            options.member ? flag : "--etcd")};
+    }
     return server;
 }
 
@@ -69,9 +85,12 @@ std::unique_ptr<net::Session> Server::open_session(const net::Stream& stream,
     constexpr std::string_view kHttp2Start = "PRI ";
     static_assert(kHttp2Start.size() <= net::Connection::kGreetingBytes);
     const bool is_grpc = greeting.starts_with(kHttp2Start);
+    const Offer offer = listeners_[stream.listener()].offer;
+    if (is_grpc && offer == Offer::pages) return nullptr;
     // etcd's clients leave an endpoint only if it has no connection.
     if (is_grpc && !translator_.serves()) return nullptr;
-    const std::string name = stream.tls() ? net::common_name_of_peer(*stream.tls()) : "";
+    const std::string name =
+        names_users_ && stream.tls() ? net::common_name_of_peer(*stream.tls()) : "";
     if (needs_user_ && name.empty()) {
         sockets_.complain("refused a TLS handshake from " + stream.peer() +
                           ": the certificate must have exactly one common name");
@@ -80,13 +99,15 @@ std::unique_ptr<net::Session> Server::open_session(const net::Stream& stream,
     SessionContext context{
         translator_,
         {translator_.new_route(), auth::client_credential(name), stream.socket()},
-        std::move(on_output)};
+        std::move(on_output),
+        offer != Offer::everything};
     return is_grpc ? make_grpc_session(std::move(context)) : make_json_session(std::move(context));
 }
 
 void Server::on_woken() {
     for (const SharedBytes& reply : gateway_.take_replies()) translator_.on_reply(reply.view());
     logins_.finish_jobs();
+    scrapes_.deliver();
     if (!drain_wanted_ || drained_by_) return;
     drained_by_ = translator_.now() + kDrainWithin;
     translator_.run_at(*drained_by_, [] {});  // The thread must have a turn then.

@@ -10,19 +10,27 @@
 
 #include "bus/client_port/local_clients.hpp"
 #include "etcd/auth/logins.hpp"
+#include "etcd/listen_url.hpp"
+#include "etcd/translator/auto_compaction.hpp"
+#include "etcd/translator/member_startup.hpp"
 #include "etcd/translator/startup.hpp"
+#include "etcd/transport/scrapes.hpp"
 #include "net/server.hpp"
 
 namespace raftbus::etcd {
 
 struct ServerOptions {
-    Endpoint address;
-    std::optional<net::TlsFiles> tls;
-    bool needs_user = false;          // A certificate must name a user of the node's keyring.
-    std::size_t connections_max = 0;  // Further connections are closed at once.
+    std::vector<ListenUrl> listeners;
+    std::optional<net::TlsFiles> tls;  // The https listeners need it.
+    bool names_users = true;           // A certificate's common name is the user.
+    bool needs_user = false;           // A certificate must name a user of the node's keyring.
+    std::size_t connections_max = 0;   // Further connections are closed at once.
     TranslatorOptions translator;
     StartupOptions startup = {};
     LoginOptions logins = {};
+    // Only `raftbus etcd` sets these two fields. The first one replaces `startup`.
+    std::optional<MemberOptions> member = {};
+    Retention retention = {};
 };
 
 // Its destructor sends the replies that have arrived, and closes all connections.
@@ -37,6 +45,7 @@ public:
     // Sends the clients to other nodes, and waits a moment for the calls in progress. It is safe in
     // a signal handler.
     void drain() noexcept;
+    Scrapes& scrapes() { return scrapes_; }
     const Meters& meters() const { return translator_.meters(); }
     // Returns null without TLS.
     const net::TlsContext* tls() const { return tls_ ? &*tls_ : nullptr; }
@@ -44,6 +53,7 @@ public:
 private:
     Server(const ServerOptions& options, LocalClients& gateway, spdlog::logger& log);
 
+    TranslatorOptions translator_options(const ServerOptions& options);
     std::unique_ptr<net::Session> open_session(const net::Stream& stream, std::string_view greeting,
                                                std::function<void()> on_output) override;
     int wake_descriptor() const override { return gateway_.reply_descriptor(); }
@@ -57,11 +67,14 @@ private:
 
     LocalClients& gateway_;
     spdlog::logger& log_;
-    const bool needs_user_;
+    const std::vector<ListenUrl> listeners_;
+    const bool names_users_, needs_user_;
     std::optional<net::TlsContext> tls_;
     Logins logins_;
+    Scrapes scrapes_;
     Translator translator_;
-    Startup startup_;
+    std::variant<std::monostate, Startup, MemberStartup> startup_;
+    AutoCompaction compaction_;
     std::atomic<bool> drain_wanted_{false};
     std::optional<Moment> drained_by_;  // It is set once the port stops.
     std::function<void()> on_drained_;  // It is null once it was called.

@@ -6,6 +6,7 @@
 #include "bus/open_files.hpp"
 #include "clients/cpp/core/endpoints.hpp"
 #include "etcd/server.hpp"
+#include "node/drop_in/member_settings.hpp"
 #include "observe/page/server.hpp"
 #include "os/clock.hpp"
 #include "toolkit/failure.hpp"
@@ -36,6 +37,21 @@ private:
     Moment valid_until_;
 };
 
+bool has_etcd_port(const NodeSettings& settings) {
+    return settings.ports.etcd.address || settings.ports.etcd.member;
+}
+
+void describe_member(const EtcdMemberSettings& member, etcd::ServerOptions& server) {
+    server.listeners = member.client_listeners;
+    server.tls = member.client_tls;
+    server.names_users = member.client_cert_auth;
+    server.member = member.self;
+    server.retention = member.retention;
+    server.translator.request_bytes_max = member.request_bytes_max;
+    server.translator.txn_ops_max = member.txn_ops_max;
+    server.translator.peer_tls = member.peer_tls.has_value();
+}
+
 }  // namespace
 
 void check_etcd_settings(const NodeSettings& settings) {
@@ -65,9 +81,8 @@ void check_etcd_settings(const NodeSettings& settings) {
 EtcdPort::EtcdPort(const NodeSettings& settings, const Options& options, bool new_node,
                    spdlog::logger& log) {
     const EtcdSettings& port = settings.ports.etcd;
-    if (!port.address) return;
-    etcd::ServerOptions server{.address = *port.address,
-                               .needs_user = !settings.keys.empty(),
+    if (!has_etcd_port(settings)) return;
+    etcd::ServerOptions server{.needs_user = !settings.keys.empty(),
                                .connections_max = connections_max(settings),
                                .translator = {settings.memory / 4, DirectorySize(settings.data)}};
     server.startup = {.new_node = new_node,
@@ -75,10 +90,16 @@ EtcdPort::EtcdPort(const NodeSettings& settings, const Options& options, bool ne
                       .keeps_value_limit = options.given("value-bytes-max")};
     server.logins = {port.token_ttl, static_cast<unsigned>(port.bcrypt_cost)};
     if (!port.certificate.empty()) server.tls = {port.certificate, port.key, port.authority};
+    if (port.member)
+        describe_member(*port.member, server);
+    else
+        server.listeners = {{{server.tls.has_value(), *port.address}}};
     clients_ = std::make_unique<LocalClients>();
     server_ = or_refuse(etcd::Server::open(server, *clients_, log));
-    log.info("serving etcd's API on {}:{}{}", port.address->host, port.address->port,
-             server.tls ? " with TLS" : "");
+    for (const auto& [url, offer] : server.listeners)
+        log.info("serving {} on {}:{}{}",
+                 offer == etcd::Offer::pages ? "metrics and probes" : "etcd's API",
+                 url.address.host, url.address.port, url.tls ? " with TLS" : "");
 }
 
 EtcdPort::~EtcdPort() = default;
@@ -95,18 +116,26 @@ void EtcdPort::start(std::function<void()> on_drained) {
     if (server_) server_->start(std::move(on_drained));
 }
 
+std::jthread EtcdPort::serve_metrics(const NodeSettings& settings,
+                                     std::function<std::string(std::uint64_t)> collect) {
+    if (!settings.ports.etcd.member) return {};
+    return server_->scrapes().start(
+        [collect = std::move(collect), size = DirectorySize(settings.data)]() mutable {
+            return collect(size());
+        });
+}
+
 bool EtcdPort::drain() noexcept {
     if (server_) server_->drain();
     return server_ != nullptr;
 }
 
 std::uint64_t EtcdPort::connections_max(const NodeSettings& settings) {
-    return settings.ports.etcd.address ? std::min(settings.connections_max, open_files_limit() / 4)
-                                       : 0;
+    return has_etcd_port(settings) ? std::min(settings.connections_max, open_files_limit() / 4) : 0;
 }
 
 std::string EtcdPort::url(const NodeSettings& settings, const std::string& peer) {
-    if (!settings.ports.etcd.address) return {};
+    if (!has_etcd_port(settings)) return {};
     if (!settings.ports.etcd.advertised.empty()) return settings.ports.etcd.advertised;
     return (settings.ports.etcd.certificate.empty() ? "http://" : "https://") +
            short_form(reachable(settings.ports.etcd.address->text(), peer));

@@ -8,6 +8,7 @@
 
 #include <functional>
 #include <memory>
+#include <thread>
 
 #include "node/options.hpp"
 
@@ -43,6 +44,10 @@ public:
     const etcd::Meters* meters() const;
     // The port's thread calls `on_drained` once the clients have left after drain().
     void start(std::function<void()> on_drained);
+    // `raftbus etcd` serves /metrics until the result is destroyed. `collect` takes the size of the
+    // data directory, and may block.
+    [[nodiscard]] std::jthread serve_metrics(const NodeSettings& settings,
+                                             std::function<std::string(std::uint64_t)> collect);
     // Returns false if the port is off. It is safe in a signal handler.
     bool drain() noexcept;
 

@@ -5,6 +5,7 @@
 #include <thread>
 
 #include "bus/peers/endpoint.hpp"
+#include "node/drop_in/member_settings.hpp"
 #include "node/sd_notify.hpp"
 
 namespace raftbus::cli {
@@ -22,13 +23,27 @@ std::vector<ListenAddress> addresses_outside_bus(const PortSettings& ports) {
             {text(ports.etcd.address), {"etcd clients", "--etcd"}}};
 }
 
-Status check_listen_addresses(const NodeSettings& settings) {
+std::vector<ListenAddress> addresses_of_member(const EtcdMemberSettings& member) {
+    std::vector<ListenAddress> all;
+    for (const Endpoint& address : member.peer_listeners)
+        all.push_back({address.text(), {"peers", "--listen-peer-urls"}});
+    for (const etcd::ListenUrl& listener : member.client_listeners)
+        all.push_back({listener.url.address.text(), {"etcd clients", "--listen-client-urls"}});
+    return all;
+}
+
+std::vector<ListenAddress> listen_addresses_of(const NodeSettings& settings) {
+    if (settings.ports.etcd.member) return addresses_of_member(*settings.ports.etcd.member);
     std::vector<ListenAddress> all = addresses_outside_bus(settings.ports);
     all.insert(all.begin(), {{configured_peer_bind(settings), kPeersRole},
                              {settings.client_bind, kClientsRole},
                              {settings.plain_client, kPlainClientsRole},
                              {settings.trace_bind, kTracesRole}});
-    for (const auto& [endpoint, role] : all)
+    return all;
+}
+
+Status check_listen_addresses(const NodeSettings& settings) {
+    for (const auto& [endpoint, role] : listen_addresses_of(settings))
         if (Status ready = check_bindable(endpoint, role); !ready) return ready;
     return Done{};
 }

@@ -14,8 +14,10 @@
 #include "bus/open_files.hpp"
 #include "clients/cpp/core/endpoints.hpp"
 #include "node/discovery.hpp"
+#include "node/drop_in/member_process.hpp"
 #include "node/etcd_port.hpp"
 #include "node/host/data_watch.hpp"
+#include "node/http/etcd_metrics.hpp"
 #include "node/http/paths.hpp"
 #include "node/http/ports.hpp"
 #include "node/join.hpp"
@@ -84,6 +86,7 @@ ClientFiles files_for_clients(const NodeSettings& settings, std::size_t members,
     const std::uint64_t used =
         open_files() + kSockets + kOfMember * members + 2 * other_connections_max() +
         EtcdPort::connections_max(settings) + HttpPorts::files_max(settings, members) +
+        drop_in::EtcdMemberProcess::files_max(settings, members) +
         (settings.backups.directory.empty() ? 0 : BackupScheduler::kFilesMax);
     const ClientFiles files =
         share_files(limit, used, tables_open_max(limit) + kReserve, settings.connections_max);
@@ -237,7 +240,9 @@ OwnAddress own_address(const Parts& parts, const NodeSettings& settings, spdlog:
     if (before.news && was_known_at(parts, before)) before.news = false;
     const std::string at_peer = listed == settings.members.end() ? "" : listed->peer;
     OwnAddress now = follow_command_line(before, at_peer, settings.peer, {});
-    now = follow_command_line(now, {}, {}, reachable(settings.client, now.at));
+    // The configuration has no place for a Unix socket.
+    if (!is_ipc(settings.client))
+        now = follow_command_line(now, {}, {}, reachable(settings.client, now.at));
     if (now.news)
         log.info(
             "this node has moved: its peer address is {}, and its client address is {}; updating "
@@ -478,7 +483,7 @@ void log_start(spdlog::logger& log, const Parts& parts, const std::string& data)
 // Until the node has stopped. False: it has failed.
 bool run_until_stopped(Node& node, Inspector& inspector, const NodeSettings& settings,
                        const Parts& parts, EtcdPort& etcd_port, BackupScheduler* backups,
-                       const NodeLogger& logger) {
+                       const NodeLogger& logger, const net::TlsContext* peer_tls) {
     spdlog::logger& log = *logger.logger();
     http::Observed observed{node,
                             inspector.syncs(),
@@ -489,11 +494,13 @@ bool run_until_stopped(Node& node, Inspector& inspector, const NodeSettings& set
                             parts.state->values(),
                             backups,
                             logger,
-                            {.etcd = etcd_port.tls()},
+                            {.etcd = etcd_port.tls(), .peer = peer_tls},
                             etcd_port.meters()};
     const HttpPorts ports(observed, parts.keys ? public_key_of(parts.keys->file.server_secret) : "",
                           log);
     const std::jthread inspecting = inspector.start(observed);
+    const std::jthread scraping = etcd_port.serve_metrics(
+        settings, std::bind_front(http::etcd_metrics_text, std::cref(observed)));
     remember(parts, settings);
     const NodeSignals signals(node, inspector, etcd_port);
     log_start(log, parts, settings.data);
@@ -516,8 +523,7 @@ bool run_until_stopped(Node& node, Inspector& inspector, const NodeSettings& set
 
 }  // namespace
 
-Exit run_node_process(const Options& options, const ReadOptions& reread) {
-    const NodeSettings settings = node_settings(options);
+Exit run_node_process(const Options& options, NodeSettings settings, const ReadOptions& reread) {
     economize_memory(settings.memory);
     survive_signals();
     if (!settings.log_file.empty()) log_to_file(settings.log_file);
@@ -535,11 +541,14 @@ Exit run_node_process(const Options& options, const ReadOptions& reread) {
     if (!ThreadScheduling(settings.threads.scheduling).begin())
         log->warn(
             "this process is not allowed to use SCHED_BATCH; using the default scheduling policy");
+    std::optional<drop_in::EtcdMemberProcess> etcd_member;
+    if (settings.ports.etcd.member) etcd_member.emplace(settings, *log);
     std::unique_ptr<BackupScheduler> backups;
     if (!settings.backups.directory.empty())
         backups = std::make_unique<BackupScheduler>(settings.backups, *log);
     Parts parts = open_parts(settings, inspector, *log);
     NodeConfig config = config_for(settings, parts, log);
+    if (etcd_member) etcd_member->configure(config);
     EtcdPort etcd_port(settings, options, /*new_node=*/!parts.log->last().index, *log);
     if (etcd_port.clients()) config.local_clients.push_back(etcd_port.clients());
     if (backups) config.local_clients.push_back(&backups->clients());
@@ -557,7 +566,8 @@ Exit run_node_process(const Options& options, const ReadOptions& reread) {
             std::bind_front(&BackupScheduler::back_up_soon, backups.get()));
     etcd_port.start(&NodeSignals::stop_node);
     const bool clean =
-        run_until_stopped(*node, inspector, settings, parts, etcd_port, backups.get(), logger);
+        run_until_stopped(*node, inspector, settings, parts, etcd_port, backups.get(), logger,
+                          etcd_member ? etcd_member->peer_tls() : nullptr);
     const bool caught_up = clean && parts.log->last() == parts.state->applied();
     if (clean)
         finish_trails(parts.recorder->state_machine(), parts.audit, parts.archive, caught_up, *log);

@@ -14,7 +14,7 @@ using ReadOptions = std::function<Options()>;
 
 // Runs until a signal ends it. SIGINT, SIGTERM and SIGQUIT stop the node in good order, a second
 // one at once; SIGUSR1 writes the latest events of its threads to the log. Returns done or fatal;
-// throws Failure{refused} if the node cannot start.
-Exit run_node_process(const Options& options, const ReadOptions& reread);
+// throws Failure{refused} if the node cannot start. `settings` are those of `options`.
+Exit run_node_process(const Options& options, NodeSettings settings, const ReadOptions& reread);
 
 }  // namespace raftbus::cli

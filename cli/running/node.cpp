@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 // node: runs one node of a cluster.
+#include "cli/running/node.hpp"
+
 #include "cli/runner.hpp"
 #include "cli/verb.hpp"
 #include "node/config/preflight.hpp"
@@ -30,8 +32,15 @@ Exit run_node(Session& session) {
     }
     const NodeSettings settings = node_settings(options);
     refuse_on_first_start(settings.ambiguities, settings.data);
+    return run_configured_node(options, settings, read_options);
+}
+
+}  // namespace
+
+Exit run_configured_node(const Options& options, const NodeSettings& settings,
+                         const ReadOptions& reread) {
     try {
-        return run_node_process(options, read_options);
+        return run_node_process(options, settings, reread);
     } catch (const posix::NotAllowed& refused) {
         throw Failure(Exit::refused, refused.what(),
                       "another user, perhaps root, created it; make the node's user the owner of "
@@ -41,8 +50,6 @@ Exit run_node(Session& session) {
         throw Failure(Exit::fatal, failed.what(), "check the disk before you restart the node");
     }
 }
-
-}  // namespace
 
 Verb node_verb() {
     return {

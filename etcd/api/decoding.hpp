@@ -2,6 +2,7 @@
 // decoding: the limits and the error that the protobuf and JSON decoders share.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <memory>
 #include <optional>
@@ -23,18 +24,23 @@ class DecodingLimits {
 public:
     static constexpr std::size_t kDepthMax = 32, kElementsMax = 8'192;
 
+    // Admits more elements if the three lists of a Txn may be that long.
+    explicit DecodingLimits(std::size_t txn_ops_max = 0)
+        : elements_max_(std::max(kElementsMax, 4 * txn_ops_max)) {}
+
     void enter() {
         if (++depth_ > kDepthMax)
             throw Malformed("messages are nested more than " + std::to_string(kDepthMax) + " deep");
     }
     void leave() { --depth_; }
     void add_element() {
-        if (++elements_ > kElementsMax)
-            throw Malformed("its lists have more than " + std::to_string(kElementsMax) +
+        if (++elements_ > elements_max_)
+            throw Malformed("its lists have more than " + std::to_string(elements_max_) +
                             " elements");
     }
 
 private:
+    std::size_t elements_max_;
     std::size_t depth_ = 0, elements_ = 0;
 };
 

@@ -63,10 +63,9 @@ std::string to_base64(std::string_view bytes) {
     return absl::Base64Escape({bytes.data(), bytes.size()});
 }
 
-Value parse(std::string_view text) {
+Value parse(std::string_view text, DecodingLimits limits) {
     const auto parsed = nlohmann::json::parse(text, nullptr, /*allow_exceptions=*/false);
     if (parsed.is_discarded()) throw Malformed("it is not valid JSON");
-    DecodingLimits limits;
     return value_of(parsed, limits);
 }
 

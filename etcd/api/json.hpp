@@ -18,7 +18,7 @@ std::string quoted(const std::string& text);
 std::string to_base64(std::string_view bytes);
 
 // The remaining functions throw Malformed.
-Value parse(std::string_view text);
+Value parse(std::string_view text, DecodingLimits limits = DecodingLimits());
 std::string from_base64(const Value& text);
 std::uint64_t integer_in(const Value& value, bool is_signed);
 // True if `given` is the field's name as it is, or in camel case.
@@ -123,10 +123,10 @@ void read(const Value& in, T& value, DecodingLimits& limits) {
 
 // Accepts any bytes, and ignores unknown fields.
 template <class Message>
-Message decode(std::string_view text) {
+Message decode(std::string_view text, DecodingLimits limits = DecodingLimits()) {
     Message message;
-    DecodingLimits limits;
-    read(parse(text), message, limits);
+    const Value content = parse(text, limits);
+    read(content, message, limits);
     return message;
 }
 

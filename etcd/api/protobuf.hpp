@@ -107,9 +107,8 @@ void read_fields(protozero::pbf_reader in, Message& message, DecodingLimits& lim
 
 // Accepts any bytes, and ignores unknown fields. Throws Malformed.
 template <class Message>
-Message decode(std::string_view bytes) {
+Message decode(std::string_view bytes, DecodingLimits limits = DecodingLimits()) {
     Message message;
-    DecodingLimits limits;
     try {
         read_fields(protozero::pbf_reader(bytes.data(), bytes.size()), message, limits);
     } catch (const protozero::exception& error) {

@@ -34,7 +34,8 @@ public:
         std::uint64_t bytes = 0;
         for (; complete_ > 0; --complete_, events_.pop_front()) {
             const std::uint64_t size = size_of(events_.front());
-            if (fragments_ && bytes > 0 && bytes + size > Exchange::kRequestBytesMax) {
+            if (fragments_ && bytes > 0 &&
+                bytes + size > exchange_.translator().options().request_bytes_max) {
                 send(response, /*fragment=*/true);
                 bytes = 0;
             }

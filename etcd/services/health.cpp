@@ -43,7 +43,7 @@ bool has_alarm(const Value& status, AlarmType type) {
 std::string_view service_fault(Exchange& exchange, const Value& status) {
     if (!exchange.translator().serves() || !succeeded(status))
         return "the node is stopping, removed, damaged or far behind";
-    if (exchange.translator().phase() == Translator::Phase::starting) return "the node is starting";
+    if (!exchange.translator().prepared()) return "the node is starting";
     if (setting_in(status, "key-versions")["value"].number() == 0)
         return "run raftbus config set key-versions on";
     return {};
@@ -123,6 +123,20 @@ void serve_readiness(Exchange& exchange, const Empty&) {
             report_checks(exchange, all);
         });
     });
+}
+
+void serve_metrics(Exchange& exchange, const Empty&) {
+    const auto& scrape = exchange.translator().options().scrape;
+    if (!scrape)
+        return exchange.finish(
+            own_error(Code::not_found, "this port has no metrics: start the node with --metrics"));
+    const bool accepted = scrape([waiting = exchange.weak_from_this()](const std::string& text) {
+        const std::shared_ptr<Exchange> asker = waiting.lock();
+        if (!asker) return;
+        asker->send_bytes(text);
+        asker->finish();
+    });
+    if (!accepted) exchange.finish(too_many_requests());
 }
 
 void serve_health_check(Exchange& exchange, const HealthCheckRequest& request) {

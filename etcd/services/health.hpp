@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
-// health: etcd's probes: /health, /livez, /readyz and the health service of gRPC. They need no
-// permission, and liveness never needs a quorum.
+// health: etcd's probes: /health, /livez, /readyz and the health service of gRPC; and /metrics.
+// They need no permission, and liveness never needs a quorum.
 #pragma once
 
 #include "etcd/translator/exchange.hpp"
@@ -19,6 +19,7 @@ const Value& setting_in(const Value& status, std::string_view name);
 void serve_health(Exchange& exchange, const Empty& request);
 void serve_liveness(Exchange& exchange, const Empty& request);
 void serve_readiness(Exchange& exchange, const Empty& request);
+void serve_metrics(Exchange& exchange, const Empty& request);
 void serve_health_check(Exchange& exchange, const HealthCheckRequest& request);
 void serve_health_watch(Exchange& exchange, const HealthCheckRequest& request);
 

@@ -183,7 +183,8 @@ private:
 }  // namespace
 
 void run_txn(Exchange& exchange, TxnRequest txn, OnTxn then) {
-    if (const auto fault = fault_in(txn)) return exchange.finish(*fault);
+    if (const auto fault = fault_in(txn, exchange.translator().options().txn_ops_max))
+        return exchange.finish(*fault);
     if (is_read_only(txn)) {
         const auto run_in_log = [&exchange, then](TxnRequest same) {
             std::make_shared<TxnRun>(exchange, std::move(same), then)->proceed();

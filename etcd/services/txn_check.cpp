@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "etcd/services/txn_check.hpp"
 
+#include <absl/container/flat_hash_set.h>
+
 #include <algorithm>
 
 #include "etcd/services/keys.hpp"
@@ -11,39 +13,40 @@
 namespace raftbus::etcd {
 namespace {
 
-constexpr std::size_t kListMax = 128;  // This is etcd's default for each list of a Txn.
-
 // The writes that some operations may make, on any path through them.
 struct Writes {
-    std::vector<std::string_view> puts;
+    absl::flat_hash_set<std::string_view> puts;
     std::vector<const DeleteRangeRequest*> deletions;
 
-    bool overwrite(std::string_view key) const {
-        return std::ranges::count(puts, key) > 0 ||
-               std::ranges::any_of(deletions, [&](const DeleteRangeRequest* erase) {
-                   return range_contains(erase->key, erase->range_end, key);
-               });
+    bool delete_a_put_of(const Writes& other) const {
+        return std::ranges::any_of(deletions, [&](const DeleteRangeRequest* erase) {
+            if (erase->range_end.empty()) return other.puts.contains(erase->key);
+            return std::ranges::any_of(other.puts, [&](std::string_view key) {
+                return range_contains(erase->key, erase->range_end, key);
+            });
+        });
     }
+    // The time depends on the puts of `other`, which should therefore be the smaller side.
     bool conflict_with(const Writes& other) const {
-        const auto hit = [](const Writes& a, const Writes& b) {
-            return std::ranges::any_of(a.puts,
-                                       [&](std::string_view key) { return b.overwrite(key); });
-        };
-        return hit(*this, other) || hit(other, *this);
+        return std::ranges::any_of(other.puts,
+                                   [&](std::string_view key) { return puts.contains(key); }) ||
+               (!other.puts.empty() && delete_a_put_of(other)) || other.delete_a_put_of(*this);
     }
     void add(const Writes& other) {
-        puts.insert(puts.end(), other.puts.begin(), other.puts.end());
+        puts.insert(other.puts.begin(), other.puts.end());
         deletions.insert(deletions.end(), other.deletions.begin(), other.deletions.end());
     }
 };
 
 class TxnCheck {
 public:
+    explicit TxnCheck(std::size_t ops_max) : ops_max_(ops_max) {}
+
     // Returns the writes of both branches, which never conflict with each other.
     Writes check(const TxnRequest& txn, std::size_t depth = 0) {
         parts_ += txn.compare.size() + txn.success.size() + txn.failure.size();
-        if (parts_ > client::kTxnPartsMax ||
-            std::max({txn.compare.size(), txn.success.size(), txn.failure.size()}) > kListMax)
+        if (parts_ > txn_parts_for(ops_max_) ||
+            std::max({txn.compare.size(), txn.success.size(), txn.failure.size()}) > ops_max_)
             note(etcd_error(Code::invalid_argument, "too many operations in txn request"));
         if (depth > client::kTxnNestingMax)
             note(own_error(Code::invalid_argument, "transactions may be nested at most " +
@@ -76,7 +79,9 @@ private:
         if (op.request_range && op.request_range->key.empty()) note(key_not_provided());
         if (op.request_put) {
             note(fault_in(*op.request_put));
-            return {{op.request_put->key}, {}};
+            Writes put;
+            put.puts.insert(op.request_put->key);
+            return put;
         }
         if (op.request_delete_range) {
             note(fault_in(*op.request_delete_range));
@@ -89,16 +94,22 @@ private:
         if (!fault_) fault_ = std::move(fault);
     }
 
+    const std::size_t ops_max_;
     std::size_t parts_ = 0;
     std::optional<RpcStatus> fault_;  // The first one that was found.
 };
 
 }  // namespace
 
-std::optional<RpcStatus> fault_in(const TxnRequest& txn) {
-    TxnCheck check;
+std::optional<RpcStatus> fault_in(const TxnRequest& txn, std::size_t ops_max) {
+    TxnCheck check(ops_max);
     check.check(txn);
     return check.fault();
+}
+
+std::uint64_t txn_parts_for(std::size_t ops_max) {
+    constexpr Tunable kSetting = *find_tunable("txn-parts-max");
+    return std::clamp<std::uint64_t>(3 * ops_max, kSetting.least, kSetting.most);
 }
 
 }  // namespace raftbus::etcd

@@ -69,8 +69,8 @@ void Exchange::receive(std::string_view request) {
 void Exchange::deliver(std::string_view request) {
     if (!open() || !on_request) return;
     // JSON is longer by a third, because it encodes keys and values in base64.
-    if (request.size() >
-        (call_.format == Format::json ? kRequestBytesMax / 3 * 4 : kRequestBytesMax))
+    const std::size_t bytes_max = translator_.options().request_bytes_max;
+    if (request.size() > (call_.format == Format::json ? bytes_max / 3 * 4 : bytes_max))
         return finish(request_too_large());
     try {
         // A method that takes one request ignores further ones.

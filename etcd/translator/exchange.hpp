@@ -46,9 +46,6 @@ protected:
 
 class Exchange : public std::enable_shared_from_this<Exchange> {
 public:
-    // etcd refuses a larger request.
-    static constexpr std::size_t kRequestBytesMax = 1536 << 10;
-
     Exchange(Translator& translator, Call call, Responder& responder);
 
     // ---- for the transport and the translator
@@ -78,8 +75,9 @@ public:
 
     template <class Message>
     Message decode(std::string_view request) const {
-        return call_.format == Format::json ? json::decode<Message>(request)
-                                            : protobuf::decode<Message>(request);
+        const DecodingLimits limits(translator_.options().txn_ops_max);
+        return call_.format == Format::json ? json::decode<Message>(request, limits)
+                                            : protobuf::decode<Message>(request, limits);
     }
     template <class Message>
     std::string encode(const Message& response) const {

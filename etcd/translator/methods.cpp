@@ -2,7 +2,8 @@
 #include "etcd/translator/methods.hpp"
 
 #include "etcd/services/auth.hpp"
-#include "etcd/services/cluster.hpp"
+#include "etcd/services/cluster/cluster.hpp"
+#include "etcd/services/cluster/members.hpp"
 #include "etcd/services/health.hpp"
 #include "etcd/services/leases.hpp"
 #include "etcd/services/locks.hpp"
@@ -49,6 +50,11 @@ constexpr Method kMethods[] = {
      Shape::response_stream},
     {"/v3electionpb.Election/Resign", "/v3/election/resign", one<serve_resign>},
     {"/etcdserverpb.Cluster/MemberList", "/v3/cluster/member/list", one<serve_member_list>},
+    {"/etcdserverpb.Cluster/MemberAdd", "/v3/cluster/member/add", one<serve_member_add>},
+    {"/etcdserverpb.Cluster/MemberRemove", "/v3/cluster/member/remove", one<serve_member_remove>},
+    {"/etcdserverpb.Cluster/MemberUpdate", "/v3/cluster/member/update", one<serve_member_update>},
+    {"/etcdserverpb.Cluster/MemberPromote", "/v3/cluster/member/promote",
+     one<serve_member_promote>},
     {"/etcdserverpb.Maintenance/Status", "/v3/maintenance/status", one<serve_status>, Shape::unary,
      Purpose::report},
     {"/etcdserverpb.Maintenance/Alarm", "/v3/maintenance/alarm", one<serve_alarm>, Shape::unary,
@@ -80,6 +86,7 @@ constexpr Method kMethods[] = {
     {"/grpc.health.v1.Health/Watch", "", one<serve_health_watch>, Shape::response_stream},
     {"", "/version", one<serve_version>, Shape::unary, Purpose::report},
     {"", "/health", one<serve_health>, Shape::unary, Purpose::report},
+    {"", "/metrics", one<serve_metrics>, Shape::unary, Purpose::text_report},
     {"", "/livez", one<serve_liveness>, Shape::unary, Purpose::text_report},
     {"", "/livez/serializable_read", one<serve_liveness>, Shape::unary, Purpose::text_report},
     {"", "/readyz", one<serve_readiness>, Shape::unary, Purpose::text_report},

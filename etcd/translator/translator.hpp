@@ -27,6 +27,13 @@ struct TranslatorOptions {
     std::function<std::uint64_t()> data_bytes = [] { return 1; };
     // It must outlive the translator. Without it, the calls that need a password are not served.
     Secrets* secrets = nullptr;
+    // The limits on a request, and on each list of a Txn. The initial values are etcd's defaults.
+    std::size_t request_bytes_max = 1536 << 10, txn_ops_max = 128;
+
+    // Only `raftbus etcd` sets the remaining fields. The first tells whether peer URLs are https.
+    std::optional<bool> peer_tls = {};
+    // Passes the text of /metrics to its argument in a later turn, or returns false if it is busy.
+    std::function<bool(std::function<void(const std::string&)>)> scrape = {};
 };
 
 // A client's connection, as the translator sees it.
@@ -67,6 +74,9 @@ public:
     Phase phase() const { return phase_; }
     // Returns false while clients should turn to other nodes. A lack of a quorum is no such reason.
     bool serves() const { return phase_ != Phase::stopping && view_.able(); }
+    // The probes fail while the cluster lacks settings that the node's flags ask for.
+    void set_prepared(bool prepared) { prepared_ = prepared; }
+    bool prepared() const { return prepared_ && phase_ != Phase::starting; }
     void attach(Peer& peer);
     void detach(Peer& peer);
     // Returns true if no connection is open, and no native request is in flight.
@@ -111,6 +121,7 @@ private:
     std::uint64_t last_route_ = 0;  // Route 0 is the translator's own.
 
     Phase phase_ = Phase::running;
+    bool prepared_ = true;
     std::set<Peer*> peers_;
     std::vector<std::weak_ptr<Exchange>> waiting_;  // These calls wait for a status, or the start.
     std::vector<std::weak_ptr<Exchange>> supervised_;

@@ -156,10 +156,10 @@ private:
             if (bytes[0] != 0)
                 exchange_->finish(
                     own_error(Code::unimplemented, "compressed requests are not supported"));
-            else if (size > kMessageBytesMax)
+            else if (size > message_bytes_max(translator()))
                 exchange_->finish({Code::resource_exhausted,
                                    fmt::format("grpc: received message larger than max ({} vs. {})",
-                                               size, kMessageBytesMax)});
+                                               size, message_bytes_max(translator()))});
             if (status_ || bytes.size() < kPrefixBytes + size) break;
             has_request_ = true;
             exchange_->receive(bytes.substr(kPrefixBytes, size));

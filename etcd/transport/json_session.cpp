@@ -95,6 +95,9 @@ private:
         // Any web page could otherwise make its visitor's browser write to a port on loopback.
         if (head.find("origin") != nullptr)
             return fail(own_error(Code::permission_denied, "requests from web pages are refused"));
+        if (context_.only_pages && !is_page)
+            return fail(
+                own_error(Code::not_found, "this URL serves only probes and /metrics as HTTP/1.1"));
         if (!method) {
             RpcStatus unknown = unimplemented(head.target);
             if (!head.path().starts_with("/v3")) unknown.code = Code::not_found;
@@ -118,7 +121,8 @@ private:
 
     void on_body(std::string_view bytes) override {
         while (!answered() && objects_.consume(bytes)) pass_object();
-        if (objects_.text().size() > 2 * kMessageBytesMax) fail(request_too_large());
+        if (objects_.text().size() > 2 * message_bytes_max(context_.translator))
+            fail(request_too_large());
         if (!objects_.text().empty() &&
             !context_.translator.budget().admits(objects_.text().size()))
             fail(too_many_requests());

@@ -12,7 +12,10 @@
 namespace raftbus::etcd {
 
 // A transport refuses a larger request before it has received all of it.
-inline constexpr std::size_t kMessageBytesMax = 2 << 20;
+inline std::size_t message_bytes_max(const Translator& translator) {
+    constexpr std::size_t kOverheadBytes = 512 << 10;
+    return translator.options().request_bytes_max + kOverheadBytes;
+}
 // A request or a response that makes no progress for this long is given up. The responses of a
 // stream may wait for any length of time.
 inline constexpr Duration kStallMax = std::chrono::seconds(60);
@@ -23,6 +26,7 @@ struct SessionContext {
     Translator& translator;
     LocalRoute route;
     std::function<void()> on_output;  // It is called when produce() has new bytes.
+    bool only_pages = false;          // The JSON gateway is off, so HTTP/1.1 serves only the pages.
 };
 
 // Reads the header grpc-timeout. Returns nullopt unless the text is up to eight digits and a unit.

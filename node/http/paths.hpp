@@ -18,7 +18,7 @@ namespace raftbus::cli::http {
 
 // A pointer is null if its port has no TLS.
 struct Certificates {
-    const net::TlsContext *etcd = nullptr, *http = nullptr, *metrics = nullptr;
+    const net::TlsContext *etcd = nullptr, *http = nullptr, *metrics = nullptr, *peer = nullptr;
 };
 
 struct Observed {

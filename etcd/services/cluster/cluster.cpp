@@ -1,16 +1,11 @@
 // SPDX-License-Identifier: MPL-2.0
-#include "etcd/services/cluster.hpp"
-
-#include <absl/strings/str_split.h>
+#include "etcd/services/cluster/cluster.hpp"
 
 #include "etcd/services/health.hpp"
 #include "etcd/translator/failures.hpp"
 
 namespace raftbus::etcd {
 namespace {
-
-// Kubernetes sends progress requests only to a server of at least version 3.5.13.
-constexpr const char* kEtcdVersion = "3.6.0";
 
 // Asks in the name of the user, who must be known.
 void with_status(Exchange& exchange, OnReply then) {
@@ -20,29 +15,7 @@ void with_status(Exchange& exchange, OnReply then) {
     });
 }
 
-// etcd's clients do not connect to a member without a name.
-Member member_of(const Value& native) {
-    Member member{.id = native["node"].number(),
-                  .peer_urls = {{std::string(native["peer"].text())}},
-                  .is_learner = native["kind"].text() == "learner"};
-    if (native["etcd"].empty()) return member;
-    member.name = {"n" + std::to_string(member.id)};
-    const std::string urls(native["etcd"].text());
-    for (const absl::string_view url : absl::StrSplit(urls, ','))
-        member.client_urls.push_back({std::string(url)});
-    return member;
-}
-
 }  // namespace
-
-void serve_member_list(Exchange& exchange, const Empty&) {
-    with_status(exchange, [&exchange](const Value& status) {
-        MemberListResponse response{exchange.header()};
-        for (const Value& member : status["members"].list())
-            response.members.push_back(member_of(member));
-        exchange.reply(response);
-    });
-}
 
 void serve_status(Exchange& exchange, const Empty&) {
     with_status(exchange, [&exchange](const Value& status) {

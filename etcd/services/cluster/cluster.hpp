@@ -6,7 +6,9 @@
 
 namespace raftbus::etcd {
 
-void serve_member_list(Exchange& exchange, const Empty& request);
+// Kubernetes sends progress requests only to a server of at least version 3.5.13.
+inline constexpr const char* kEtcdVersion = "3.6.0";
+
 void serve_status(Exchange& exchange, const Empty& request);
 // Alarms describe the node that is asked, and end with their causes.
 void serve_alarm(Exchange& exchange, const AlarmRequest& request);

@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "bus/peers/inquiry.hpp"
+
+#include <zmq.hpp>
+
+#include "bus/frames.hpp"
+#include "bus/peers/port.hpp"
+#include "os/clock.hpp"
+#include "os/resolver.hpp"
+
+namespace raftbus {
+namespace {
+
+Result<ClusterDescription> inquire_at_endpoint(const std::string& endpoint, Duration patience) try {
+    constexpr std::int64_t kDescriptionBytesMax = 1 << 20;
+    zmq::context_t context;
+    zmq::socket_t socket(context, zmq::socket_type::dealer);
+    socket.set(zmq::sockopt::linger, 0);
+    socket.set(zmq::sockopt::maxmsgsize, kDescriptionBytesMax);
+    socket.set(zmq::sockopt::ipv6, endpoint.find('[') != std::string::npos);
+    socket.connect(endpoint);
+    socket.send(zmq::buffer(kMembersQuestion), zmq::send_flags::dontwait);
+    zmq::pollitem_t item{socket.handle(), 0, ZMQ_POLLIN, 0};
+    zmq::poll(&item, 1, std::chrono::milliseconds(milliseconds_of(patience)));
+    Frames answer;
+    if (receive_frames(socket, answer, {2, kDescriptionBytesMax}) != Receipt::whole ||
+        answer.size() != 2)
+        return Error{"no member of raftbus etcd answers"};
+    const std::string name(view_of(answer[0]));
+    Result<Configuration> configuration = decode_configuration(view_of(answer[1]));
+    if (!configuration || name.empty() || name.find_first_of(" \t\r\n") != std::string::npos)
+        return Error{"it does not know its members yet"};
+    return ClusterDescription{name, std::move(*configuration)};
+} catch (const zmq::error_t& error) {
+    return Error{error.what()};
+}
+
+Result<ClusterDescription> inquire_at_address(const std::string& host, const std::string& address,
+                                              PeerTunnels* tunnels, Duration patience) {
+    if (tunnels == nullptr) return inquire_at_endpoint(address, patience);
+    const auto tunnel = tunnels->open({}, host, address);
+    if (!tunnel) return tunnel.error();
+    Result<ClusterDescription> answer = inquire_at_endpoint((*tunnel)->endpoint(), patience);
+    if (!answer && !(*tunnel)->trouble().empty()) return Error{(*tunnel)->trouble()};
+    return answer;
+}
+
+}  // namespace
+
+Result<ClusterDescription> inquire_at(const Endpoint& peer, PeerTunnels* tunnels,
+                                      Duration patience) {
+    const Resolved resolved =
+        peer.kind == HostKind::name ? resolve_host(peer.host) : Resolved{{peer.host}, {}};
+    Result<ClusterDescription> answer = Error{"its name cannot be resolved: " + resolved.fault};
+    for (const std::string& address : resolved.addresses) {
+        answer =
+            inquire_at_address(peer.host, Endpoint{address, peer.port}.text(), tunnels, patience);
+        if (answer) break;
+    }
+    return answer;
+}
+
+}  // namespace raftbus

@@ -1,0 +1,219 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "etcd/services/cluster/members.hpp"
+
+#include <absl/strings/str_split.h>
+
+#include "etcd/api/url.hpp"
+#include "etcd/translator/failures.hpp"
+#include "etcd/translator/methods.hpp"
+
+namespace raftbus::etcd {
+namespace {
+
+struct MemberAddResponse {
+    ResponseHeader header = {};
+    Member member = {};
+    std::vector<Member> members = {};
+    static void fields(auto& self, auto&& use) {
+        use(1, "header", self.header);
+        use(2, "member", self.member);
+        use(3, "members", self.members);
+    }
+};
+
+RpcStatus learner_not_ready() {
+    return etcd_error(Code::failed_precondition,
+                      "can only promote a learner member which is in sync with leader");
+}
+
+std::vector<Text> texts_of(std::string_view list) {
+    std::vector<Text> texts;
+    for (const absl::string_view text :
+         absl::StrSplit(absl::string_view(list.data(), list.size()), ',', absl::SkipEmpty()))
+        texts.push_back({std::string(text)});
+    return texts;
+}
+
+// A new voter is a learner until it has caught up, but etcd's clients must not promote it.
+bool stays_learner(const Value& member) {
+    return member["kind"].text() == "learner" && !member["promote"].is_true();
+}
+
+// etcd's clients do not connect to a member without a name.
+Member member_of(Exchange& exchange, const Value& native) {
+    Member member{.id = native["node"].number(), .is_learner = stays_learner(native)};
+    if (const std::optional<bool> tls = exchange.translator().options().peer_tls) {
+        member.name = {std::string(native["name"].text())};
+        member.peer_urls = texts_of(peer_urls_of(native, *tls));
+        member.client_urls = texts_of(native["client_urls"].text());
+        return member;
+    }
+    member.is_learner = native["kind"].text() == "learner";
+    member.peer_urls = texts_of(native["peer"].text());
+    member.client_urls = texts_of(native["etcd"].text());
+    if (!member.client_urls.empty()) member.name = {"n" + std::to_string(member.id)};
+    return member;
+}
+
+MemberListResponse list_in(Exchange& exchange, const Value& reply) {
+    MemberListResponse response{exchange.header()};
+    for (const Value& member : reply["members"].list())
+        response.members.push_back(member_of(exchange, member));
+    return response;
+}
+
+// The request is made in the name of the user, who must be known.
+void with_members(Exchange& exchange, OnReply then) {
+    exchange.ask({{"op", "STATUS"}}, [&exchange, then = std::move(then)](const Value& status) {
+        exchange.translator().on_status(status);
+        then(status);
+    });
+}
+
+// A linearizable read comes first, so that the checks see every change that has completed.
+void before_change(Exchange& exchange, OnReply then) {
+    if (!exchange.translator().options().peer_tls)
+        return exchange.finish(unimplemented(exchange.call().method->grpc_name));
+    exchange.ask_as_node({{"op", "GET"}, {"key", "member"}},
+                         [&exchange, then = std::move(then)](const Value& reply) {
+                             if (!succeeded(reply)) return exchange.finish(status_of(reply));
+                             with_members(exchange, then);
+                         });
+}
+
+// Calls `then` with the status if the member exists.
+void before_change_of(Exchange& exchange, std::uint64_t id, OnReply then) {
+    before_change(exchange, [&exchange, id, then = std::move(then)](const Value& status) {
+        if (member_in(status, id).empty())
+            return exchange.finish(etcd_error(Code::not_found, "member not found"));
+        then(status);
+    });
+}
+
+// Returns the fields of ADD or UPDATE for these URLs, or ends the call.
+std::optional<Value::Map> fields_for(Exchange& exchange, const Value& status, std::uint64_t id,
+                                     const std::vector<Text>& given) {
+    const auto refuse = [&](const RpcStatus& reason) {
+        exchange.finish(reason);
+        return std::nullopt;
+    };
+    std::string list;
+    for (const Text& url : given) list += (list.empty() ? "" : ",") + url.value;
+    constexpr std::size_t kListBytesMax = 1'024;
+    const auto urls = parse_urls(list.size() > kListBytesMax ? "" : list, UrlUse::connect);
+    if (!urls) return refuse(etcd_error(Code::invalid_argument, "given member URLs are invalid"));
+    const bool tls = *exchange.translator().options().peer_tls;
+    if (std::ranges::count(*urls, !tls, &Url::tls) > 0)
+        return refuse(own_error(Code::invalid_argument,
+                                std::string("all peer URLs of this cluster must begin with ") +
+                                    (tls ? "https://" : "http://") +
+                                    "; to change that, restart all members with the other scheme"));
+    for (const Value& member : status["members"].list())
+        for (const Text& used : texts_of(peer_urls_of(member, tls)))
+            if (member["node"].number() != id &&
+                std::ranges::count(*urls, used.value, &Url::text) > 0)
+                return refuse(etcd_error(Code::failed_precondition, "Peer URLs already exists"));
+    return Value::Map{
+        {"node", id}, {"peer", urls->front().address.text()}, {"peer_urls", list_of(*urls)}};
+}
+
+std::uint64_t unused_id(const Value& status) {
+    std::uint64_t highest = status["highest_removed"].number();
+    for (const Value& member : status["members"].list())
+        highest = std::max(highest, member["node"].number());
+    return highest + 1;
+}
+
+// The leader answers UNSUPPORTED if the new voters would have no quorum.
+void reply_with_members(Exchange& exchange, const Value& reply) {
+    if (failed_with(reply, "UNSUPPORTED"))
+        return exchange.finish(etcd_error(Code::unavailable, "unhealthy cluster"));
+    if (!succeeded(reply)) return exchange.finish(status_of(reply));
+    exchange.reply(list_in(exchange, reply));
+}
+
+bool is_last_voter(const Value& status, std::uint64_t id) {
+    return std::ranges::all_of(status["members"].list(), [&](const Value& member) {
+        return (member["kind"].text() == "voter") == (member["node"].number() == id);
+    });
+}
+
+// A member announces its name once it has caught up.
+bool has_caught_up(const Value& status, std::uint64_t id) {
+    return !member_in(status, id)["name"].empty() &&
+           std::ranges::none_of(status["unreachable"].list(),
+                                [&](const Value& peer) { return peer["node"].number() == id; });
+}
+
+}  // namespace
+
+const Value& member_in(const Value& reply, std::uint64_t id) {
+    static const Value kNoMember;
+    for (const Value& member : reply["members"].list())
+        if (member["node"].number() == id) return member;
+    return kNoMember;
+}
+
+std::string peer_urls_of(const Value& member, bool tls) {
+    const Result<Endpoint> endpoint = parse_endpoint(member["peer"].text());
+    if (!endpoint) return std::string(member["peer"].text());
+    const Url used{tls, *endpoint};
+    const auto stored = parse_urls(member["peer_urls"].text(), UrlUse::connect);
+    return stored && stored->front() == used ? list_of(*stored) : used.text();
+}
+
+void serve_member_list(Exchange& exchange, const Empty&) {
+    with_members(exchange,
+                 [&exchange](const Value& status) { exchange.reply(list_in(exchange, status)); });
+}
+
+void serve_member_add(Exchange& exchange, const MemberAddRequest& request) {
+    before_change(exchange, [&exchange, request](const Value& status) {
+        const std::uint64_t id = unused_id(status);
+        std::optional<Value::Map> add = fields_for(exchange, status, id, request.peer_urls);
+        if (!add) return;
+        add->emplace_back("op", "ADD");
+        add->emplace_back("learner", request.is_learner);
+        exchange.ask(std::move(*add), [&exchange, id](const Value& reply) {
+            exchange.reply(MemberAddResponse{exchange.header(),
+                                             member_of(exchange, member_in(reply, id)),
+                                             list_in(exchange, reply).members});
+        });
+    });
+}
+
+void serve_member_remove(Exchange& exchange, const MemberRequest& request) {
+    before_change_of(exchange, request.id, [&exchange, id = request.id](const Value& status) {
+        if (is_last_voter(status, id))
+            return exchange.finish(
+                etcd_error(Code::failed_precondition,
+                           "re-configuration failed due to not enough started members"));
+        exchange.try_to({{"op", "REMOVE"}, {"node", id}},
+                        std::bind_front(reply_with_members, std::ref(exchange)));
+    });
+}
+
+void serve_member_update(Exchange& exchange, const MemberRequest& request) {
+    before_change_of(exchange, request.id, [&exchange, request](const Value& status) {
+        auto update = fields_for(exchange, status, request.id, request.peer_urls);
+        if (!update) return;
+        update->emplace_back("op", "UPDATE");
+        exchange.try_to(std::move(*update),
+                        std::bind_front(reply_with_members, std::ref(exchange)));
+    });
+}
+
+void serve_member_promote(Exchange& exchange, const MemberRequest& request) {
+    before_change_of(exchange, request.id, [&exchange, id = request.id](const Value& status) {
+        if (!stays_learner(member_in(status, id)))
+            return exchange.finish(
+                etcd_error(Code::failed_precondition, "can only promote a learner member"));
+        if (!has_caught_up(status, id)) return exchange.finish(learner_not_ready());
+        exchange.try_to({{"op", "PROMOTE"}, {"node", id}}, [&exchange](const Value& reply) {
+            if (is_throttled(reply)) return exchange.finish(learner_not_ready());
+            reply_with_members(exchange, reply);
+        });
+    });
+}
+
+}  // namespace raftbus::etcd

@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "etcd/translator/member_startup.hpp"
+
+#include <fmt/format.h>
+
+#include "etcd/services/cluster/members.hpp"
+#include "etcd/services/health.hpp"
+#include "etcd/services/txn_check.hpp"
+#include "etcd/translator/failures.hpp"
+#include "messages/raft/versions.hpp"
+
+namespace raftbus::etcd {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr Duration kMemberPatience = 3s, kRetryChangeAfter = 2s;
+// The interval is a tenth of the time since the start, so that a single node is ready at once.
+constexpr Duration kMemberPollMin = 2ms, kMemberPollMax = 200ms;
+
+bool lacks_key_versions(const Value& status) {
+    return setting_in(status, "key-versions")["revision"].number() == 0;
+}
+
+}  // namespace
+
+MemberStartup::MemberStartup(Translator& translator, MemberOptions options, Report inform,
+                             Report warn)
+    : translator_(translator),
+      options_(std::move(options)),
+      inform_(std::move(inform)),
+      warn_(std::move(warn)),
+      begun_(translator.now()) {
+    translator_.enter(Translator::Phase::starting);
+    translator_.set_prepared(false);
+    poll({});
+}
+
+void MemberStartup::poll(Duration delay) {
+    translator_.run_at(translator_.now() + delay, [this] {
+        translator_.view().with_status(std::bind_front(&MemberStartup::on_status, this));
+    });
+}
+
+void MemberStartup::on_status(const Value& status) {
+    if (translator_.phase() == Translator::Phase::stopping) return;
+    if (changing_ == 0 && has_caught_up(status)) {
+        std::vector<Change> changes = missing_changes(status);
+        if (changes.empty()) {
+            translator_.set_prepared(true);
+            translator_.enter(Translator::Phase::running);
+            return inform_("ready to serve client requests");
+        }
+        if (translator_.now() >= retry_at_)
+            for (Change& change : changes) request(std::move(change));
+    }
+    const Duration waited = translator_.now() - begun_;
+    if (waited >= kMemberPatience && (!lacks_key_versions(status) || !translator_.serves()))
+        translator_.enter(Translator::Phase::running);
+    poll(std::clamp(waited / 10, kMemberPollMin, kMemberPollMax));
+}
+
+// An entry that is not applied yet may be an operator's setting, which must not be overwritten.
+bool MemberStartup::has_caught_up(const Value& status) {
+    if (status["leader"].number() == 0 || status["cluster_version"].number() < kKnowsMemberLabels)
+        return false;
+    const std::uint64_t applied = status["applied"].number();
+    const std::uint64_t end =
+        std::max(status["last"].number(), applied + status["behind"].number());
+    log_end_ = std::min(log_end_.value_or(end), end);
+    return applied >= *log_end_;
+}
+
+std::vector<MemberStartup::Change> MemberStartup::missing_changes(const Value& status) const {
+    std::vector<Change> changes;
+    const auto set = [&](std::string_view name, std::uint64_t value) {
+        changes.push_back({{{"op", "CONFIG"}, {"name", name}, {"value", value}},
+                           fmt::format("set {} to {}", name, value)});
+    };
+    // The setting is never lowered, because another member may have a higher --max-txn-ops.
+    const std::uint64_t parts = txn_parts_for(translator_.options().txn_ops_max);
+    if (setting_in(status, "txn-parts-max")["value"].number() < parts) set("txn-parts-max", parts);
+    if (lacks_key_versions(status)) set("key-versions", 1);
+    if (auto labels = announcement(member_in(status, status["node"].number())))
+        changes.push_back(std::move(*labels));
+    return changes;
+}
+
+// The flag has only the initial peer URLs, so it must not undo a MemberUpdate.
+std::optional<MemberStartup::Change> MemberStartup::announcement(const Value& self) const {
+    const std::string client_urls = list_of(options_.client_urls);
+    if (self.empty() ||
+        (self["name"].text() == options_.name && self["client_urls"].text() == client_urls))
+        return std::nullopt;
+    Change change{{{"op", "UPDATE"},
+                   {"node", self["node"]},
+                   {"name", options_.name},
+                   {"client_urls", client_urls}},
+                  "publish this member's name and URLs"};
+    if (self["peer_urls"].empty() && self["peer"].text() == options_.peer_urls[0].address.text())
+        change.request.emplace_back("peer_urls", list_of(options_.peer_urls));
+    return change;
+}
+
+void MemberStartup::request(Change change) {
+    ++changing_;
+    translator_.native().send(
+        {}, std::move(change.request),
+        [this, description = std::move(change.description)](const Value& reply) {
+            --changing_;
+            if (succeeded(reply) || translator_.phase() == Translator::Phase::stopping) return;
+            retry_at_ = translator_.now() + kRetryChangeAfter;
+            warn_(fmt::format("cannot {}: {}; trying again", description, reply["message"].text()));
+        });
+}
+
+}  // namespace raftbus::etcd

@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "node/drop_in/first_start.hpp"
+
+#include <fmt/format.h>
+
+#include <map>
+#include <set>
+#include <thread>
+
+#include "bus/peers/inquiry.hpp"
+#include "messages/fnv.hpp"
+#include "node/options.hpp"
+#include "os/clock.hpp"
+#include "toolkit/failure.hpp"
+#include "toolkit/ids.hpp"
+
+namespace raftbus::cli::drop_in {
+namespace {
+
+using UrlsByName = std::map<std::string, std::vector<etcd::Url>>;
+
+// A member with several peer URLs appears once for each of them.
+UrlsByName parse_initial_cluster(const Setting& setting) {
+    const std::string next = "use a list such as a=http://10.0.0.1:2380,b=http://10.0.0.2:2380";
+    std::map<std::string, std::string> lists;
+    for (const std::string& item : split_list(setting.value)) {
+        const std::size_t equals = item.find('=');
+        if (equals == std::string::npos) refuse(setting.where, item, "is not NAME=URL", next);
+        std::string& list = lists[item.substr(0, equals)];
+        list += (list.empty() ? "" : ",") + item.substr(equals + 1);
+    }
+    UrlsByName members;
+    std::set<std::string> used;
+    for (const auto& [name, list] : lists) {
+        const auto urls = etcd::parse_urls(list, etcd::UrlUse::publish);
+        if (!urls) refuse(setting, urls.error().message, next);
+        for (const etcd::Url& url : *urls)
+            if (!used.insert(url.address.text()).second)
+                refuse(setting, url.text() + " is listed twice", "every member needs its own URLs");
+        members[name] = *urls;
+    }
+    return members;
+}
+
+// A single member may advertise any URL, because nothing connects to it.
+void check_peer_urls(const UrlsByName& members, const EtcdMemberSettings& settings) {
+    for (const auto& [name, urls] : members) {
+        for (const etcd::Url& url : urls) {
+            if (members.size() > 1 && url.address.kind == HostKind::any)
+                refuse(settings.initial.members, url.text() + " has a wildcard address",
+                       "use an address at which the other members can reach " + name);
+            if (members.size() > 1 && url.tls != settings.peer_tls.has_value())
+                refuse(settings.initial.members,
+                       url.text() + " has another scheme than --listen-peer-urls",
+                       "use either http or https for all peer URLs of the cluster");
+        }
+    }
+}
+
+UrlsByName initial_members(const EtcdMemberSettings& settings) {
+    const etcd::MemberOptions& self = settings.self;
+    const Setting& listed = settings.initial.members;
+    if (listed.value.empty()) return {{self.name, self.peer_urls}};
+    UrlsByName members = parse_initial_cluster(listed);
+    const auto own = members.find(self.name);
+    if (own == members.end())
+        refuse(listed, "has no member with the name " + self.name, "correct the list, or --name");
+    if (own->second != self.peer_urls)
+        refuse(listed,
+               fmt::format("gives {} the URLs {}, but --initial-advertise-peer-urls is {}",
+                           self.name, etcd::list_of(own->second), etcd::list_of(self.peer_urls)),
+               "use the same URLs in both flags");
+    check_peer_urls(members, settings);
+    return members;
+}
+
+Result<Identity> identity_in(const ClusterDescription& cluster, const etcd::Url& own_url) {
+    const std::vector<Member> members = cluster.configuration.everybody();
+    const auto self = std::ranges::find(members, own_url.address.text(), &Member::peer);
+    if (self == members.end()) return Error{"it has no member with the peer URL " + own_url.text()};
+    // The member has forgotten its votes and acknowledgements, which others may have counted.
+    if (self->disk != 0)
+        throw Failure(Exit::refused,
+                      fmt::format("member {:x} with the peer URL {} has run before, but this data "
+                                  "directory is empty",
+                                  self->node.value, own_url.text()),
+                      "restore the directory, or run etcdctl member remove and etcdctl member add");
+    Identity identity{cluster.name, self->node};
+    for (const Member& member : members)
+        identity.members.push_back({member.node, member.voter, member.peer});
+    identity.disk = draw_id();
+    return identity;
+}
+
+}  // namespace
+
+Identity founding_identity(const EtcdMemberSettings& settings) {
+    constexpr std::size_t kFoundersMax = 64;
+    Identity identity;
+    for (const auto& [name, urls] : initial_members(settings)) {
+        const NodeId node(static_cast<std::uint32_t>(identity.members.size() + 1));
+        identity.members.push_back({.node = node, .peer = urls.front().address.text()});
+        if (name == settings.self.name) identity.node = node;
+    }
+    if (identity.members.size() > kFoundersMax)
+        refuse(settings.initial.members, fmt::format("has more than {} members", kFoundersMax));
+    identity.cluster =
+        fmt::format("{:016x}", fnv1a(settings.initial.token + derived_cluster(identity.members)));
+    identity.disk = draw_id();
+    return identity;
+}
+
+Identity joining_identity(const EtcdMemberSettings& settings, PeerTunnels* tunnels,
+                          spdlog::logger& log) {
+    constexpr Duration kJoinWithin = 10s, kAnswerWithin = 1s, kAskAgainAfter = 200ms;
+    UrlsByName others = initial_members(settings);
+    others.erase(settings.self.name);
+    if (others.empty())
+        throw Failure(Exit::refused,
+                      "--initial-cluster-state is existing, but the data directory is empty and "
+                      "--initial-cluster lists no other member",
+                      "list the members as etcdctl member add prints them, or use the state new");
+    const Moment end = steady_now() + kJoinWithin;
+    for (;; std::this_thread::sleep_for(kAskAgainAfter)) {
+        std::vector<std::string> obstacles;
+        for (const auto& [name, urls] : others) {
+            const auto cluster = inquire_at(urls.front().address, tunnels, kAnswerWithin);
+            const Result<Identity> identity =
+                cluster ? identity_in(*cluster, settings.self.peer_urls.front()) : cluster.error();
+            if (identity) {
+                log.info("joining cluster \"{}\" as node {}", identity->cluster,
+                         identity->node.value);
+                return *identity;
+            }
+            obstacles.push_back(urls.front().text() + ": " + identity.error().message);
+        }
+        if (steady_now() >= end)
+            throw Failure(Exit::refused,
+                          fmt::format("cannot join the cluster: {}", fmt::join(obstacles, "; ")),
+                          "run etcdctl member add first; all members must run raftbus etcd");
+    }
+}
+
+}  // namespace raftbus::cli::drop_in

@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "node/drop_in/flag_values.hpp"
+
+#include <fmt/format.h>
+
+#include "node/drop_in/yaml_file.hpp"
+#include "toolkit/display.hpp"
+#include "toolkit/failure.hpp"
+#include "toolkit/suggest.hpp"
+
+namespace raftbus::cli::drop_in {
+namespace {
+
+std::string advice_on_flag(std::string_view unknown) {
+    std::vector<std::string> names;
+    for (const Flag& flag : kFlags) names.emplace_back(flag.name);
+    return did_you_mean(unknown, names, "raftbus etcd --help lists the flags");
+}
+
+std::string variable_of(std::string name) {
+    for (char& c : name) c = c == '-' ? '_' : static_cast<char>(std::toupper(c));
+    return "ETCD_" + name;
+}
+
+// The keys of the two sections on TLS have shorter names than their flags.
+std::string flag_name_of(const YamlEntry& entry) {
+    const std::string& key = entry.key;
+    const bool restricts = key.starts_with("allowed-");
+    if (entry.section == "peer-transport-security")
+        return (restricts ? "peer-cert-" : "peer-") + key;
+    if (entry.section == "client-transport-security") return restricts ? "client-cert-" + key : key;
+    if (entry.section == "socket-options") return "socket-" + key;
+    return entry.section.empty() ? key : entry.section + "." + key;
+}
+
+}  // namespace
+
+FlagValues::FlagValues(const std::vector<std::string>& arguments, const Environment& environment) {
+    read_arguments(arguments);
+    if (on("help") || on("version")) return;
+    const std::string file = given("config-file") ? (*this)["config-file"].value
+                                                  : environment("ETCD_CONFIG_FILE").value_or("");
+    if (file.empty()) {
+        read_variables(environment);
+        return;
+    }
+    for (const Flag& flag : kFlags) {
+        if (flag.name == "config-file" ||
+            (!given(flag) && !environment(variable_of(std::string(flag.name)))))
+            continue;
+        warnings_.push_back(
+            fmt::format("--{} and its variable have no effect, because {} replaces all flags",
+                        flag.name, file));
+    }
+    values_ = {};
+    read_yaml(file);
+}
+
+Setting FlagValues::setting_of(const Flag& flag) const {
+    if (const Setting* setting = values_.find(flag.name)) return *setting;
+    return {std::string(flag.fallback), fmt::format("--{}", flag.name)};
+}
+
+void FlagValues::set(const Flag& flag, std::string value, std::string where) {
+    if (value.empty()) return;
+    if (flag.is_switch()) {
+        const std::string word = to_lower_case(value);
+        const std::optional<bool> on =
+            word == "t" || word == "f" ? std::optional(word == "t") : switch_from(word);
+        if (!on) refuse(where, value, "is neither true nor false");
+        value = *on ? "true" : "false";
+    }
+    values_.replace(flag.name, {value, std::move(where), value});
+}
+
+// As in Go, one dash is as good as two, and a switch takes a value only after an equals sign.
+void FlagValues::read_arguments(const std::vector<std::string>& arguments) {
+    for (auto next = arguments.begin(); next != arguments.end();) {
+        const std::string& argument = *next++;
+        const std::size_t dashes = argument.find_first_not_of('-');
+        if (dashes != 1 && dashes != 2)
+            throw Failure(Exit::refused, in_quotes(argument) + " is not a flag",
+                          "write a switch as --NAME or --NAME=false; etcd's subcommands, such as "
+                          "grpc-proxy, are not available");
+        const std::size_t equals = argument.find('=');
+        const std::string name = argument.substr(0, equals).substr(dashes);
+        const Flag* const flag = find_flag(name == "h" ? "help" : name);
+        if (flag == nullptr)
+            throw Failure(Exit::refused, "unknown flag " + in_quotes("--" + name),
+                          advice_on_flag(name));
+        if (equals != std::string::npos)
+            set(*flag, argument.substr(equals + 1), "--" + name);
+        else if (flag->is_switch())
+            set(*flag, "true", "--" + name);
+        else if (next != arguments.end())
+            set(*flag, *next++, "--" + name);
+        else
+            throw Failure(Exit::refused, "--" + name + " needs a value");
+    }
+}
+
+// Other variables with the prefix are ignored, because Kubernetes and container images add some,
+// such as ETCD_VERSION.
+void FlagValues::read_variables(const Environment& environment) {
+    for (const Flag& flag : kFlags) {
+        if (flag.name == "help" || flag.name == "version") continue;
+        for (const char* prefix : {"", "experimental-"}) {
+            const std::string variable = variable_of(prefix + std::string(flag.name));
+            const std::optional<std::string> value = environment(variable);
+            if (!value) continue;
+            if (given(flag) && setting_of(flag).where.starts_with("--"))
+                throw Failure(
+                    Exit::refused,
+                    fmt::format("{} and {} are both set", variable, setting_of(flag).where),
+                    "remove one of them");
+            set(flag, *value, variable);
+        }
+    }
+}
+
+// etcd ignores unknown keys. A misspelt key in a section on TLS could leave a port open.
+void FlagValues::read_yaml(const std::string& path) {
+    for (const YamlEntry& entry : read_yaml_file(path)) {
+        const std::string name = flag_name_of(entry);
+        const std::string where = fmt::format("{} in {}, line {},", entry.key, path, entry.line);
+        const Flag* const flag = find_flag(name);
+        if (flag != nullptr && name != "help" && name != "version")
+            set(*flag, entry.value, where);
+        else if (entry.value.empty())
+            continue;
+        else if (name.ends_with("-transport-security") || entry.section.ends_with("-security"))
+            throw Failure(Exit::refused, where + " is not a supported setting of TLS",
+                          "correct or remove the line");
+        else
+            warnings_.push_back(where + " is unknown and has no effect; " + advice_on_flag(name));
+    }
+}
+
+std::string flags_help() {
+    std::string honoured, refused, ignored;
+    for (const Flag& flag : kFlags) {
+        const std::string usage =
+            fmt::format("  --{}{}{}\n", flag.name, flag.is_switch() ? "" : " ", flag.placeholder);
+        const bool shows_default = !flag.fallback.empty() && flag.fallback != "false";
+        const std::string fallback =
+            shows_default ? fmt::format(" (default {})", flag.fallback) : "";
+        switch (flag.use) {
+            case Use::honoured:
+                honoured += fmt::format("{}      {}{}\n", usage, flag.text, fallback);
+                break;
+            case Use::refused:
+                refused += usage;
+                break;
+            case Use::ignored:
+                ignored += usage;
+                break;
+        }
+    }
+    return fmt::format(
+        "Usage: raftbus etcd [FLAGS]\n\n"
+        "Runs one node in the place of etcd (docs/operations/etcd.md). Each flag also has a\n"
+        "variable, such as ETCD_DATA_DIR.\n\n"
+        "Flags:\n{}\nThese flags must keep their defaults:\n{}\n"
+        "These flags are accepted and ignored:\n{}",
+        honoured, refused, ignored);
+}
+
+}  // namespace raftbus::cli::drop_in

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: MPL-2.0
+// member_process: what the process of `raftbus etcd` needs around its node.
+//
+// Owns: the socket directory, peer TLS, and the preparation of the data directory: by conversion of
+// etcd's data, as a founder, as a joiner, or by recovery. It must outlive the node.
+#pragma once
+
+#include <spdlog/logger.h>
+
+#include "bus/config.hpp"
+#include "node/drop_in/socket_directory.hpp"
+#include "node/options.hpp"
+
+namespace raftbus::net {
+class TlsContext;
+}
+
+namespace raftbus::cli::drop_in {
+
+class TlsTunnels;
+
+class EtcdMemberProcess {
+public:
+    // Completes `settings` with the node's id and sockets. Afterwards, the data directory has an
+    // identity. `log` must outlive this object. Throws Failure.
+    EtcdMemberProcess(NodeSettings& settings, spdlog::logger& log);
+    ~EtcdMemberProcess();
+
+    // Describes the peer port to the bus.
+    void configure(NodeConfig& config) const;
+    // Returns null without peer TLS.
+    const net::TlsContext* peer_tls() const;
+    // Returns the maximum number of files that this object opens.
+    static std::uint64_t files_max(const NodeSettings& settings, std::uint64_t members);
+
+private:
+    void convert_etcd_data(NodeSettings settings) const;
+    NodeId prepare_identity(const NodeSettings& settings) const;
+
+    const std::shared_ptr<const EtcdMemberSettings> member_;
+    spdlog::logger& log_;
+    const SocketDirectory sockets_;
+    std::unique_ptr<TlsTunnels> tunnels_;  // It is null without peer TLS.
+};
+
+}  // namespace raftbus::cli::drop_in

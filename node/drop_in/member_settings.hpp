@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: MPL-2.0
+// member_settings: what etcd's flags say beyond the options of `raftbus node`.
+#pragma once
+
+#include "etcd/listen_url.hpp"
+#include "etcd/translator/auto_compaction.hpp"
+#include "etcd/translator/member_startup.hpp"
+#include "net/tls_context.hpp"
+#include "toolkit/options.hpp"
+
+namespace raftbus::cli {
+
+// These flags count only at the first start, so they are checked only then.
+struct InitialCluster {
+    Setting members;  // NAME=URL,…
+    std::string token;
+    bool exists = false;  // The member joins a running cluster.
+};
+
+struct PeerTls {
+    net::TlsFiles server, client;
+};
+
+struct EtcdMemberSettings {
+    etcd::MemberOptions self;
+    std::string directory, wal_directory;  // The node's own data is in a subdirectory of the first.
+    InitialCluster initial;
+
+    std::vector<etcd::ListenUrl> client_listeners;  // They include those for metrics.
+    std::optional<net::TlsFiles> client_tls;
+    bool client_cert_auth = false;
+    std::vector<Endpoint> peer_listeners;  // The list is not empty.
+    std::optional<PeerTls> peer_tls;       // With it, all peer URLs are https, and otherwise none.
+
+    std::size_t request_bytes_max = 0, txn_ops_max = 0;
+    etcd::Retention retention;
+    // It is set with --force-new-cluster, and takes the directory of the stopped node.
+    std::function<void(const std::string& data)> recover;
+
+    std::vector<std::string> notes, warnings;  // The node logs them at its start.
+};
+
+}  // namespace raftbus::cli

@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "node/drop_in/tls_tunnels.hpp"
+
+#include <fmt/format.h>
+
+#include "bus/open_files.hpp"
+#include "toolkit/failure.hpp"
+
+namespace raftbus::cli::drop_in {
+namespace {
+
+constexpr std::string_view kToolSockets[] = {SocketDirectory::kClient, SocketDirectory::kTrace};
+
+std::string service_of(std::string_view kind) {
+    return fmt::format("raftbus-{}", kind);
+}
+
+std::size_t relayed_connections_max() {
+    return std::clamp<std::size_t>(open_files_limit() / 32, 32, 512);
+}
+
+net::RelayOptions relay_options(const PeerTls& tls, const SocketDirectory& sockets,
+                                spdlog::logger& log) {
+    net::RelayOptions options{.server = tls.server,
+                              .client = tls.client,
+                              .target = sockets.path_of(TlsTunnels::kPeerSocket),
+                              .connections_max = relayed_connections_max()};
+    for (const std::string_view kind : kToolSockets)
+        options.services[service_of(kind)] = sockets.path_of(kind);
+    options.on_reload = [&log](const Result<bool>& reloaded) {
+        if (reloaded)
+            log.info("peer port: loaded new certificates");
+        else
+            log.warn("peer port: {}; the earlier certificates stay in use",
+                     reloaded.error().message);
+    };
+    options.on_complaint = [&log](const std::string& text) { log.warn("peer port: {}", text); };
+    return options;
+}
+
+}  // namespace
+
+class TlsTunnels::Tunnel final : public PeerTunnel {
+public:
+    Tunnel(TlsTunnels& owner, NodeId peer, net::Relay::EntranceId entrance, std::string path)
+        : owner_(owner), peer_(peer), entrance_(entrance), path_(std::move(path)) {}
+    Tunnel(Tunnel&&) = delete;
+    ~Tunnel() override {
+        owner_.relay_.close_entrance(entrance_);
+        owner_.release(peer_);
+    }
+
+    std::string endpoint() const override { return "ipc://" + path_; }
+    std::string trouble() const override { return owner_.relay_.trouble_at(entrance_); }
+
+private:
+    TlsTunnels& owner_;
+    const NodeId peer_;
+    const net::Relay::EntranceId entrance_;
+    const std::string path_;
+};
+
+TlsTunnels::TlsTunnels(const EtcdMemberSettings& settings, const SocketDirectory& sockets,
+                       spdlog::logger& log)
+    : sockets_(sockets), relay_(relay_options(settings.peer_tls.value(), sockets, log)) {
+    for (const Endpoint& address : settings.peer_listeners) {
+        const std::string url = etcd::Url{true, address}.text();
+        if (const Status bound = relay_.listen(address); !bound)
+            throw Failure(
+                Exit::refused,
+                fmt::format("cannot listen for peers on {}: {}", url, bound.error().message),
+                "choose another address with --listen-peer-urls");
+        log.info("serving peers on {}", url);
+    }
+    or_refuse(relay_.start());
+}
+
+// An established connection has two sockets, and a handshake has one.
+std::uint64_t TlsTunnels::files_max() {
+    return 3 * relayed_connections_max();
+}
+
+Result<std::unique_ptr<PeerTunnel>> TlsTunnels::open(NodeId peer, const std::string& host,
+                                                     const std::string& address) {
+    const Result<Endpoint> numeric = parse_endpoint(address);
+    if (!numeric) return numeric.error();
+    const net::Relay::Route route{*numeric, host};
+    const std::scoped_lock lock(mutex_);
+    const std::string path = sockets_.path_of(fmt::format("link-{}", ++last_tunnel_));
+    const auto entrance = relay_.open_entrance(path, route);
+    if (!entrance) return entrance.error();
+    ++tools_[peer].tunnels;
+    if (peer) offer_to_tools(peer, route);
+    return std::unique_ptr<PeerTunnel>(std::make_unique<Tunnel>(*this, peer, *entrance, path));
+}
+
+// The tools follow the newest tunnel. A link must work even if their sockets cannot be created.
+void TlsTunnels::offer_to_tools(NodeId peer, net::Relay::Route route) {
+    auto& entrances = tools_[peer].by_kind;
+    for (const std::string_view kind : kToolSockets) {
+        route.service = service_of(kind);
+        if (entrances.contains(kind))
+            relay_.redirect(entrances[kind], route);
+        else if (const auto opened = relay_.open_entrance(sockets_.path_of(peer, kind), route))
+            entrances[kind] = *opened;
+    }
+}
+
+void TlsTunnels::release(NodeId peer) {
+    const std::scoped_lock lock(mutex_);
+    ToolEntrances& tools = tools_.at(peer);
+    if (--tools.tunnels > 0) return;
+    for (const auto& [kind, entrance] : tools.by_kind) relay_.close_entrance(entrance);
+    tools_.erase(peer);
+}
+
+}  // namespace raftbus::cli::drop_in

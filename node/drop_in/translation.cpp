@@ -1,0 +1,340 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "node/drop_in/translation.hpp"
+
+#include <fmt/format.h>
+
+#include <filesystem>
+
+#include "bus/peers/endpoint.hpp"
+#include "etcd/services/cluster/cluster.hpp"
+#include "node/config/table.hpp"
+#include "node/drop_in/member_settings.hpp"
+#include "toolkit/failure.hpp"
+
+namespace raftbus::cli::drop_in {
+namespace {
+
+using etcd::Offer;
+using etcd::Url;
+using etcd::UrlUse;
+
+static_assert(std::ranges::all_of(kFlags,
+                                  [](const Flag& flag) {
+                                      return flag.option.empty() ||
+                                             std::ranges::count(node_config::kRows, flag.option,
+                                                                &node_config::Row::name) == 1;
+                                  }),
+              "a flag can translate only to an option of raftbus node");
+
+// Options with these beginnings name the node or open a port, which only etcd's flags may do.
+constexpr std::string_view kReservedOptions[] = {
+    "id",      "data",    "peer",     "join",          "discover",     "initial-nodes",
+    "learner", "cluster", "client",   "trace",         "http",         "metrics",
+    "etcd",    "keys",    "key-file", "insecure-bind", "plain-client", "config"};
+
+std::vector<Url> urls_in(const Setting& setting, UrlUse use) {
+    if (setting.value.empty()) return {};
+    Result<std::vector<Url>> urls = etcd::parse_urls(setting.value, use);
+    if (!urls)
+        refuse(setting, urls.error().message,
+               "use URLs such as http://127.0.0.1:2379, with commas");
+    if (use != UrlUse::listen && etcd::list_of(*urls).size() > MemberLabels::kBytesMax)
+        refuse(setting, fmt::format("exceeds {} bytes", MemberLabels::kBytesMax));
+    return std::move(*urls);
+}
+
+net::TlsPolicy::Version tls_version_in(const Setting& setting) {
+    if (setting.value == "TLS1.2") return net::TlsPolicy::Version::v1_2;
+    if (setting.value != "TLS1.3") refuse(setting, "is neither TLS1.2 nor TLS1.3");
+    return net::TlsPolicy::Version::v1_3;
+}
+
+class FlagTranslator {
+public:
+    explicit FlagTranslator(const FlagValues& flags) : flags_(flags) {
+        member_.warnings = flags.warnings();
+    }
+
+    Translation run(const Environment& environment,
+                    std::function<void(const std::string& data)> recover) {
+        follow_table();
+        read_member();
+        read_client_urls();
+        read_client_tls();
+        read_peer_urls();
+        read_limits();
+        read_retention();
+        read_timeouts();
+        read_logging();
+        if (flags_.on("force-new-cluster")) member_.recover = std::move(recover);
+        NodeSettings settings = node_settings(options_with(environment));
+        settings.ports.etcd.advertised = etcd::list_of(member_.self.client_urls);
+        settings.ports.etcd.member = std::make_shared<EtcdMemberSettings>(std::move(member_));
+        // No release before that version has this command, so a member need not be heard first.
+        settings.raft.assumed_version = kKnowsMemberLabels;
+        return {std::move(options_), std::move(settings)};
+    }
+
+private:
+    // A flag that the user has set overrides the RAFTBUS_* variable, which overrides its default.
+    void set_option(std::string_view option, const Flag& flag, std::string value) {
+        (flags_.given(flag) ? options_ : defaults_)
+            .add(option, {value, flags_.setting_of(flag).where, value});
+    }
+    void set_option(node_config::Name option, FlagName flag, std::string value) {
+        set_option(option.text, *find_flag(flag.text), std::move(value));
+    }
+
+    const Options& options_with(const Environment& environment) {
+        Options variables;
+        add_environment(variables, node_option_specs(), environment);
+        defaults_.add("id", {"1", "the id"});  // EtcdMemberProcess finds the real one.
+        defaults_.add("history", {"4GiB", "the history"});
+        defaults_.add("key-bytes-max", {"32KiB", "the size of keys"});
+        for (const OptionSpec& spec : node_option_specs()) {
+            const auto begins = [&](std::string_view start) {
+                return spec.name.starts_with(start);
+            };
+            if (variables.given(spec.name) && std::ranges::any_of(kReservedOptions, begins))
+                refuse(*variables.find(spec.name), "does not apply to raftbus etcd",
+                       "unset the variable, and use etcd's flags");
+            for (const Options* source : {&variables, &defaults_})
+                if (const Setting* setting = source->find(spec.name))
+                    options_.add(spec.name, *setting);
+        }
+        return options_;
+    }
+
+    void follow_table() {
+        std::vector<std::string> ignored;
+        for (const Flag& flag : kFlags) {
+            const Setting setting = flags_.setting_of(flag);
+            if (flag.use == Use::refused && setting.value != flag.fallback)
+                refuse(setting, "is not supported", std::string(flag.text));
+            if (flag.use == Use::ignored && flags_.given(flag))
+                ignored.push_back(fmt::format("--{}", flag.name));
+            if (!flag.option.empty() && !setting.value.empty())
+                set_option(flag.option, flag, setting.value);
+        }
+        if (!ignored.empty())
+            member_.notes.push_back(
+                fmt::format("ignoring flags that only tune etcd: {}", fmt::join(ignored, ", ")));
+    }
+
+    void read_member() {
+        const Setting name = flags_["name"], state = flags_["initial-cluster-state"];
+        if (name.value.size() > MemberLabels::kBytesMax ||
+            std::ranges::any_of(name.value,
+                                [](char c) { return c < ' ' || c > '~' || c == ',' || c == '='; }))
+            refuse(name, "must be short, printable ASCII without commas and equals signs");
+        if (state.value != "new" && state.value != "existing")
+            refuse(state, "is neither new nor existing");
+        member_.self.name = name.value;
+        member_.directory =
+            flags_.given("data-dir") ? flags_["data-dir"].value : name.value + ".etcd";
+        member_.wal_directory = flags_["wal-dir"].value;
+        options_.add("data", {std::filesystem::path(member_.directory) / "raftbus", "--data-dir"});
+        member_.initial = {flags_["initial-cluster"], flags_["initial-cluster-token"].value,
+                           state.value == "existing"};
+    }
+
+    void read_client_urls() {
+        const Offer usual =
+            flags_.on("enable-grpc-gateway") ? Offer::everything : Offer::grpc_and_pages;
+        const auto listen = [&](FlagName flag, Offer offer) {
+            for (const Url& url : urls_in(flags_[flag], UrlUse::listen)) {
+                if (url.tls && !flags_.given("cert-file"))
+                    refuse(flags_[flag], "has an https URL, but no certificate is given",
+                           "set --cert-file and --key-file");
+                member_.client_listeners.push_back({url, offer});
+                if (offer != Offer::pages && !url.tls) warn_of_plain_clients(url);
+            }
+        };
+        listen("listen-client-urls", usual);
+        listen("listen-client-http-urls", usual);
+        listen("listen-metrics-urls", Offer::pages);
+        member_.self.client_urls = flags_.given("advertise-client-urls")
+                                       ? urls_in(flags_["advertise-client-urls"], UrlUse::publish)
+                                       : urls_in(flags_["listen-client-urls"], UrlUse::listen);
+    }
+
+    void warn_of_plain_clients(const Url& url) {
+        if (flags_.given("trusted-ca-file"))
+            member_.warnings.push_back(url.text() +
+                                       " has no TLS, so its clients need no certificate");
+        else if (!is_loopback(url.address.text()))
+            member_.warnings.push_back(url.text() +
+                                       " serves clients beyond loopback without encryption; use an "
+                                       "https URL with --cert-file and --key-file");
+    }
+
+    // Refuses the first of the flags that has an effect.
+    void refuse_any(std::initializer_list<FlagName> names, const std::string& reason,
+                    const std::string& next) const {
+        for (const FlagName name : names)
+            if (flags_.given(name) && flags_[name].value != "false")
+                refuse(flags_[name], reason, next);
+    }
+
+    net::TlsFiles tls_files(FlagName certificate, FlagName key, FlagName authority) const {
+        if (!flags_.given(certificate) || !flags_.given(key))
+            throw Failure(Exit::refused,
+                          fmt::format("TLS needs both --{} and --{}", certificate.text, key.text),
+                          "set both flags");
+        net::TlsFiles files{flags_[certificate].value, flags_[key].value, flags_[authority].value};
+        files.policy = {tls_version_in(flags_["tls-min-version"]),
+                        tls_version_in(flags_["tls-max-version"]),
+                        split_list(flags_["cipher-suites"].value)};
+        if (files.policy.oldest > files.policy.newest)
+            refuse(flags_["tls-min-version"], "is above --tls-max-version");
+        return files;
+    }
+
+    void read_client_tls() {
+        const auto has_tls = [](const etcd::ListenUrl& one) { return one.url.tls; };
+        const auto protects_keys = [](const etcd::ListenUrl& one) {
+            return one.url.tls && one.offer != Offer::pages;
+        };
+        const std::string next = "use https in --listen-client-urls, or remove the flag";
+        if (std::ranges::none_of(member_.client_listeners, protects_keys))
+            refuse_any({"client-cert-auth", "trusted-ca-file", "client-cert-allowed-hostname"},
+                       "cannot protect the clients, because no client URL has TLS", next);
+        if (std::ranges::none_of(member_.client_listeners, has_tls))
+            return refuse_any({"cert-file", "key-file"},
+                              "cannot protect the clients, because no client URL has TLS", next);
+        if (!flags_.given("trusted-ca-file"))
+            refuse_any({"client-cert-auth", "client-cert-allowed-hostname"},
+                       "needs an authority to check certificates with", "set --trusted-ca-file");
+        member_.client_tls = tls_files("cert-file", "key-file", "trusted-ca-file");
+        member_.client_tls->policy.hosts = split_list(flags_["client-cert-allowed-hostname"].value);
+        member_.client_cert_auth = flags_.on("client-cert-auth");
+    }
+
+    void read_peer_urls() {
+        const std::vector<Url> listen = urls_in(flags_["listen-peer-urls"], UrlUse::listen);
+        const bool tls = listen.front().tls;
+        member_.self.peer_urls = urls_in(flags_["initial-advertise-peer-urls"], UrlUse::publish);
+        if (std::ranges::count(listen, !tls, &Url::tls) > 0)
+            refuse(flags_["listen-peer-urls"], "mixes http and https",
+                   "use one scheme for all peer URLs of the cluster");
+        for (const Url& url : listen) {
+            member_.peer_listeners.push_back(url.address);
+            if (!tls && !is_loopback(url.address.text()))
+                member_.warnings.push_back(
+                    url.text() +
+                    " serves peers without TLS, so anyone who can reach it can read and change the "
+                    "data; use an https URL with the --peer-… flags");
+        }
+        if (tls) return read_peer_tls();
+        refuse_any({"peer-cert-file", "peer-key-file", "peer-client-cert-file",
+                    "peer-client-key-file", "peer-trusted-ca-file", "peer-client-cert-auth",
+                    "peer-cert-allowed-cn", "peer-cert-allowed-hostname"},
+                   "cannot protect the peers, because the peer URLs have no TLS",
+                   "use https in all peer URLs, or remove the flag");
+    }
+
+    void read_peer_tls() {
+        constexpr FlagName kAuthority = "peer-trusted-ca-file";
+        if (!flags_.given(kAuthority))
+            refuse(flags_["listen-peer-urls"], "needs an authority to authenticate the peers with",
+                   "set --peer-trusted-ca-file, --peer-cert-file and --peer-key-file");
+        PeerTls tls{tls_files("peer-cert-file", "peer-key-file", kAuthority), {}};
+        tls.server.policy.common_names = split_list(flags_["peer-cert-allowed-cn"].value);
+        tls.server.policy.hosts = split_list(flags_["peer-cert-allowed-hostname"].value);
+        tls.client = flags_.given("peer-client-cert-file") || flags_.given("peer-client-key-file")
+                         ? tls_files("peer-client-cert-file", "peer-client-key-file", kAuthority)
+                         : tls.server;
+        tls.client.policy = tls.server.policy;
+        member_.peer_tls = std::move(tls);
+    }
+
+    // A higher limit than the node has is not a reason to refuse the start.
+    std::uint64_t limit_in(FlagName flag, std::string_view tunable) {
+        const Setting setting = flags_[flag];
+        const std::uint64_t wanted = count_of(setting), most = find_tunable(tunable)->most;
+        if (wanted == 0) refuse(setting, "must be at least 1");
+        if (wanted > most)
+            member_.warnings.push_back(fmt::format("{} {} exceeds the maximum, so {} applies",
+                                                   setting.where, wanted, most));
+        return std::min(wanted, most);
+    }
+
+    void read_limits() {
+        member_.request_bytes_max = limit_in("max-request-bytes", "value-bytes-max");
+        member_.txn_ops_max = limit_in("max-txn-ops", "txn-parts-max");
+        set_option("value-bytes-max", "max-request-bytes",
+                   std::to_string(member_.request_bytes_max));
+    }
+
+    void read_retention() {
+        const Setting mode = flags_["auto-compaction-mode"];
+        const Setting amount = flags_["auto-compaction-retention"];
+        if (mode.value == "revision")
+            member_.retention.revisions = count_of(amount);
+        else if (mode.value == "periodic")
+            member_.retention.time = duration_of(amount, 1h);
+        else
+            refuse(mode, "is neither periodic nor revision");
+    }
+
+    // etcd draws each timeout from one to two times the flag.
+    void read_timeouts() {
+        constexpr std::uint64_t kMillisecondsMax = 50'000;
+        const Setting timeout = flags_["election-timeout"];
+        const std::uint64_t least = count_of(timeout);
+        if (least == 0 || least > kMillisecondsMax)
+            refuse(timeout, fmt::format("must be from 1 to {} milliseconds", kMillisecondsMax));
+        set_option("election-timeout", "election-timeout",
+                   fmt::format("{}ms-{}ms", least, 2 * least));
+    }
+
+    void read_logging() {
+        set_option("log-level", "log-level",
+                   choice_in(flags_["log-level"], {{"debug", "debug"},
+                                                   {"info", "info"},
+                                                   {"warn", "warning"},
+                                                   {"error", "error"},
+                                                   {"panic", "error"},
+                                                   {"fatal", "error"}}));
+        if (flags_.given("log-format"))
+            set_option("log-format", "log-format",
+                       choice_in(flags_["log-format"], {{"json", "json"}, {"console", "text"}}));
+        std::vector<std::string> outputs = split_list(flags_["log-outputs"].value);
+        const auto is_file = [](const std::string& output) {
+            return output != "default" && output != "stderr" && output != "stdout" &&
+                   output != "systemd/journal";
+        };
+        const auto file = std::ranges::find_if(outputs, is_file);
+        if (file != outputs.end()) set_option("log-file", "log-outputs", *file);
+        if (outputs.size() > 1 || std::ranges::count(outputs, "stdout") > 0)
+            member_.notes.push_back("the log goes only to " +
+                                    (file != outputs.end() ? *file : "stderr"));
+    }
+
+    static std::string choice_in(const Setting& setting,
+                                 const std::map<std::string, std::string>& choices) {
+        if (const auto found = choices.find(setting.value); found != choices.end())
+            return found->second;
+        std::string names;
+        for (const auto& [name, meaning] : choices) names += (names.empty() ? "" : ", ") + name;
+        refuse(setting, "must be one of " + names);
+    }
+
+    const FlagValues& flags_;
+    Options options_, defaults_;
+    EtcdMemberSettings member_;
+};
+
+}  // namespace
+
+Translation translate(const FlagValues& flags, const Environment& environment,
+                      std::function<void(const std::string& data)> recover) {
+    return FlagTranslator(flags).run(environment, std::move(recover));
+}
+
+std::string version_text() {
+    return fmt::format("etcd Version: {}\nraftbus Version: {}\n", etcd::kEtcdVersion,
+                       RAFTBUS_VERSION);
+}
+
+}  // namespace raftbus::cli::drop_in

@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "node/http/etcd_metrics.hpp"
+
+#include <filesystem>
+#include <numeric>
+
+#include "etcd/services/cluster/cluster.hpp"
+#include "messages/protocol/op_kinds.hpp"
+#include "node/http/exposition.hpp"
+#include "os/clock.hpp"
+
+namespace raftbus::cli::http {
+namespace {
+
+// A write that a condition or a limit has refused is not a failed proposal.
+std::uint64_t failed_proposals(const GatewayReport& report) {
+    std::uint64_t failed = 0;
+    for (const auto& [op, code, times] : report.requests) {
+        const auto& rows = client::kOperations.rows;
+        const auto* row = std::ranges::find(rows, op, &client::OpInfo::name);
+        if (row != std::end(rows) && client::is_write(client::Op(row - rows)) &&
+            (code == "NO_LEADER" || code == "TIMEOUT"))
+            failed = std::accumulate(times.counts.begin(), times.counts.end(), failed);
+    }
+    return failed;
+}
+
+void add_etcd_server(Exposition& out, const Value& status, const GatewayReport& report) {
+    const std::uint64_t commit = status["commit"].number();
+    const auto& changes = report.leader_changes;
+    out.family("etcd_server_id", "This member's ID as a label; always 1.")
+        .sample(1, fmt::format(R"(server_id="{:x}")", status["node"].number()));
+    out.family("etcd_server_has_leader", "1 if this member knows a leader, otherwise 0.")
+        .sample(status["leader"].number() != 0);
+    out.family("etcd_server_is_leader", "1 if this member is the leader, otherwise 0.")
+        .sample(status["role"].text() == "leader");
+    out.family("etcd_server_is_learner", "1 if this member is a learner, otherwise 0.")
+        .sample(status["role"].text() == "learner");
+    out.family("etcd_server_leader_changes_seen_total", "Terms in which this member saw a leader.")
+        .sample(std::accumulate(changes.begin(), changes.end(), std::uint64_t{0}));
+    out.family("etcd_server_proposals_committed_total", "Index of the newest committed log entry.")
+        .sample(commit);
+    out.family("etcd_server_proposals_applied_total", "Index of the newest applied log entry.")
+        .sample(status["applied"].number());
+    out.family("etcd_server_proposals_pending", "Log entries that are not committed yet.")
+        .sample(std::max(status["last"].number(), commit) - commit);
+    out.family("etcd_server_proposals_failed_total", "Writes without a leader or a timely commit.")
+        .sample(failed_proposals(report));
+    out.family("process_start_time_seconds", "Unix time at which the node started.")
+        .sample(
+            (static_cast<std::uint64_t>(wall_now().value) / 1'000 - status["uptime_ms"].number()) /
+            1'000);
+}
+
+void add_etcd_store(Exposition& out, const Value& status, const GatewayReport& report) {
+    out.family("etcd_debugging_mvcc_keys_total", "Estimated number of keys.", "gauge")
+        .sample(status["keys"].number());
+    out.family("etcd_debugging_mvcc_current_revision", "The newest applied revision.")
+        .sample(status["applied"].number());
+    out.family("etcd_debugging_mvcc_compact_revision", "The oldest revision that can be read.")
+        .sample(report.counts.history_first.value);
+    out.family("etcd_debugging_mvcc_watcher_total", "Number of open watches.", "gauge")
+        .sample(report.watches);
+    TimeBuckets flushes = report.counts.flush_times;
+    flushes.counts.resize(TimeBuckets::kBuckets);
+    out.family("etcd_disk_backend_commit_duration_seconds", "Time to flush the state to disk.")
+        .sample(flushes);
+}
+
+void add_etcd_peers(Exposition& out, const Value& status, const Vitals& vitals) {
+    out.family("etcd_network_peer_sent_bytes_total", "Message bytes sent to the peer.");
+    for (const auto& [peer, traffic] : vitals.peers)
+        out.sample(traffic.bytes, fmt::format(R"(To="{:x}")", peer.value));
+    out.family("etcd_network_peer_sent_failures_total", "Messages to the peer that were dropped.");
+    for (const auto& [peer, traffic] : vitals.peers)
+        out.sample(traffic.dropped, fmt::format(R"(To="{:x}")", peer.value));
+    out.family("etcd_network_active_peers", "1 if this member can reach the peer, otherwise 0.");
+    for (const auto& [peer, traffic] : vitals.peers) {
+        const auto is_peer = [id = peer.value](const Value& one) {
+            return one["node"].number() == id;
+        };
+        out.sample(
+            std::ranges::none_of(status["unreachable"].list(), is_peer),
+            fmt::format(R"(Local="{:x}",Remote="{:x}")", status["node"].number(), peer.value));
+    }
+}
+
+// A node returns unused space by itself, and only its disk limits its size.
+void add_etcd_disk(Exposition& out, const Observed& observed, std::uint64_t data_bytes) {
+    out.family("etcd_disk_wal_fsync_duration_seconds", "Time to write and sync log entries.")
+        .sample(observed.syncs.read());
+    for (const char* name :
+         {"etcd_mvcc_db_total_size_in_bytes", "etcd_mvcc_db_total_size_in_use_in_bytes"})
+        out.family(name, "Size of the data directory.").sample(data_bytes);
+    std::error_code error;
+    const std::filesystem::space_info space = std::filesystem::space(observed.data, error);
+    if (!error)
+        out.family("etcd_server_quota_backend_bytes", "That size plus the free space on its disk.")
+            .sample(data_bytes + space.available);
+}
+
+}  // namespace
+
+std::string etcd_metrics_text(const Observed& observed, std::uint64_t data_bytes) {
+    const auto vitals = observed.node.vitals(std::chrono::seconds(1));
+    const std::string_view version = etcd::kEtcdVersion;
+    Exposition out(/*is_of_etcd=*/true);
+    out.family("etcd_server_version", "The version of etcd's API as a label; always 1.")
+        .sample(1, fmt::format(R"(server_version="{}")", version));
+    out.family("etcd_cluster_version", "That version without its patch level; always 1.")
+        .sample(1, fmt::format(R"(cluster_version="{}")", version.substr(0, version.rfind('.'))));
+    if (vitals) {
+        const Value status = status_in(vitals.get());
+        add_etcd_server(out, status, vitals->gateway);
+        add_etcd_store(out, status, vitals->gateway);
+        add_etcd_peers(out, status, *vitals);
+    }
+    add_etcd_disk(out, observed, data_bytes);
+    return out.text + metrics_text(observed, vitals.get());
+}
+
+}  // namespace raftbus::cli::http
