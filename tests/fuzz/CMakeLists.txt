@@ -2,7 +2,7 @@
 # fuzz_test runs all of them on a fixed set of inputs. With RAFTBUS_FUZZ each is a libFuzzer program
 # instead; `tests/soak.sh fuzz` builds and runs those.
 option(RAFTBUS_FUZZ "build the fuzz targets as libFuzzer programs; takes clang" OFF)
-set(targets batch_body client_request etcd_call log_recovery peer_message snapshot)
+set(targets batch_body client_request etcd_call etcd_database etcd_wal log_recovery peer_message snapshot)
 
 if(RAFTBUS_FUZZ)
     if(NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang")

@@ -12,6 +12,7 @@
 #include "storage/kv/commands/transaction.hpp"
 #include "storage/kv/rocksdb/snapshot_files.hpp"
 #include "tests/testing/commands.hpp"
+#include "tests/testing/etcd_files.hpp"
 #include "tests/testing/log_scene.hpp"
 #include "tests/testing/temp_directory.hpp"
 
@@ -255,11 +256,66 @@ Inputs snapshots() {
     return inputs;
 }
 
+// ---- etcd_database
+
+std::string starts_of_pages(std::string_view file) {
+    constexpr std::size_t kPageBytes = etcd::database::BoltWriter::kPageBytes;
+    std::string input;
+    for (; !file.empty(); file.remove_prefix(kPageBytes)) {
+        const std::size_t used = file.substr(0, kPageBytes).find_last_not_of('\0') + 1;
+        input += {static_cast<char>(used), static_cast<char>(used >> 8)};
+        input += file.substr(0, used);
+    }
+    return input;
+}
+
+// etcd, unlike the writer of snapshots, also stores deletions and members.
+std::string database_with_deletion() {
+    const std::string revision = std::string(7, '\0') + "\5_" + std::string(8, '\0');
+    etcd::database::BoltWriter writer;
+    writer.begin_bucket("key");
+    writer.add(revision + "t", testing::proto_field(1, "gone"));
+    writer.begin_bucket("members");
+    writer.add("7", R"({"id":7,"peerURLs":["http://127.0.0.1:1"],"name":"m","isLearner":true})");
+    writer.begin_bucket("meta");
+    const std::string head = etcd::database::BoltWriter::head(writer.finish());
+    return head + writer.take();
+}
+
+Inputs etcd_databases() {
+    std::vector<etcd::KeyValue> keys;  // Zeros fill several pages, but take no room in the input.
+    for (std::int64_t i = 1; i <= 7; ++i)
+        keys.push_back({std::to_string(i), 2, 2 + i, i, std::string(i % 2 ? 5 : 5'000, '\0'), 3});
+    const etcd::database::AuthRecords auth{
+        true, {{"root", "hash", {"a", "root"}}}, {{"a", {{2, "k", "l"}}}}};
+    return {starts_of_pages(testing::etcd_database(1, {})),
+            starts_of_pages(testing::etcd_database(9, keys, {{3, 60}, {-1, 5, 2}}, auth)),
+            starts_of_pages(database_with_deletion())};
+}
+
+// ---- etcd_wal
+
+Inputs etcd_wals() {
+    using testing::proto_field;
+    const std::string header = proto_field(100, proto_field(1, 5));
+    const std::string put = proto_field(4, proto_field(1, "key")) + header;
+    const auto entry = [](std::uint64_t type, const std::string& data) {
+        return '\2' + proto_field(1, type) + proto_field(3, 11) + proto_field(4, data);
+    };
+    return {'\0' + testing::WalWriter().entry(10, put).entry(11, put).entry(11, "").bytes,
+            entry(0, put),
+            entry(0, proto_field(8, proto_field(2, 3)) + header),
+            entry(0, proto_field(9, proto_field(1, 3)) + header),
+            entry(1, proto_field(2, 1) + proto_field(3, 7)),
+            '\5' + proto_field(1, 500)};
+}
+
 }  // namespace
 
 std::map<std::string, std::vector<std::string>> corpora() {
     return {{"batch_body", batch_bodies()},    {"client_request", client_requests()},
-            {"etcd_call", etcd_calls()},       {"log_recovery", logs()},
+            {"etcd_call", etcd_calls()},       {"etcd_database", etcd_databases()},
+            {"etcd_wal", etcd_wals()},         {"log_recovery", logs()},
             {"peer_message", peer_messages()}, {"snapshot", snapshots()}};
 }
 

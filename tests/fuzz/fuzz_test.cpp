@@ -16,6 +16,8 @@ extern "C" {
 int fuzz_batch_body(const std::uint8_t* data, std::size_t size);
 int fuzz_client_request(const std::uint8_t* data, std::size_t size);
 int fuzz_etcd_call(const std::uint8_t* data, std::size_t size);
+int fuzz_etcd_database(const std::uint8_t* data, std::size_t size);
+int fuzz_etcd_wal(const std::uint8_t* data, std::size_t size);
 int fuzz_log_recovery(const std::uint8_t* data, std::size_t size);
 int fuzz_peer_message(const std::uint8_t* data, std::size_t size);
 int fuzz_snapshot(const std::uint8_t* data, std::size_t size);
@@ -116,6 +118,8 @@ INSTANTIATE_TEST_SUITE_P(Targets, Fuzz,
                          ::testing::Values(Target{"batch_body", fuzz_batch_body, 2'000},
                                            Target{"client_request", fuzz_client_request, 60'000},
                                            Target{"etcd_call", fuzz_etcd_call, 6'000},
+                                           Target{"etcd_database", fuzz_etcd_database, 4'000},
+                                           Target{"etcd_wal", fuzz_etcd_wal, 10'000},
                                            Target{"log_recovery", fuzz_log_recovery, 8'000},
                                            Target{"peer_message", fuzz_peer_message, 30'000},
                                            Target{"snapshot", fuzz_snapshot, 2'000}),

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: MPL-2.0
+// bolt_writer: writes a bbolt file as a stream, from entries that arrive in the order of their
+// keys.
+//
+// The writer holds one unfinished page for each level of a tree. The pages at the start of the file
+// depend on its end, so the caller must either seek back, or write the same entries twice: the same
+// entries always give the same layout. Must not know: what buckets hold.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace raftbus::etcd::database {
+
+struct BoltLayout {
+    std::uint64_t root = 0;   // The root page of the list of buckets.
+    std::uint64_t pages = 0;  // The number of all pages, including those of head().
+    bool operator==(const BoltLayout&) const = default;
+};
+
+class BoltWriter {
+public:
+    static constexpr std::size_t kPageBytes = 4096;
+
+    // Returns the first pages of the file. Everything that take() returns follows them.
+    static std::string head(const BoltLayout& layout);
+
+    // Ends the previous bucket. Each name is used once, in any order.
+    void begin_bucket(std::string_view name);
+    // The key is not empty, and is greater than the previous key of its bucket.
+    void add(std::string_view key, std::string_view value);
+    // Nothing may be added afterwards.
+    BoltLayout finish();
+    // Removes the finished pages from the writer, and returns them.
+    std::string take() { return std::exchange(output_, {}); }
+
+private:
+    static constexpr std::uint64_t kHeadPages = 3;  // Two meta pages, and an empty freelist.
+
+    struct Element {
+        std::uint32_t key_bytes = 0, value_bytes = 0;
+        std::uint64_t child = 0;  // Only an element of a branch has a child.
+    };
+    // An unfinished page.
+    struct Node {
+        std::vector<Element> elements;
+        std::string content;  // The keys and values of the elements, one after the other.
+        std::size_t bytes() const;
+    };
+
+    void add_child(std::size_t level, std::string_view key, std::uint64_t child);
+    void pass_up(std::size_t level);
+    std::uint64_t write_page(const Node& node, bool leaf);
+    std::uint64_t end_tree();
+    void end_bucket();
+
+    std::vector<Node> levels_ = std::vector<Node>(1);  // The leaf comes first.
+    std::string bucket_;    // The name of the current bucket; empty if no bucket has begun.
+    std::string last_key_;  // The key that was added to that bucket last.
+    std::uint32_t leaf_flags_ = 0;
+    std::map<std::string, std::uint64_t> roots_;  // The root pages of the finished buckets.
+    std::uint64_t next_page_ = kHeadPages;
+    std::string output_;
+};
+
+}  // namespace raftbus::etcd::database

@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: MPL-2.0
+// database_writer: writes etcd's database as a stream: the keys, then the leases, then the rest.
+//
+// The database holds the keys of one revision, and is compacted at the next one. format.txt
+// explains why the keys need not arrive in the order of their revisions. As with BoltWriter, the
+// start of the file is known only at its end. Must not know: where the data comes from.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "etcd/database/bolt_writer.hpp"
+#include "etcd/database/schema.hpp"
+
+namespace raftbus::etcd::database {
+
+class DatabaseWriter {
+public:
+    // No key is newer than `revision`.
+    explicit DatabaseWriter(std::uint64_t revision);
+
+    // Each key is added once, and before the first lease.
+    void add_key(const KeyValue& key);
+    // The ids ascend as unsigned numbers.
+    void add_lease(const LeaseRecord& lease);
+    BoltLayout finish(AuthRecords auth);
+    // Returns the bytes that were finished since the last call. They follow BoltWriter::head().
+    std::string take() { return bolt_.take(); }
+
+private:
+    void end_keys();
+    void write_auth(AuthRecords auth);
+    void write_meta();
+
+    const std::uint64_t revision_;
+    std::uint64_t keys_ = 0;
+    bool keys_ended_ = false;
+    BoltWriter bolt_;
+};
+
+}  // namespace raftbus::etcd::database

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: MPL-2.0
+// etcd_files: etcd's database and WAL in memory, for the tests of their readers.
+#pragma once
+
+#include <protozero/pbf_writer.hpp>
+#include <string>
+#include <vector>
+
+#include "etcd/database/bolt_format.hpp"
+#include "etcd/database/database_writer.hpp"
+#include "etcd/database/file.hpp"
+#include "messages/crc32c.hpp"
+
+namespace raftbus::testing {
+
+class MemoryFile final : public etcd::database::File {
+public:
+    explicit MemoryFile(std::string bytes) : bytes_(std::move(bytes)) {}
+    std::uint64_t size() const override { return bytes_.size(); }
+    std::string read(std::uint64_t offset, std::size_t count) const override {
+        CHECK(offset <= size() && count <= size() - offset, "a reader stays within the file");
+        return bytes_.substr(offset, count);
+    }
+
+private:
+    const std::string bytes_;
+};
+
+inline std::string etcd_database(std::uint64_t revision, const std::vector<etcd::KeyValue>& keys,
+                                 const std::vector<etcd::database::LeaseRecord>& leases = {},
+                                 const etcd::database::AuthRecords& auth = {}) {
+    etcd::database::DatabaseWriter writer(revision);
+    for (const etcd::KeyValue& key : keys) writer.add_key(key);
+    for (const etcd::database::LeaseRecord& lease : leases) writer.add_lease(lease);
+    const std::string head = etcd::database::BoltWriter::head(writer.finish(auth));
+    return head + writer.take();
+}
+
+// Returns a protocol buffer with one field.
+inline std::string proto_field(std::uint32_t number, const std::string& bytes) {
+    std::string message;
+    protozero::pbf_writer(message).add_bytes(number, bytes);
+    return message;
+}
+inline std::string proto_field(std::uint32_t number, std::uint64_t value) {
+    std::string message;
+    protozero::pbf_writer(message).add_uint64(number, value);
+    return message;
+}
+
+// Writes one file of a WAL, for member 7 of cluster 9.
+class WalWriter {
+public:
+    WalWriter() { record(4, "").record(1, proto_field(1, 7) + proto_field(2, 9)); }
+
+    WalWriter& record(std::uint64_t type, const std::string& data) {
+        crc_ = crc32c(data, crc_);
+        const std::string record =
+            proto_field(1, type) + proto_field(2, crc_) + proto_field(3, data);
+        const std::uint64_t padding = -record.size() % 8;
+        std::string frame(8, '\0');
+        etcd::database::put_number(frame.data(),
+                                   record.size() | (padding ? (0x80 | padding) << 56 : 0));
+        bytes += frame + record + std::string(padding, '\0');
+        return *this;
+    }
+    WalWriter& entry(std::uint64_t index, const std::string& request, std::uint64_t type = 0) {
+        return record(2, proto_field(1, type) + proto_field(3, index) + proto_field(4, request));
+    }
+
+    std::string bytes;
+
+private:
+    std::uint32_t crc_ = 0;
+};
+
+}  // namespace raftbus::testing
