@@ -8,6 +8,7 @@
 #include "etcd/services/leases.hpp"
 #include "etcd/services/locks.hpp"
 #include "etcd/services/ranges.hpp"
+#include "etcd/services/snapshot.hpp"
 #include "etcd/services/transactions.hpp"
 #include "etcd/services/watch_stream.hpp"
 #include "etcd/services/writes.hpp"
@@ -59,6 +60,8 @@ constexpr Method kMethods[] = {
      Purpose::report},
     {"/etcdserverpb.Maintenance/Alarm", "/v3/maintenance/alarm", one<serve_alarm>, Shape::unary,
      Purpose::report},
+    {"/etcdserverpb.Maintenance/Snapshot", "/v3/maintenance/snapshot", begin_snapshot,
+     Shape::response_stream},
     {"/etcdserverpb.Maintenance/Defragment", "/v3/maintenance/defragment", one<serve_defragment>},
     {"/etcdserverpb.Maintenance/MoveLeader", "/v3/maintenance/transfer-leadership",
      one<serve_move_leader>},
@@ -102,7 +105,6 @@ struct Alternative {
 };
 constexpr Alternative kAlternatives[] = {
     {"/etcdserverpb.Cluster/", "/v3/cluster/", "raftbus members"},
-    {"/etcdserverpb.Maintenance/Snapshot", "/v3/maintenance/snapshot", "raftbus backup"},
     {"/etcdserverpb.Maintenance/Hash", "/v3/maintenance/hash",
      "raftbus status, which compares digests"},
     {"/etcdserverpb.KV/RangeStream", "/v3/kv/rangestream", "Range with a limit, or raftbus scan"},

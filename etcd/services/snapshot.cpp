@@ -1,0 +1,261 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "etcd/services/snapshot.hpp"
+
+#include <absl/container/btree_map.h>
+
+#include "etcd/database/accounts.hpp"
+#include "etcd/database/database_writer.hpp"
+#include "etcd/database/sha256.hpp"
+#include "etcd/services/auth.hpp"
+#include "etcd/services/keys.hpp"
+#include "etcd/translator/exchange.hpp"
+#include "etcd/translator/failures.hpp"
+
+namespace raftbus::etcd {
+namespace {
+
+struct SnapshotResponse {
+    ResponseHeader header = {};
+    std::uint64_t remaining_bytes = 0;
+    Bytes blob = {};
+    static void fields(auto& self, auto&& use) {
+        use(1, "header", self.header);
+        use(2, "remaining_bytes", self.remaining_bytes);
+        use(3, "blob", self.blob);
+    }
+};
+
+// The start of the file depends on its end, so the stream writes the file twice: the first pass
+// only measures it, and the second one sends it. Each step handles one page of keys or leases, and
+// waits for the reader and for the port's budget. The waiting functions keep the stream alive.
+class SnapshotStream : public std::enable_shared_from_this<SnapshotStream> {
+public:
+    explicit SnapshotStream(Exchange& exchange)
+        : exchange_(exchange),
+          memory_(exchange.translator().budget()),
+          stepped_at_(exchange.translator().now()) {}
+
+    // Only root may list the users, so this request also authorizes the call.
+    void start() {
+        exchange_.ask({{"op", "KEYS"}}, [self = shared_from_this()](const Value&) {
+            self->choose_revision(self->exchange_.translator().view().leaderless_for().has_value());
+        });
+    }
+
+private:
+    static constexpr std::uint64_t kPageItems = 4'096;
+    static constexpr std::size_t kBlobBytes = 32 << 10;
+    static constexpr std::uint64_t kLeaseBytes = 32;  // The memory of one lease.
+    static constexpr std::int64_t kTtlOfEndedLease = 1;
+    static constexpr Duration kBudgetPoll = std::chrono::milliseconds(20);
+    // The node keeps a revision for 30 seconds after a scan.
+    static constexpr Duration kPinEvery = std::chrono::seconds(10);
+    static constexpr Duration kStallMax = std::chrono::minutes(10);
+
+    using Step = void (SnapshotStream::*)();
+    using Handler = void (SnapshotStream::*)(const Value&);
+
+    // A scan of all keys that returns one of them, and thereby pins the others.
+    static Value::Map pinning_scan() {
+        return {{"op", "SCAN"},
+                {"prefix", Blob{}},
+                {"limit", std::uint64_t{1}},
+                {"keys_only", true},
+                {"with_version", true}};
+    }
+
+    // Without a leader, the snapshot has the node's own state, as in etcd.
+    void choose_revision(bool local) {
+        Value::Map request = pinning_scan();
+        if (local) request.emplace_back("consistency", "local");
+        exchange_.try_to(std::move(request), [self = shared_from_this(),
+                                              local](const Value& reply) {
+            if (succeeded(reply)) return self->on_revision(reply["at"].number());
+            const bool no_quorum = failed_with(reply, "NO_LEADER") || failed_with(reply, "TIMEOUT");
+            if (no_quorum && !local) return self->choose_revision(/*local=*/true);
+            self->exchange_.finish(status_of(reply));
+        });
+    }
+
+    void on_revision(std::uint64_t revision) {
+        revision_ = revision;
+        pin_later();
+        exchange_.ask({{"op", "KEYS"}}, [self = shared_from_this()](const Value& reply) {
+            self->auth_ = database::records_of(accounts_in(reply));
+            self->ask_leases();
+        });
+    }
+
+    // The timer must not keep the stream alive, because it outlasts a call that has ended.
+    void pin_later() {
+        exchange_.run_after(kPinEvery, [weak = weak_from_this()] {
+            if (const auto self = weak.lock()) self->pin();
+        });
+    }
+    void pin() {
+        if (exchange_.translator().now() - stepped_at_ > kStallMax)
+            return exchange_.finish(
+                own_error(Code::deadline_exceeded, "the snapshot has stalled for ten minutes"));
+        Value::Map request = pinning_scan();
+        request.insert(request.end(), {{"at", revision_}, {"consistency", "local"}});
+        exchange_.try_to(std::move(request), [](const Value&) {});
+        pin_later();
+    }
+
+    void ask(Value::Map request, Handler handler) {
+        request.insert(request.end(), {{"limit", kPageItems}, {"consistency", "local"}});
+        exchange_.try_to(
+            std::move(request), [self = shared_from_this(), handler](const Value& reply) {
+                if (succeeded(reply)) return (*self.*handler)(reply);
+                self->exchange_.finish(
+                    failed_with(reply, "COMPACTED")
+                        ? own_error(Code::out_of_range,
+                                    "the snapshot's revision was compacted before the snapshot was "
+                                    "complete: repeat the call, and delay compactions meanwhile")
+                        : status_of(reply));
+            });
+    }
+
+    // Runs the step in a later turn, once the reader has caught up and the budget has room.
+    void next(Step step) {
+        const auto self = shared_from_this();
+        stepped_at_ = exchange_.translator().now();
+        exchange_.leave_lists();
+        exchange_.run_after({}, [self, step] {
+            self->exchange_.await_reader([self, step] { self->await_budget(step); });
+        });
+    }
+    void await_budget(Step step) {
+        const auto self = shared_from_this();
+        if (exchange_.translator().budget().full(Pool::events))
+            return exchange_.run_after(kBudgetPoll, [self, step] { self->await_budget(step); });
+        if (exchange_.enter_lists()) return (this->*step)();
+        exchange_.await_lists([self, step] { (*self.*step)(); });
+    }
+
+    // ---- reading the leases
+
+    void ask_leases() {
+        const std::uint64_t after = leases_.empty() ? 0 : leases_.rbegin()->first;
+        ask({{"op", "LEASES"}, {"all_ids", true}, {"after", after}}, &SnapshotStream::on_leases);
+    }
+    void on_leases(const Value& reply) {
+        constexpr std::int64_t kMsPerSecond = 1'000;
+        for (const Value& lease : reply["leases"].list())
+            leases_.emplace(lease["lease"].number(),
+                            (signed_in(lease["ttl_ms"]) + kMsPerSecond - 1) / kMsPerSecond);
+        if (!charge_leases()) return;
+        reply["more"].is_true() ? next(&SnapshotStream::ask_leases) : begin_pass();
+    }
+    // Returns false if the call has ended, because too many snapshots hold their leases.
+    bool charge_leases() {
+        memory_.set(leases_.size() * kLeaseBytes);
+        if (memory_.bytes() > Budget::kSmallBytes &&
+            exchange_.translator().budget().full(Pool::calls))
+            exchange_.finish(too_many_requests());
+        return exchange_.open();
+    }
+
+    // ---- one pass
+
+    void begin_pass() {
+        writer_ = std::make_unique<database::DatabaseWriter>(revision_);
+        next_key_.clear();
+        last_lease_ = 0;
+        next(&SnapshotStream::ask_keys);
+    }
+
+    void ask_keys() {
+        ask({{"op", "SCAN"},
+             {"start", Blob{next_key_}},
+             {"no_end", true},
+             {"at", revision_},
+             {"with_version", true}},
+            &SnapshotStream::on_keys);
+    }
+    // The leases were listed after the revision. A key whose lease had ended by then gets a lease
+    // that expires at once, because etcd would otherwise keep the key for ever.
+    void on_keys(const Value& page) {
+        const Value::List& items = page["items"].list();
+        for (const Value& item : items) {
+            const KeyValue key = key_value_of(item);
+            if (key.lease != 0)
+                leases_.try_emplace(static_cast<std::uint64_t>(key.lease), kTtlOfEndedLease);
+            writer_->add_key(key);
+        }
+        if (!items.empty()) next_key_ = Bytes(items.back()[0].text()) + '\0';
+        if (!charge_leases() || !send(writer_->take())) return;
+        next(page["more"].is_true() ? &SnapshotStream::ask_keys : &SnapshotStream::write_leases);
+    }
+
+    void write_leases() {
+        auto lease = leases_.upper_bound(last_lease_);
+        for (std::uint64_t count = 0; lease != leases_.end() && count < kPageItems;
+             ++lease, ++count) {
+            writer_->add_lease({static_cast<std::int64_t>(lease->first), lease->second});
+            last_lease_ = lease->first;
+        }
+        if (lease == leases_.end()) return end_pass();
+        if (send(writer_->take())) next(&SnapshotStream::write_leases);
+    }
+
+    void end_pass() {
+        const database::BoltLayout layout = writer_->finish(auth_);
+        if (!layout_) {
+            layout_ = layout;
+            remaining_bytes_ = layout.pages * database::BoltWriter::kPageBytes;
+            if (send(database::BoltWriter::head(layout))) begin_pass();
+            return;
+        }
+        if (layout != *layout_) return fail_as_changed();
+        if (!send(writer_->take())) return;
+        exchange_.reply(SnapshotResponse{exchange_.header(revision_), 0, hash_.finish()});
+    }
+
+    // Discards the bytes of the first pass. Returns false if the call has ended.
+    bool send(std::string_view bytes) {
+        if (!layout_) return true;
+        if (bytes.size() > remaining_bytes_) fail_as_changed();
+        hash_.add(bytes);
+        while (!bytes.empty() && exchange_.open()) {
+            const std::string_view blob = bytes.substr(0, kBlobBytes);
+            bytes.remove_prefix(blob.size());
+            remaining_bytes_ -= blob.size();
+            exchange_.send(
+                SnapshotResponse{exchange_.header(revision_), remaining_bytes_, Bytes(blob)});
+        }
+        return exchange_.open();
+    }
+
+    // A node whose state was repaired between the passes can read other keys at the same revision.
+    void fail_as_changed() {
+        exchange_.finish(own_error(Code::unavailable,
+                                   "the node's state was replaced during the snapshot: repeat it"));
+    }
+
+    Exchange& exchange_;
+    std::uint64_t revision_ = 0;
+    database::AuthRecords auth_;
+    absl::btree_map<std::uint64_t, std::int64_t> leases_;  // The TTL in seconds, by the id.
+    Charge memory_;                                        // The memory of the leases.
+    Moment stepped_at_;
+
+    std::unique_ptr<database::DatabaseWriter> writer_;  // Each pass has its own writer.
+    Bytes next_key_;                                    // The pass continues at this key.
+    std::uint64_t last_lease_ = 0;                      // The pass has written this lease.
+
+    std::optional<database::BoltLayout> layout_;  // It is set when the first pass has ended.
+    std::uint64_t remaining_bytes_ = 0;           // The unsent bytes of the file, without its hash.
+    database::Sha256 hash_;
+};
+
+}  // namespace
+
+void begin_snapshot(Exchange& exchange) {
+    exchange.on_request = [&exchange](std::string_view request) {
+        exchange.decode<Empty>(request);
+        std::make_shared<SnapshotStream>(exchange)->start();
+    };
+}
+
+}  // namespace raftbus::etcd
