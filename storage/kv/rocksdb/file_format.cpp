@@ -2,6 +2,7 @@
 #include "storage/kv/rocksdb/file_format.hpp"
 
 #include <rocksdb/convenience.h>
+#include <rocksdb/filter_policy.h>
 #include <rocksdb/version.h>
 
 #include <algorithm>
@@ -55,6 +56,17 @@ rocksdb::CompressionType block_compression() {
 }
 
 }  // namespace
+
+// Indexes and filters are partitioned, so that a miss reads a few kilobytes instead of a whole
+// filter.
+rocksdb::BlockBasedTableOptions state_tables() {
+    constexpr int kFilterBitsPerKey = 10;  // 1 % false positives
+    rocksdb::BlockBasedTableOptions table;
+    table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(kFilterBitsPerKey));
+    table.index_type = rocksdb::BlockBasedTableOptions::kTwoLevelIndexSearch;
+    table.partition_filters = true;
+    return table;
+}
 
 // The write-ahead log stays empty and the OPTIONS files are never read, so neither needs a setting.
 void pin(rocksdb::Options& options, rocksdb::BlockBasedTableOptions table) {

@@ -16,6 +16,9 @@
 
 namespace raftbus::file_format {
 
+// Returns the filter and the index of the state's tables.
+rocksdb::BlockBasedTableOptions state_tables();
+
 // Sets the options that determine the format, and installs the table options.
 void pin(rocksdb::Options& options, rocksdb::BlockBasedTableOptions table);
 

@@ -4,7 +4,6 @@
 #include "storage/kv/rocksdb/rocksdb_state.hpp"
 
 #include <rocksdb/db.h>
-#include <rocksdb/filter_policy.h>
 #include <rocksdb/sst_file_reader.h>
 #include <rocksdb/sst_file_writer.h>
 #include <rocksdb/table.h>
@@ -52,16 +51,11 @@ static_assert(kUserPrefix < kConfigurationKey[0] && kConfigurationKey < kProgres
               "a flush writes its parts in this order");
 
 rocksdb::BlockBasedTableOptions table_options(const StateMemory& memory) {
-    rocksdb::BlockBasedTableOptions table;
-    table.filter_policy.reset(
-        rocksdb::NewBloomFilterPolicy(10));  // bits per key: 1 % false positives
-    // Indexes and filters count towards the cache's size. They are partitioned, so that a miss
-    // reads a few kilobytes instead of a whole filter.
+    rocksdb::BlockBasedTableOptions table = file_format::state_tables();
+    // Indexes and filters count towards the cache's size.
     table.block_cache = memory.cache();
     table.cache_index_and_filter_blocks = true;
     table.cache_index_and_filter_blocks_with_high_priority = true;
-    table.index_type = rocksdb::BlockBasedTableOptions::kTwoLevelIndexSearch;
-    table.partition_filters = true;
     return table;
 }
 

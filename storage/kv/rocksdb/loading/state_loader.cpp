@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "storage/kv/rocksdb/loading/state_loader.hpp"
+
+#include <rocksdb/db.h>
+#include <rocksdb/sst_file_writer.h>
+
+#include <filesystem>
+#include <optional>
+
+#include "storage/kv/numbers.hpp"
+#include "storage/kv/records.hpp"
+#include "storage/kv/rocksdb/failures.hpp"
+#include "storage/kv/rocksdb/file_format.hpp"
+#include "storage/kv/rocksdb/state_files.hpp"
+#include "storage/kv/table.hpp"
+
+namespace raftbus {
+namespace {
+
+// The same size as that of the files that RocksDB's compactions write.
+constexpr std::uint64_t kLoadedFileBytes = 64 << 20;
+constexpr std::uint64_t kBytesPerSpaceCheck = 2 << 20;
+
+// RocksDB may end the process after a write that has found the disk full.
+void require_space(const std::string& directory, std::uint64_t bytes) {
+    std::error_code unknown;
+    const auto space = std::filesystem::space(directory, unknown);
+    if (!unknown && space.available < bytes + 2 * kBytesPerSpaceCheck)
+        throw DiskFailed("not enough disk space for " + directory);
+}
+
+}  // namespace
+
+// Writes ascending records into files, and adds each finished file to the database.
+class StateLoader::SortedFiles {
+public:
+    SortedFiles(rocksdb::DB& db, std::string directory, char name)
+        : db_(db), directory_(std::move(directory)), path_(directory_ + "/loading-" + name) {}
+
+    void put(std::string_view name, std::string_view content) {
+        unchecked_bytes_ += name.size() + content.size();
+        if (!writer_ || unchecked_bytes_ >= kBytesPerSpaceCheck)
+            require_space(directory_, std::exchange(unchecked_bytes_, 0));
+        if (!writer_) {
+            writer_.emplace(rocksdb::EnvOptions(), db_.GetOptions(), nullptr,
+                            /*invalidate_page_cache=*/false);
+            require(directory_, writer_->Open(path_));
+        }
+        require(directory_, writer_->Put(slice(name), slice(content)));
+        if (writer_->FileSize() >= kLoadedFileBytes) end_file();
+    }
+
+    void end_file() {
+        if (!writer_) return;
+        require(directory_, writer_->Finish());
+        writer_.reset();
+        rocksdb::IngestExternalFileOptions ingest;
+        ingest.move_files = true;
+        ingest.write_global_seqno = false;
+        require(directory_, db_.IngestExternalFile({path_}, ingest));
+    }
+
+private:
+    rocksdb::DB& db_;
+    const std::string directory_, path_;
+    std::optional<rocksdb::SstFileWriter> writer_;  // It exists while a file is unfinished.
+    std::uint64_t unchecked_bytes_ = 0;
+};
+
+StateLoader::StateLoader(std::string directory) : directory_(std::move(directory)) {
+    if (const Status ready = state_directory::prepare(directory_); !ready)
+        throw DiskFailed(ready.error().message);
+    require_space(directory_, 0);
+    rocksdb::Options options;
+    file_format::pin(options, file_format::state_tables());
+    options.create_if_missing = true;
+    options.level_compaction_dynamic_level_bytes = true;
+    options.disable_auto_compactions = true;
+    options.max_open_files = 32;
+    options.write_buffer_size = 64 << 10;  // It is never filled.
+    options.manifest_preallocation_size = 64 << 10;
+    options.info_log = make_state_log(directory_);
+    require(directory_, file_format::open(options, directory_, db_));
+    keys_ = std::make_unique<SortedFiles>(*db_, directory_, kv::kUserPrefix);
+    leased_keys_ = std::make_unique<SortedFiles>(*db_, directory_, Leases::kKeySpace);
+}
+
+StateLoader::~StateLoader() = default;
+
+void StateLoader::add(std::string_view key, const KvFound& record) {
+    sample_.add(key);
+    name_.assign(1, kv::kUserPrefix).append(key);
+    content_.clear();
+    kv::append_record(content_, record);
+    keys_->put(name_, content_);
+    if (record.lease == 0) return;
+    name_.front() = Leases::kKeySpace;
+    content_.clear();
+    append_varint(content_, record.lease);
+    leased_keys_->put(name_, content_);
+}
+
+void StateLoader::finish(KvParts parts) {
+    keys_->end_file();
+    leased_keys_->end_file();
+    KvTable notes;
+    parts.read_configuration();
+    parts.note_whole(notes);
+    parts.leases.freeze()(notes);
+    sample_.note_changes(notes, parts.progress.applied.index);
+    if (parts.keyring.changed())
+        notes.note(std::string(1, auth::Keyring::kSpace), parts.keyring.encode());
+    SortedFiles rest(*db_, directory_, kv::kProgressKey.front());
+    rest.put(kv::kConfigurationKey, kv::encode_configuration(parts.progress.configuration));
+    rest.put(kv::kProgressKey, kv::encode(parts.progress));
+    notes.each_note([&](std::string_view name, std::optional<std::string_view> content) {
+        if (content) rest.put(name, *content);
+    });
+    rest.end_file();
+    require(directory_, db_->Close());
+}
+
+}  // namespace raftbus

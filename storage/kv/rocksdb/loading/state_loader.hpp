@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: MPL-2.0
+// state_loader: creates a durable state from sorted keys, without commands.
+//
+// Each key is written once, into files that need no compaction, and the memory does not depend on
+// the number of keys. Large values are stored like small ones. The directory holds a state only
+// after finish(). All methods throw DiskFailed. Must not know: where the keys come from.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "storage/kv/commands/changes.hpp"
+#include "storage/kv/key_count/key_sample.hpp"
+#include "storage/kv/metadata/parts.hpp"
+
+namespace rocksdb {
+class DB;
+}
+
+namespace raftbus {
+
+class StateLoader {
+public:
+    // Creates the directory.
+    explicit StateLoader(std::string directory);
+    ~StateLoader();
+
+    // The keys ascend. The record's lease is 0, or one of the leases that finish() receives.
+    void add(std::string_view key, const KvFound& record);
+    // Stores the progress, settings, floor, keyring and leases. The leases have no keys in `parts`.
+    void finish(KvParts parts);
+
+private:
+    class SortedFiles;
+
+    const std::string directory_;
+    std::unique_ptr<rocksdb::DB> db_;
+    // The records of keys and those of their leases have separate ranges of names.
+    std::unique_ptr<SortedFiles> keys_, leased_keys_;
+    KeySample sample_;
+    std::string name_, content_;  // They are kept to reuse their memory.
+};
+
+}  // namespace raftbus
