@@ -356,8 +356,8 @@ void refuse_etcd_directory(const std::string& data) {
     };
     if (has("/identity") || (!has("/member/snap/db") && !has("/member/wal"))) return;
     throw Failure(Exit::refused, data + " is a data directory of etcd, which a node cannot read",
-                  "pass an empty directory as --data, and copy the keys with raftbus import --from "
-                  "etcd (docs/start/migrate/etcd.md)");
+                  "start raftbus etcd on that directory, with etcd's flags "
+                  "(docs/start/migrate/etcd.md)");
 }
 
 Parts open_parts(const NodeSettings& settings, Inspector& inspector, spdlog::logger& log) {

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "messages/peers/converted_cluster.hpp"
 #include "messages/raft/membership.hpp"
 
 namespace raftbus {
@@ -13,6 +14,15 @@ std::string next_step(const Versions& a, std::string_view who_a, const Versions&
                       std::string_view who_b) {
     return fmt::format("upgrade {} to a release that supports the cluster versions of both nodes",
                        a.newest < b.newest ? who_a : who_b);
+}
+
+std::string different_copies(std::string_view peers_cluster, std::string_view own_cluster) {
+    return fmt::format(
+        "the members have not converted the same keys, users and members from etcd: the peer has "
+        "\"{}\", but this node has \"{}\". If no quorum serves, start etcd again on all members, "
+        "stop its clients, and then stop etcd. Otherwise remove the member that differs, and add "
+        "it again with an empty data directory (docs/start/migrate/etcd.md)",
+        peers_cluster, own_cluster);
 }
 
 }  // namespace
@@ -32,6 +42,9 @@ std::string refusal_reason(const PeerRefusal& r, NodeId self, std::string_view c
                                to_text(r.versions()), to_text(own),
                                next_step(own, "this node", r.versions(), "the peer"));
         case RefusalCause::wrong_cluster:
+            if (cluster.starts_with(kConvertedClusterPrefix) ||
+                r.cluster.starts_with(kConvertedClusterPrefix))
+                return who + different_copies(r.cluster, cluster);
             return who + fmt::format(
                              "it belongs to cluster \"{}\", but this node belongs to \"{}\"; check "
                              "--cluster and the addresses in --peers",

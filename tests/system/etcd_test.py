@@ -318,7 +318,7 @@ class MovingIn(unittest.TestCase):
         (node.data / "member/wal").mkdir(parents=True)
         ended = subprocess.run(node.command(cluster.peers), capture_output=True, text=True, timeout=PATIENCE,
                                check=False)
-        self.assertIn("raftbus import --from etcd", ended.stderr)
+        self.assertIn("start raftbus etcd on that directory", ended.stderr)
         self.assertEqual([path.name for path in node.data.iterdir()], ["member"])
 
 

@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: MPL-2.0
+// converted_state: turns etcd's database into a node's state, which is equal on all members.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "messages/raft/membership.hpp"
+#include "node/takeover/etcd_files.hpp"
+
+namespace raftbus::cli {
+
+struct ConvertedState {
+    EntryId applied;  // Its index is etcd's revision.
+    // The hash of everything in the state, and of the members. It is also the state's digest.
+    std::uint64_t fingerprint = 0;
+    std::uint64_t keys = 0;
+    std::uint64_t keys_of_lost_leases = 0;  // These keys name a lease that etcd does not have.
+};
+
+// Returns the time of a lease, within the bounds of etcd.
+std::uint64_t lease_time_ms(std::int64_t seconds);
+
+// Creates the state in `directory`/state. It has only the leases with keys, and these do not expire
+// until a command restores them. Throws Failure{refused} and DiskFailed.
+ConvertedState convert_state(EtcdDatabase& database, const std::string& directory,
+                             const std::vector<Member>& members,
+                             const EtcdDatabase::OnProgress& on_progress);
+
+}  // namespace raftbus::cli

@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: MPL-2.0
+// etcd_files: etcd's database and WAL on disk, for a take-over and for an import.
+//
+// Owns: the open files, which are never written, and the refusals with their next steps. Everything
+// here throws Failure{refused}. Must not know: what becomes of the keys.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "etcd/database/database_reader.hpp"
+#include "toolkit/failure.hpp"
+
+namespace raftbus::cli {
+
+// The place of etcd's files in its data directory.
+inline constexpr std::string_view kEtcdDatabasePath = "/member/snap/db",
+                                  kEtcdWalPath = "/member/wal";
+
+// The refusal of a database that etcd has open.
+struct EtcdRunning : Failure {
+    using Failure::Failure;
+};
+
+class EtcdDatabase {
+public:
+    // Opens a snapshot or member/snap/db, and keeps etcd from starting on that file. Messages call
+    // the file `name`, if that is given.
+    explicit EtcdDatabase(const std::string& path, const std::string& name = {});
+    ~EtcdDatabase();
+
+    const etcd::database::Summary& summary() const { return reader_->summary(); }
+    std::uint64_t bytes() const { return file_->size(); }
+    // Returns a number that changes whenever etcd runs on the file.
+    std::uint64_t commit_id() const { return reader_->commit_id(); }
+
+    // Refuses if the WAL in that directory has writes that the database lacks.
+    void require_complete(const std::string& wal_directory) const;
+    // Returns the ids of the cluster and of the member that the WAL belongs to.
+    struct Owner {
+        std::uint64_t cluster = 0, member = 0;
+    };
+    Owner owner(const std::string& wal_directory) const;
+
+    // Checks the whole file, and then visits the current version of each key, in the order of the
+    // keys. Returns etcd's revision. A temporary file in `scratch_directory` takes up to the size
+    // of the database; a failure of that file throws DiskFailed.
+    using OnProgress =
+        std::function<void(std::string_view step, std::uint64_t done, std::uint64_t all)>;
+    std::uint64_t each_key(const std::string& scratch_directory,
+                           const std::function<void(const etcd::database::KeyVersion&)>& visit,
+                           const OnProgress& on_progress);
+
+private:
+    const std::string name_;
+    const std::unique_ptr<etcd::database::File> file_;
+    std::unique_ptr<etcd::database::DatabaseReader> reader_;
+};
+
+}  // namespace raftbus::cli
