@@ -8,16 +8,20 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 
 #include "cli/migrate/intake.hpp"
 #include "toolkit/input/input.hpp"
+#include "toolkit/output.hpp"
 
 namespace raftbus::cli::moving {
 
 // JSON objects, one after another or in an array. Returns their number.
 std::uint64_t read_export(Input dump, Intake& intake);
 // `etcdctl get --write-out json`, or the reply of etcd's gRPC gateway.
-void read_etcd(Input dump, Intake& intake);
+void read_etcd_dump(Input dump, Intake& intake);
+// Such a dump, a snapshot, or the database or data directory of a stopped etcd. "-" is stdin.
+void read_etcd(const std::string& path, Intake& intake, const Output& output);
 // launch/zookeeper_dump.py.
 void read_zookeeper(Input dump, Intake& intake);
 // An RDB file. Takes the strings of one database.

@@ -26,18 +26,19 @@ struct Imported {
 };
 
 // Returns the number of lines of an export; of a dump, that of the keys that were taken.
-std::uint64_t read_input(const Options& options, Intake& intake) {
-    Input dump = Input::of_file(options.word(0, "-"));
+std::uint64_t read_input(const Session& session, Intake& intake) {
+    const Options& options = session.options;
+    const std::string path = options.word(0, "-");
     const std::string from = options.text("from", "raftbus");
     std::uint64_t lines = 0;
     if (from == "raftbus")
-        lines = read_export(std::move(dump), intake);
+        lines = read_export(Input::of_file(path), intake);
     else if (from == "etcd")
-        read_etcd(std::move(dump), intake);
+        read_etcd(path, intake, session.output);
     else if (from == "zookeeper")
-        read_zookeeper(std::move(dump), intake);
+        read_zookeeper(Input::of_file(path), intake);
     else
-        read_redis(std::move(dump), options.number("database").value_or(0), intake);
+        read_redis(Input::of_file(path), options.number("database").value_or(0), intake);
     intake.close();
     return from == "raftbus" ? lines : intake.keys();
 }
@@ -184,7 +185,7 @@ Exit run_import(Session& session) {
     check_report_file(session.options);
     const std::uint64_t window = session.options.number("window").value_or(1'024);
     Intake intake(with_limits(session));
-    const std::uint64_t lines = read_input(session.options, intake);
+    const std::uint64_t lines = read_input(session, intake);
     for (const std::string& warning : intake.warnings()) session.output.note("warning: " + warning);
     raise_revisions(session, intake);
     const Imported imported = session.options.on("dry-run") ? count_only(session, intake)
@@ -248,7 +249,8 @@ Verb import_verb() {
         .details =
             "Reads the format that export writes: a line needs key and value, and may have ttl_ms "
             "and revision. A JSON array of such objects is also accepted. With --from, the command "
-            "reads the output of `etcdctl get '' --prefix -w json`, "
+            "reads a snapshot or data directory of etcd, "
+            "the output of `etcdctl get '' --prefix -w json`, "
             "the output of zookeeper_dump.py, or an RDB file, and lists what it cannot carry over. "
             "The whole input is checked before the first key is written. Without FILE, or with -, "
             "the input is stdin.\n\n"

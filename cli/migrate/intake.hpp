@@ -66,6 +66,8 @@ public:
     void close();
     bool next(Pair& pair);
 
+    // The directory for temporary files.
+    const std::string& directory() const { return directory_; }
     // The highest revision that was noted; 0: the input has no revisions.
     std::uint64_t revision() const { return revision_; }
     std::uint64_t keys() const { return keys_; }

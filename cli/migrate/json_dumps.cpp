@@ -139,8 +139,10 @@ Pair exported_pair(const Value& record, const JsonReader& reader) {
 
 // ---- etcd
 
-constexpr JsonFormat kEtcdFormat{"etcd", "a dump of etcd",
-                                 "make the dump with: etcdctl get '' --prefix -w json"};
+constexpr JsonFormat kEtcdFormat{
+    "etcd", "a dump of etcd",
+    "save a snapshot with etcdctl snapshot save, or make the dump with: "
+    "etcdctl get '' --prefix -w json"};
 
 // etcdctl leaves out a field that is empty.
 std::string etcd_bytes(const Value& entry, std::string_view field, const JsonReader& reader) {
@@ -244,7 +246,7 @@ std::uint64_t read_export(Input dump, Intake& intake) {
     return records;
 }
 
-void read_etcd(Input dump, Intake& intake) {
+void read_etcd_dump(Input dump, Intake& intake) {
     const std::string name = dump.name();
     bool found = false;
     each_json_value(std::move(dump), kEtcdFormat, intake, [&](JsonReader& reader, Input& text) {

@@ -50,7 +50,9 @@ constexpr FileSignature kFileSignatures[] = {
     {16,
      "\xed\xda\x0c\xed",
      {"a snapshot or database of etcd",
-      "start etcd on it, and make a dump with: etcdctl get '' --prefix -w json"}},
+      "copy its keys with raftbus import --from etcd, or keep their revisions with etcdutl "
+      "snapshot restore and raftbus etcd",
+      "etcd"}},
     {0, "ZKSN", {"a snapshot of ZooKeeper", kMakeZookeeperDump}},
     {0, "ZKLG", {"a transaction log of ZooKeeper", kMakeZookeeperDump}},
     {257, "ustar\0"sv, {"a tar archive", "extract the file first, with tar -xf"}},

@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: MPL-2.0
+// Reads etcd's own files for an import: a snapshot, member/snap/db, or a data directory.
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <filesystem>
+
+#include "cli/migrate/dumps.hpp"
+#include "node/takeover/etcd_files.hpp"
+#include "storage/disk/posix_calls.hpp"
+#include "toolkit/failure.hpp"
+#include "toolkit/files.hpp"
+#include "toolkit/input/file_kind.hpp"
+#include "toolkit/interrupt.hpp"
+#include "toolkit/progress.hpp"
+
+namespace raftbus::cli::moving {
+namespace {
+
+// A database is read out of order, so one that arrives through a pipe is copied to a file first.
+std::unique_ptr<EtcdDatabase> open_copy(Input& input, const std::string& directory) {
+    std::string path = directory + "/raftbus-import-XXXXXX";
+    const posix::Fd file(::mkostemp(path.data(), O_CLOEXEC));
+    const auto fail = [&](int error) {
+        posix::fail("cannot write a temporary file in", directory, error);
+    };
+    if (!file) fail(errno);
+    ::unlink(path.c_str());
+    for (std::uint64_t offset = 0; !input.peek().empty();) {
+        const std::string_view piece = input.peek();
+        if (const int error = posix::write_all(file.get(), offset, {posix::to_iovec(piece)}))
+            fail(error);
+        offset += piece.size();
+        input.skip(piece.size());
+    }
+    return std::make_unique<EtcdDatabase>(fmt::format("/proc/self/fd/{}", file.get()),
+                                          input.name());
+}
+
+// A database in its data directory is complete only if the WAL has no further writes.
+void check_wal_beside(const EtcdDatabase& database, const std::string& path, Intake& intake) {
+    std::error_code unknown;
+    const std::string full = std::filesystem::absolute(path, unknown).lexically_normal().string();
+    if (!full.ends_with(kEtcdDatabasePath)) return;
+    const std::string wal =
+        full.substr(0, full.size() - kEtcdDatabasePath.size()) + std::string(kEtcdWalPath);
+    if (std::filesystem::exists(wal, unknown)) return database.require_complete(wal);
+    intake.warn(fmt::format("{} is missing, so {} may lack etcd's last writes", wal, path));
+}
+
+void take_database(EtcdDatabase& database, Intake& intake, Progress& progress) {
+    const auto take = [&](const etcd::database::KeyVersion& key) {
+        Pair pair{std::string(key.key), std::string(key.value)};
+        if (key.lease != 0) return intake.take_ephemeral(std::move(pair), "the key has a lease");
+        intake.take(pair);
+    };
+    const auto show = [&](std::string_view step, std::uint64_t done, std::uint64_t all) {
+        throw_if_interrupted("interrupted: nothing was written");
+        if (done < all) progress.bytes(step, done, all);
+    };
+    intake.note_revision(std::min(database.each_key(intake.directory(), take, show), kIndexEnd));
+    for (const etcd::database::UserRecord& user : database.summary().auth.users)
+        intake.lose_other(user.name, "left out: a user of etcd");
+    for (const etcd::database::RoleRecord& role : database.summary().auth.roles)
+        intake.lose_other(role.name, "left out: a role of etcd");
+}
+
+}  // namespace
+
+void read_etcd(const std::string& path, Intake& intake, const Output& output) {
+    std::error_code unknown;
+    const std::string file =
+        std::filesystem::is_directory(path, unknown) ? path + std::string(kEtcdDatabasePath) : path;
+    Input input = Input::of_file(file);
+    const FileKind kind = FileKind::of(input);
+    if (kind.store != "etcd" || !kind.binary) return read_etcd_dump(std::move(input), intake);
+    try {
+        const bool seekable = file != "-" && std::filesystem::is_regular_file(file, unknown);
+        const std::unique_ptr<EtcdDatabase> database =
+            seekable ? std::make_unique<EtcdDatabase>(file) : open_copy(input, intake.directory());
+        if (seekable) check_wal_beside(*database, file, intake);
+        Progress progress(output);
+        take_database(*database, intake, progress);
+    } catch (const DiskFailed& failed) {
+        throw Failure(Exit::refused, failed.what(),
+                      "nothing was written; name another directory with --tmp");
+    }
+}
+
+}  // namespace raftbus::cli::moving
