@@ -28,7 +28,7 @@ AuthRecords records_of(const auth::Accounts& accounts) {
     AuthRecords records{.enabled = accounts.required};
     for (const auth::Account& user : accounts.users)
         records.users.push_back({user.name, user.password_hash, user.roles,
-                                 UserRecord::Options{.no_password = user.password_hash.empty()}});
+                                 UserOptionsRecord{.no_password = user.password_hash.empty()}});
     for (const auth::NamedRole& role : accounts.roles) {
         auto& permissions = records.roles.emplace_back(RoleRecord{role.name}).permissions;
         for (const auth::Permission& one : role.permissions)

@@ -35,15 +35,16 @@ struct LeaseRecord {
     }
 };
 
+struct UserOptionsRecord {
+    bool no_password = false;
+    static void fields(auto& self, auto&& use) { use(1, "no_password", self.no_password); }
+};
+
 struct UserRecord {
-    struct Options {
-        bool no_password = false;
-        static void fields(auto& self, auto&& use) { use(1, "no_password", self.no_password); }
-    };
     Bytes name = {};
     Bytes password_hash = {};       // A bcrypt hash; empty for a user without a password.
     std::vector<Bytes> roles = {};  // In ascending order.
-    std::optional<Options> options = {};
+    std::optional<UserOptionsRecord> options = {};
     static void fields(auto& self, auto&& use) {
         use(1, "name", self.name);
         use(2, "password", self.password_hash);
