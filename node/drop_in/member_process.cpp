@@ -2,13 +2,16 @@
 #include "node/drop_in/member_process.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <filesystem>
 
 #include "bus/peers/endpoint.hpp"
+#include "etcd/api/url.hpp"
 #include "node/drop_in/first_start.hpp"
 #include "node/drop_in/tls_tunnels.hpp"
 #include "node/join.hpp"
+#include "node/takeover/takeover.hpp"
 #include "storage/startup.hpp"
 #include "toolkit/failure.hpp"
 
@@ -52,12 +55,24 @@ EtcdMemberProcess::EtcdMemberProcess(NodeSettings& settings, spdlog::logger& log
 
 EtcdMemberProcess::~EtcdMemberProcess() = default;
 
+// etcd ignores the --initial-… flags once it has data, so the members come from that data.
 void EtcdMemberProcess::convert_etcd_data(NodeSettings settings) const {
-    std::error_code unknown;
-    if (!has_identity(settings.data) &&
-        std::filesystem::exists(member_->directory + "/member", unknown))
-        throw Failure(Exit::refused, member_->directory + " is a data directory of etcd",
-                      "copy the keys with raftbus import (docs/start/migrate/etcd.md)");
+    const EtcdDirectory source{member_->directory, member_->wal_directory};
+    if (!needs_take_over(source, settings.data)) return;
+    const EtcdMembership membership = read_etcd_membership(source);
+    for (const EtcdMember& member : membership.members) {
+        const auto urls = etcd::parse_urls(fmt::format("{}", fmt::join(member.peer_urls, ",")),
+                                           etcd::UrlUse::publish);
+        if (!urls)
+            throw Failure(Exit::refused,
+                          fmt::format("etcd's member {:x} cannot be converted: {}", member.id,
+                                      urls.error().message),
+                          "start etcd, and correct the URL with etcdctl member update");
+        const NodeId node(static_cast<std::uint32_t>(settings.members.size() + 1));
+        settings.members.push_back({node, !member.learner, urls->front().address.text()});
+        if (member.id == membership.own_id) settings.id = node;
+    }
+    take_over_etcd(source, settings, log_);
 }
 
 // A first start that has never reached a peer does not count, so that wrong flags can be corrected.

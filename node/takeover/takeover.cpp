@@ -8,6 +8,7 @@
 #include <array>
 #include <filesystem>
 #include <fstream>
+#include <optional>
 #include <span>
 
 #include "messages/check.hpp"
@@ -126,25 +127,6 @@ bool is_unused_conversion(const std::string& converted) {
     return log && report_of(*log).last.term <= last_conversion_term(*identity);
 }
 
-// Returns false if the node's directory is current, and moves one that is outdated and unused to
-// `unfinished`.
-bool needs_conversion(const EtcdDirectory& etcd, const std::string& converted,
-                      const std::string& unfinished) {
-    if (!path_exists(converted + "/identity")) return true;
-    if (!has_changed_since_conversion(etcd, converted)) return false;
-    if (!is_unused_conversion(converted))
-        throw Failure(Exit::refused,
-                      fmt::format("both etcd and raftbus have run on {}, so each may have writes "
-                                  "that the other lacks",
-                                  etcd.data),
-                      fmt::format("on every member, move {} away to continue with etcd's data, or "
-                                  "move {}/member away to continue with the data of raftbus",
-                                  converted, etcd.data));
-    remove_directory(unfinished);
-    move_directory(converted, unfinished);
-    return true;
-}
-
 // ---- the conversion
 
 // Logs the progress every two seconds.
@@ -176,14 +158,13 @@ std::unique_ptr<Disk> open_unfinished(const std::string& directory) {
     return disk;
 }
 
-void convert_directory(const EtcdDirectory& etcd, const NodeSettings& settings,
+void convert_directory(const EtcdDirectory& etcd, const NodeSettings& settings, Disk& disk,
                        const std::string& unfinished, spdlog::logger& log) {
     EtcdDatabase database(database_path(etcd));
     database.require_complete(wal_path(etcd));
     const etcd::database::Summary& summary = database.summary();
     log.info("converting etcd's database {} ({}); etcd's files stay unchanged", database_path(etcd),
              bytes_text(database.bytes()));
-    const std::unique_ptr<Disk> disk = open_unfinished(unfinished);
     try {
         const ConvertedState state =
             convert_state(database, unfinished, settings.members, ConversionProgress(log));
@@ -191,9 +172,9 @@ void convert_directory(const EtcdDirectory& etcd, const NodeSettings& settings,
                                       id_text(state.fingerprint)),
                           settings.id, settings.members};
         identity.disk = draw_id();
-        expect_saved(save_identity(*disk, identity), settings.data);
-        write_converted_log(*disk, identity, settings, state.applied, summary.leases);
-        expect_saved(disk->replace(kEtcdOriginFile, id_text(database.commit_id()) + "\n"),
+        expect_saved(save_identity(disk, identity), settings.data);
+        write_converted_log(disk, identity, settings, state.applied, summary.leases);
+        expect_saved(disk.replace(kEtcdOriginFile, id_text(database.commit_id()) + "\n"),
                      settings.data);
         if (state.keys_of_lost_leases > 0)
             log.warn("{} keys name a lease that etcd does not have; they never expire, as in etcd",
@@ -210,8 +191,21 @@ void convert_directory(const EtcdDirectory& etcd, const NodeSettings& settings,
 
 }  // namespace
 
-std::optional<EtcdMembership> read_etcd_membership(const EtcdDirectory& etcd) {
-    if (!has_etcd_data(etcd)) return std::nullopt;
+bool needs_take_over(const EtcdDirectory& etcd, const std::string& converted) {
+    if (!has_etcd_data(etcd)) return false;
+    if (!path_exists(converted + "/identity")) return true;
+    if (!has_changed_since_conversion(etcd, converted)) return false;
+    if (is_unused_conversion(converted)) return true;
+    throw Failure(Exit::refused,
+                  fmt::format("both etcd and raftbus have run on {}, so each may have writes that "
+                              "the other lacks",
+                              etcd.data),
+                  fmt::format("on every member, move {} away to continue with etcd's data, or move "
+                              "{}/member away to continue with the data of raftbus",
+                              converted, etcd.data));
+}
+
+EtcdMembership read_etcd_membership(const EtcdDirectory& etcd) {
     const EtcdDatabase database(database_path(etcd));
     const EtcdDatabase::Owner owner = database.owner(wal_path(etcd));
     EtcdMembership membership{owner.cluster, owner.member, {}};
@@ -230,13 +224,18 @@ std::optional<EtcdMembership> read_etcd_membership(const EtcdDirectory& etcd) {
 }
 
 void take_over_etcd(const EtcdDirectory& etcd, const NodeSettings& settings, spdlog::logger& log) {
-    if (!has_etcd_data(etcd)) return;
+    const auto own = std::ranges::count(settings.members, settings.id, &Member::node);
+    CHECK(own == 1, "the caller has derived the members from those of etcd");
     const std::string unfinished = settings.data + std::string(kConvertingSuffix);
     try {
-        if (!needs_conversion(etcd, settings.data, unfinished)) return;
-        const auto own = std::ranges::count(settings.members, settings.id, &Member::node);
-        CHECK(own == 1, "the caller has derived the members from those of etcd");
-        convert_directory(etcd, settings, unfinished, log);
+        const std::unique_ptr<Disk> disk = open_unfinished(unfinished);
+        // Another process may have finished a conversion before this one got the lock.
+        if (!needs_take_over(etcd, settings.data)) return remove_directory(unfinished);
+        if (path_exists(settings.data + "/identity")) {
+            move_directory(settings.data, unfinished + "/outdated");
+            remove_directory(unfinished + "/outdated");
+        }
+        convert_directory(etcd, settings, *disk, unfinished, log);
         sync_directory(unfinished);
         move_directory(unfinished, settings.data);
         sync_directory(std::filesystem::absolute(settings.data).parent_path().string());

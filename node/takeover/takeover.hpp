@@ -7,7 +7,6 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -37,12 +36,17 @@ struct EtcdMembership {
     std::vector<EtcdMember> members;  // In the order of their ids. The list has `own_id`.
 };
 
-// Returns nullopt if the directory has no data of etcd. Throws Failure{refused}.
-std::optional<EtcdMembership> read_etcd_membership(const EtcdDirectory& etcd);
+// All three functions throw Failure{refused}. The last two are for a directory that needs a
+// take-over.
+
+// Returns true if etcd has data from which the node's directory `converted` must be created, or
+// created again. Refuses if both etcd and the node have run since the conversion.
+bool needs_take_over(const EtcdDirectory& etcd, const std::string& converted);
+
+EtcdMembership read_etcd_membership(const EtcdDirectory& etcd);
 
 // Creates `settings.data`, a directory of its own, for node `settings.id` of `settings.members`.
-// The directory appears atomically. Call this function at every start: it does nothing if there is
-// no data of etcd, or if that data has not changed since its conversion. Throws Failure{refused}.
+// The directory appears atomically.
 void take_over_etcd(const EtcdDirectory& etcd, const NodeSettings& settings, spdlog::logger& log);
 
 }  // namespace raftbus::cli
