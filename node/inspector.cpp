@@ -168,8 +168,9 @@ std::string machine_facts(const std::string& directory) {
 
 }  // namespace
 
-Inspector::Inspector(const Options& options, ReadOptions reread, NodeLogger& log)
-    : settings_(node_settings(options)),
+Inspector::Inspector(const Options& options, NodeSettings settings, ReadOptions reread,
+                     NodeLogger& log)
+    : settings_(std::move(settings)),
       options_(options),
       reread_(std::move(reread)),
       log_(log),

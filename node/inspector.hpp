@@ -24,7 +24,7 @@ namespace raftbus::cli {
 // Outlives the node, whose actors call it.
 class Inspector {
 public:
-    Inspector(const Options& options, ReadOptions reread, NodeLogger& log);
+    Inspector(const Options& options, NodeSettings settings, ReadOptions reread, NodeLogger& log);
     Inspector(Inspector&&) = delete;
     ~Inspector() { sem_destroy(&work_); }
 

@@ -90,7 +90,8 @@ ClientFiles files_for_clients(const NodeSettings& settings, std::size_t members,
         (settings.backups.directory.empty() ? 0 : BackupScheduler::kFilesMax);
     const ClientFiles files =
         share_files(limit, used, tables_open_max(limit) + kReserve, settings.connections_max);
-    if (files.connections < settings.connections_max)
+    // Only the tools use the native port of `raftbus etcd`.
+    if (files.connections < settings.connections_max && !settings.ports.etcd.member)
         log.warn(
             "open files are limited to {}, and the node itself needs {}, so it serves at most {} "
             "clients instead of {} (--connections-max); raise the limit with ulimit -n, or "
@@ -536,13 +537,13 @@ Exit run_node_process(const Options& options, NodeSettings settings, const ReadO
         log->warn("{}", warning);
     await_listen_addresses(settings, *log);
     warn_of_listen_names(settings, *log);
-    Inspector inspector(options, reread, logger);
     raise_open_files();
     if (!ThreadScheduling(settings.threads.scheduling).begin())
         log->warn(
             "this process is not allowed to use SCHED_BATCH; using the default scheduling policy");
     std::optional<drop_in::EtcdMemberProcess> etcd_member;
     if (settings.ports.etcd.member) etcd_member.emplace(settings, *log);
+    Inspector inspector(options, settings, reread, logger);
     std::unique_ptr<BackupScheduler> backups;
     if (!settings.backups.directory.empty())
         backups = std::make_unique<BackupScheduler>(settings.backups, *log);

@@ -63,6 +63,9 @@ Value::Map addresses_from(const Options& options) {
 
 void print_members(const Output& output, const Value& reply) {
     Records records{{"node", "kind", "peer", "client"}, {}};
+    if (std::ranges::any_of(reply["members"].list(),
+                            [](const Value& member) { return !member["name"].empty(); }))
+        records.columns.insert(records.columns.end(), {"name", "client_urls"});
     records.add_rows(reply["members"]);
     print_list(output, records);
 }

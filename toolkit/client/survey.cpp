@@ -105,6 +105,8 @@ std::vector<NodeView> survey(Client& client, std::chrono::microseconds patience)
         if (asked != answers.end() && !asked->second.reply) {
             view.reason = asked->second.reason;
             view.refused = asked->second.refused;
+            if (is_ipc(view.client))
+                view.reason = "it is down, or on another machine that no peer TLS leads to";
         }
     }
     for (auto& [endpoint, answer] : answers) {

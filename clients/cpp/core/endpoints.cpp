@@ -65,7 +65,9 @@ Result<std::string> socket_of_directory(const std::string& data) {
                      "; name the data directory of raftbus etcd, and run the command as its owner"};
     if (auto shorter = std::filesystem::read_symlink(sockets / kShortPathLink, error); !error)
         sockets = std::move(shorter);
-    std::string endpoint = "ipc://" + (sockets / kClientSocketLink).string();
+    // The node reports the link's target, so a tool would otherwise take it for a second endpoint.
+    const auto target = std::filesystem::read_symlink(sockets / kClientSocketLink, error);
+    std::string endpoint = "ipc://" + (sockets / (error ? kClientSocketLink : target)).string();
     if (endpoint.size() > kIpcBytesMax)
         return Error{"no node runs in \"" + data + "\"; start raftbus etcd first"};
     return endpoint;
