@@ -60,7 +60,9 @@ void check_peer_urls(const UrlsByName& members, const EtcdMemberSettings& settin
 UrlsByName initial_members(const EtcdMemberSettings& settings) {
     const etcd::MemberOptions& self = settings.self;
     const Setting& listed = settings.initial.members;
-    if (listed.value.empty()) return {{self.name, self.peer_urls}};
+    // Templates spell out etcd's default, which follows the member's name and URLs.
+    if (listed.value.empty() || listed.value == "default=http://localhost:2380")
+        return {{self.name, self.peer_urls}};
     UrlsByName members = parse_initial_cluster(listed);
     const auto own = members.find(self.name);
     if (own == members.end())
