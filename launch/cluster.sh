@@ -27,6 +27,7 @@ usage: launch/cluster.sh COMMAND
               with --defaults: forget the options of an earlier `up`
               with --secure: enable encryption and authentication; raftbus finds the key file
               with --etcd: also serve etcd's v3 API, for etcdctl, Kubernetes and other programs
+              with --as-etcd: run `raftbus etcd`, which serves only that API, on the client ports
   down        stop all nodes; their data is kept
   status      show the nodes and their options; exit with 0 if there is a leader, otherwise 1
   kill I      kill -9 node I, as in a crash
@@ -85,6 +86,8 @@ source "$top/launch/rollback.sh"
 source "$top/launch/keys.sh"
 # shellcheck source=launch/etcd.sh
 source "$top/launch/etcd.sh"
+# shellcheck source=launch/as_etcd.sh
+source "$top/launch/as_etcd.sh"
 # shellcheck source=launch/processes.sh
 source "$top/launch/processes.sh"
 # shellcheck source=launch/ports.sh
@@ -268,7 +271,7 @@ cmd_wipe() {
     wipe_keys
     wipe_etcd
     wipe_options
-    rm -f "$home/cluster" "$home/build.log" "$home/lock"
+    rm -f "$home/cluster" "$home/as-etcd" "$home/build.log" "$home/lock"
     rmdir "$home" 2>/dev/null || true
     echo "wiped: there is no cluster in $home now"
 }

@@ -23,6 +23,8 @@ exec_node() {
     ! is_secure || options+=(--keys "$home/keys/n$i.key")
     add_etcd_options "$i"
     close_inherited_files
+    # Only `raftbus node` has --print-config, which checks the variables of both commands.
+    if is_as_etcd && (($# == 1)); then exec_as_etcd "$i"; fi
     exec setsid "$bin" node --id "$i" --data "$home/n$i" --peers "$(peers)" \
         --client "tcp://127.0.0.1:$(client_port "$i")" --http "127.0.0.1:$(http_port "$i")" \
         --trace "tcp://127.0.0.1:$(trace_port "$i")" "${paths[@]}" --allow-faults \
@@ -106,7 +108,7 @@ fail_without_leader() {
 
 answers() {
     local code=0
-    ask status -e "127.0.0.1:$(client_port "$1")" -t 1s >/dev/null 2>&1 || code=$?
+    ask status -e "$(endpoints "$1")" -t 1s >/dev/null 2>&1 || code=$?
     ((code == 0 || code == 4)) && holds_port "$1" # 4: it answers, but knows no leader
 }
 

@@ -24,7 +24,13 @@ endpoints() {
     local i ids=("$@") list=()
     (($#)) || mapfile -t ids < <(seq "$size")
     for i in "${ids[@]}"; do
-        list+=("127.0.0.1:$(client_port "$i")")
+        if ! is_as_etcd; then
+            list+=("127.0.0.1:$(client_port "$i")")
+        elif [[ -d $home/n$i/sockets ]]; then
+            list+=("$home/n$i")
+        else
+            list+=("ipc://$home/n$i/sockets/client")
+        fi
     done
     (IFS=, && echo "${list[*]}")
 }

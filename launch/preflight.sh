@@ -15,6 +15,7 @@ configured() {
 # check_options I: fails unless node I accepts its options. Messages refer to the user's file.
 check_options() {
     local output code=0 copy=${config_copy:-/no/file} original=${config_source:-$config_copy}
+    refuse_options_as_etcd
     output=$(exec_node "$1" --print-config 2>&1 </dev/null) || code=$?
     output=${output//"$copy"/"$original"}
     if ((code)); then

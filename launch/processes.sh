@@ -23,15 +23,15 @@ find_nodes() {
         if i=$(node_of "$pid" "${directories[@]}") && [[ " ${node_pids[i]:-} " != *" $pid "* ]]; then
             node_pids[i]+=" $pid"
         fi
-    done < <(LC_ALL=C grep -lsxz node /proc/[0-9]*/cmdline)
+    done < <(LC_ALL=C grep -lsxz -e node -e etcd /proc/[0-9]*/cmdline)
 }
 
-# data_argument PID: prints the value of --data. Fails unless the process runs a node.
+# data_argument PID: prints the value of --data or --data-dir. Fails unless the process runs a node.
 data_argument() {
     local word previous='' data=''
     while IFS= read -r -d '' word; do
         [[ $word != --print-config ]] || return 1
-        [[ $previous != --data && $word != --data=* ]] || data=${word#--data=}
+        [[ $previous != --data && $previous != --data-dir && $word != --data=* ]] || data=${word#--data=}
         previous=$word
     done 2>/dev/null <"/proc/$1/cmdline"
     [[ -n $data ]] && printf '%s\n' "$data"

@@ -7,7 +7,7 @@
 up_arguments=() # as typed, for advice that repeats the command
 up_size=''      # empty if not given, as is up_config
 up_config=''
-up_secure=false up_etcd=false up_defaults=false
+up_secure=false up_etcd=false up_as_etcd=false up_defaults=false
 
 build() {
     [[ -z ${RAFTBUS_BIN:-} ]] || return 0
@@ -43,11 +43,15 @@ announce_new_cluster() {
     done
 }
 
-# The number of nodes and --secure are fixed when a cluster is created.
+# The number of nodes, --secure and --as-etcd are fixed when a cluster is created.
 refuse_other_shape() {
     local why
     if $up_secure && ! is_secure; then
         why="this cluster was created without --secure"
+    elif $up_as_etcd && ! is_as_etcd; then
+        why="this cluster was created without --as-etcd"
+    elif $up_etcd && is_as_etcd; then
+        why="this cluster was created with --as-etcd"
     elif ((${up_size:-$size} != size)); then
         why="this cluster was created with $size nodes"
     else
@@ -67,6 +71,7 @@ read_up_arguments() {
         case $word in
         --secure) up_secure=true ;;
         --etcd) up_etcd=true ;;
+        --as-etcd) up_as_etcd=true ;;
         --defaults) up_defaults=true ;;
         --config | --config=*)
             [[ -z $up_config ]] || fail_usage "--config is given twice"
@@ -86,6 +91,9 @@ read_up_arguments() {
             ;;
         esac
     done
+    if $up_as_etcd && { $up_secure || $up_etcd; }; then
+        fail_usage "--as-etcd cannot be combined with --secure or --etcd"
+    fi
 }
 
 cmd_up() {
@@ -99,6 +107,7 @@ cmd_up() {
     announce_new_cluster
     if $up_secure; then make_keys && use_keys; fi
     if $up_etcd; then enable_etcd; fi
+    if $up_as_etcd; then mark_as_etcd; fi
     check_options 1
     allow_for_promises # before the nodes start and store the promise of their new options
     check_cluster_options
@@ -144,6 +153,10 @@ greet() {
     local i shown=${bin#"$PWD"/}
     [[ $shown == */* ]] || shown=./$shown
     shown=$(quoted "$shown")
+    if is_as_etcd; then
+        greet_as_etcd "$1" "$shown"
+        return
+    fi
     for ((i = 1; i <= size; i++)); do
         printf 'n%d  clients 127.0.0.1:%d  peers 127.0.0.1:%d  trace 127.0.0.1:%d%s\n' "$i" \
             "$(client_port "$i")" "$(peer_port "$i")" "$(trace_port "$i")" \

@@ -73,3 +73,23 @@ setting_is() {
     RAFTBUS_ETCD=127.0.0.1:$((RAFTBUS_PORT + 6)) run -0 cluster up 1 --etcd --config c.ini
     says "overrides these settings of the file: etcd" "overrides RAFTBUS_ETCD"
 }
+
+@test "up --as-etcd runs raftbus etcd, which the other commands manage" {
+    run -2 cluster up --as-etcd --secure
+    RAFTBUS_NODE_OPTIONS='--log-level debug' run -1 cluster up --as-etcd
+    says "takes neither"
+    run -0 cluster up --as-etcd
+    says "etcdctl put greeting hello"
+    etcdctl --endpoints "127.0.0.1:$RAFTBUS_PORT" put greeting hello
+    cluster kill 1
+    cluster start 1
+    cluster down
+    cluster up
+    run -0 cluster status
+    says leads
+    run -0 raftbus get greeting -e "$RAFTBUS_HOME/n2"
+    says hello
+    cluster down
+    cluster wipe
+    [[ ! -e $RAFTBUS_HOME ]]
+}

@@ -1,0 +1,63 @@
+# SPDX-License-Identifier: MPL-2.0
+# shellcheck shell=bash disable=SC2154
+# as_etcd: a cluster whose nodes run `raftbus etcd`. Sourced by cluster.sh, whose variables and
+# functions it uses.
+#
+# Owns: the file $home/as-etcd, which marks such a cluster, and the command line of its nodes. They
+# serve etcd's clients on the client port, and raftbus's commands in their data directories.
+
+is_as_etcd() { [[ -f $home/as-etcd ]]; }
+
+mark_as_etcd() {
+    will_create "$home/as-etcd"
+    : >"$home/as-etcd"
+}
+
+# exec_as_etcd I: the end of exec_node, whose arrays `options` and `paths` it uses. The command takes
+# raftbus's options only as variables.
+exec_as_etcd() {
+    local i at name members=()
+    for ((at = 0; at < ${#paths[@]}; at += 2)); do
+        name=${paths[at]#--}
+        name=${name//-/_}
+        export "RAFTBUS_${name^^}=${paths[at + 1]}"
+    done
+    [[ ! -e $home/n$1.ran ]] || export RAFTBUS_EXPECT_EXISTING=true
+    export RAFTBUS_ALLOW_FAULTS=true RAFTBUS_ELECTION_TIMEOUT RAFTBUS_HEARTBEAT=${RAFTBUS_HEARTBEAT:-50ms}
+    RAFTBUS_ELECTION_TIMEOUT=$(election_timeout)
+    unset "${!ETCD_@}"
+    for ((i = 1; i <= size; i++)); do
+        members+=("n$i=http://127.0.0.1:$(peer_port "$i")")
+    done
+    exec setsid "$bin" etcd --name "n$1" --data-dir "$home/n$1" \
+        --listen-client-urls "http://127.0.0.1:$(client_port "$1")" \
+        --listen-peer-urls "http://127.0.0.1:$(peer_port "$1")" \
+        --initial-advertise-peer-urls "http://127.0.0.1:$(peer_port "$1")" \
+        --initial-cluster "$(IFS=, && echo "${members[*]}")"
+}
+
+refuse_options_as_etcd() {
+    is_as_etcd || return 0
+    [[ -z $config_copy${node_variables[RAFTBUS_NODE_OPTIONS]:-} ]] ||
+        fail "raftbus etcd takes neither --config nor RAFTBUS_NODE_OPTIONS" \
+            "set variables such as RAFTBUS_LOG_LEVEL instead, and repeat this command"
+}
+
+# greet_as_etcd LEADER PROGRAM
+greet_as_etcd() {
+    local i urls=()
+    for ((i = 1; i <= size; i++)); do
+        urls+=("http://127.0.0.1:$(client_port "$i")")
+        printf 'n%d  clients %s  peers http://127.0.0.1:%d%s\n' "$i" "${urls[-1]}" "$(peer_port "$i")" \
+            "$( ((i == $1)) && echo '  leads')"
+    done
+    echo
+    describe_options
+    describe_paths
+    describe_failover
+    printf '\nThe cluster is ready, and runs raftbus etcd. With etcdctl (Debian: etcd-client), try:\n'
+    printf '  %s\n' "export ETCDCTL_ENDPOINTS=$(IFS=, && echo "${urls[*]}")" \
+        "etcdctl put greeting hello" "etcdctl member list" "curl ${urls[0]}/metrics" \
+        "export RAFTBUS_ENDPOINTS=$(quoted "$(endpoints)")" "$2 status" "$2 trace" \
+        "$(advice page)" "$(advice kill "$1")" "$(advice start "$1")" "$(advice down)"
+}
