@@ -31,7 +31,8 @@ ALONE = {"threads_test"}
 INTEROP = {"clients_test", "etcd_chaos_test", "etcd_differential_test", "library_test", "recipes_test", "site_test",
            "trace_views_test", "wire_secrecy_test"}
 # CI runs these on the program with ASan and UBSan; page_test runs only there.
-SANITIZED = {"etcd_memory_test", "etcd_node_test", "etcd_test", "etcd_tls_test", "etcd_users_test", "http_ports_test",
+SANITIZED = {"etcd_cluster_test", "etcd_command_test",
+             "etcd_memory_test", "etcd_node_test", "etcd_test", "etcd_tls_test", "etcd_users_test", "http_ports_test",
              "malformed_test", "page_history_test", "page_test", "restart_test", "whole_node_test"}
 GROUPS = {"core": lambda name: name not in {*ALONE, *INTEROP, "page_test"},
           "alone": ALONE.__contains__, "interop": INTEROP.__contains__, "sanitized": SANITIZED.__contains__}
