@@ -15,6 +15,7 @@ from etcd_members import WithMembers, cluster_of, fetch
 from etcd_port import JsonClient
 
 EXISTING = ("--initial-cluster-state", "existing")
+QUIET = {"stdout": subprocess.PIPE, "stderr": subprocess.DEVNULL, "text": True}
 
 
 class Members(WithMembers):
@@ -43,7 +44,9 @@ class Members(WithMembers):
         second.start(cluster_of(first, second), EXISTING)
         self.assertEqual(second.wait().value("k"), "v")
         self.assertTrue(first.members()[second.peer_url]["isLearner"])
-        first.ctl("member", "promote", second_id)
+        with JsonClient(first.url.removeprefix("http://")) as client:
+            eventually(lambda: "members" in client.ask("cluster/member/promote", ID=int(second_id, 16)),
+                       "the learner is in sync")
         self.assertIn("can only promote a learner member", first.ctl("member", "promote", second_id, fails=True))
 
         second.peer_url = second.spare_url.replace("http", "https")
@@ -208,12 +211,12 @@ class PeerTls(WithMembers):
         self.assertRegex(first.tool("status"), r"(?s)leader.*follower|follower.*leader")
         self.assertRegex(first.tool("log-level"), r"(?m)^1 +info\n2 +info$")
         self.assertNotIn("unavailable", first.tool("top"))
-        with subprocess.Popen([PROGRAM, "trace", "--heartbeats", "-e", first.data], stdout=subprocess.PIPE, text=True) as trace:
+        with subprocess.Popen([PROGRAM, "trace", "--heartbeats", "-e", first.data], **QUIET) as trace:
             try:
                 self.assertTrue(any("n2." in line for line in trace.stdout))
             finally:
                 trace.kill()
-        with subprocess.Popen([PROGRAM, "page", "-e", first.data], stdout=subprocess.PIPE, text=True) as page:
+        with subprocess.Popen([PROGRAM, "page", "-e", first.data], **QUIET) as page:
             try:
                 self.assertEqual(fetch(page.stdout.readline().strip())[0], 200)
             finally:
