@@ -61,7 +61,7 @@ struct NumberField {
 // The fields of a request in the WAL. A request of API v2 has the second field too, as its method.
 constexpr std::uint32_t kIdField = 1, kV2Field = 2, kPutField = 4, kDeleteField = 5, kTxnField = 6,
                         kGrantField = 8, kRevokeField = 9, kHeaderField = 100,
-                        kFirstAuthField = 1000;
+                        kAuthEnableField = 1000, kAuthDisableField = 1011;
 // These requests change nothing that is converted: API v2, Range, compactions, alarms, checkpoints
 // of leases, logins, reads of users and roles, versions, and the attributes of members.
 constexpr std::uint32_t kHarmlessFields[] = {kV2Field, 3,    7,    10,   11,   1012, 1013,
@@ -145,7 +145,7 @@ void WalReader::take_entry(std::string_view bytes) {
 }
 
 // Returns the kind of the write; empty if the database lacks nothing. etcd 3.4 does not advance the
-// consistent index for leases and members, so the database itself decides about those.
+// consistent index for leases, members and AuthEnable, so the database itself decides about those.
 std::string_view WalReader::missing_request(std::string_view request) const {
     try {
         for (protozero::pbf_reader in(request.data(), request.size()); in.next(); in.skip()) {
@@ -155,7 +155,8 @@ std::string_view WalReader::missing_request(std::string_view request) const {
             if (field == kPutField) return "a put";
             if (field == kDeleteField) return "a deletion";
             if (field == kTxnField) return "a transaction";
-            if (field >= kFirstAuthField) return "a change of users or roles";
+            if (field == (database_.auth.enabled ? kAuthEnableField : kAuthDisableField)) return {};
+            if (field >= kAuthEnableField) return "a change of users or roles";
             if (!in.has_wire_type(protozero::pbf_wire_type::length_delimited)) break;
             if (field == kGrantField)
                 return database_.find_lease(NumberField<2>::in(in.get_bytes())) ? "" : "a lease";

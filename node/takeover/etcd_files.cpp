@@ -166,7 +166,8 @@ void EtcdDatabase::require_complete(const std::string& wal_directory) const {
         fmt::format("etcd's WAL has {} write{} that {} lacks, beginning with {} in Raft entry {}",
                     wal.missing().size(), wal.missing().size() == 1 ? "" : "s", name_, kind, index),
         "etcd was killed, or was stopped during a write: stop its clients, start etcd again on all "
-        "members, wait until it is healthy, and stop it with SIGTERM");
+        "members, wait until it is healthy, and stop it with SIGTERM; etcd 3.4 must write a key "
+        "first");
 }
 
 std::uint64_t EtcdDatabase::each_key(

@@ -154,11 +154,12 @@ TEST_F(EtcdWal, AnEntryThatALaterLeaderHasReplacedIsNotMissing) {
     EXPECT_EQ(missing(), Indexes{11});
 }
 
-TEST_F(EtcdWal, TheDatabaseDecidesAboutLeasesAndMembers) {
+TEST_F(EtcdWal, TheDatabaseDecidesAboutLeasesMembersAndAuthentication) {
     wal.entry(11, request(8, proto_field(2, 3))).entry(12, request(8, proto_field(2, 4)));
     wal.entry(13, request(9, proto_field(1, 3))).entry(14, request(9, proto_field(1, 4)));
     wal.entry(15, proto_field(3, 7), 1).entry(16, proto_field(3, 8), 1);
-    EXPECT_EQ(missing(), (Indexes{12, 13, 16}));
+    wal.entry(17, request(1000)).entry(18, request(1011));
+    EXPECT_EQ(missing(), (Indexes{12, 13, 16, 17}));
 }
 
 TEST_F(EtcdWal, ASnapshotThatTheDatabaseLacksIsMissing) {
