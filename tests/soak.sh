@@ -16,6 +16,7 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
        tests/soak.sh permissions [N]
        tests/soak.sh clients [KILLS]
        tests/soak.sh etcd [SECONDS]
+       tests/soak.sh etcd-switch [OBJECTS]
        tests/soak.sh kubernetes
        tests/soak.sh replay [SECONDS]
        tests/soak.sh refine [SEEDS]
@@ -44,6 +45,9 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
               SECONDS each (default 60), and then a control plane with 20,000 objects through
               restarts and a replaced member. Needs Debian's etcd-server, patroni, python3-etcd and
               postgresql; micromamba installs conda-forge's kubernetes-server in build/
+  etcd-switch takes three members with TLS from etcd to raftbus and back, under a kube-apiserver with
+              OBJECTS objects (default 2000). PATH needs etcd, etcdctl and etcdutl 3.5, as in Debian 13;
+              micromamba installs conda-forge's kubernetes-server in build/
   kubernetes  installs, upgrades and scales the Helm chart on a real control plane, and runs its pods
               in namespaces. Needs root, and Debian's bubblewrap, dnsmasq-base and iproute2;
               micromamba installs conda-forge's kubernetes-server and kubernetes-helm in build/
@@ -141,6 +145,18 @@ if [[ ${1:-} == etcd ]]; then
         micromamba create -y -q -p "$PWD/build/kubernetes" -c conda-forge kubernetes-server
     RAFTBUS_KUBE_BIN=$PWD/build/kubernetes/bin RAFTBUS_ETCD_SECONDS=${2:-60} \
         exec "$python" tests/system/run.py etcd_chaos_test etcd_soak control_plane_soak
+fi
+
+if [[ ${1:-} == etcd-switch ]]; then
+    if ! command -v etcd >/dev/null || ! command -v etcdutl >/dev/null; then
+        echo "tests/soak.sh: put etcd, etcdctl and etcdutl 3.5 or later into PATH" >&2
+        exit 1
+    fi
+    cd "$top"
+    [[ -d build/kubernetes ]] ||
+        micromamba create -y -q -p "$PWD/build/kubernetes" -c conda-forge kubernetes-server
+    RAFTBUS_KUBE_BIN=$PWD/build/kubernetes/bin RAFTBUS_KUBE_OBJECTS=${2:-2000} \
+        exec "$python" tests/system/run.py etcd_takeover_test etcd_switch_soak
 fi
 
 if [[ ${1:-} == kubernetes ]]; then

@@ -34,7 +34,7 @@ RUN_ELSEWHERE = [
 NOT_RUN = {
     "needs root": ("sh", r"\bsudo |^docker |cmake --install"),
     "needs other machines": ("sh", r"^(scp|ssh) "),
-    "needs another store": ("sh", r"^etcdctl "),
+    "needs another store": ("sh", r"^etcd(ctl|utl) "),
     "takes minutes": ("sh", r"tests/run\.sh|bench/compare\.sh|build/dev/"),
     "a diagram": ("text", "─|--"),
     "a line of the log": ("text", r"\A.*\n\Z"),

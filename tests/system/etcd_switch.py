@@ -1,0 +1,119 @@
+# SPDX-License-Identifier: MPL-2.0
+"""The members of a cluster that either a real etcd or `raftbus etcd` runs, with the same flags and directories."""
+
+import hashlib
+import json
+import pathlib
+import shutil
+import subprocess
+import tempfile
+
+from cluster import PATIENCE, PROGRAM, eventually, free_ports
+
+RAFTBUS = [PROGRAM, "etcd"]
+
+
+def run_tool(*words, typed=None, fails=False):
+    """Returns stdout, or stderr if the command must fail."""
+    done = subprocess.run([*map(str, words)], input=typed, capture_output=True, timeout=4 * PATIENCE, check=False)
+    output, errors = (text.decode(errors="replace") for text in (done.stdout, done.stderr))
+    assert (done.returncode != 0) == fails, f"{words} exits with {done.returncode}: {output}{errors}"
+    return errors if fails else output
+
+
+def etcdutl(*words):
+    """Before etcd 3.5, etcdctl had these commands."""
+    return run_tool(shutil.which("etcdutl") or "etcdctl", *words)
+
+
+class Member:
+    def __init__(self, name, directory, scheme):
+        port = free_ports(2)
+        self.name, self.data, self.log = name, directory / name, directory / f"{name}.log"
+        self.client, self.peer = f"{scheme}://127.0.0.1:{port}", f"{scheme}://127.0.0.1:{port + 1}"
+        self.process = None
+
+    def runs(self):
+        return self.process is not None and self.process.poll() is None
+
+    def said(self):
+        """Returns the log since the last start."""
+        return self.log.read_text(errors="replace")
+
+    def etcd_files(self):
+        return {path: hashlib.sha256(path.read_bytes()).digest()
+                for path in (self.data / "member").rglob("*") if path.is_file()}
+
+
+class Members:
+    """A context manager. Methods that take members act on all of them by default."""
+
+    def __init__(self, size=1, scheme="http"):
+        self.directory = pathlib.Path(tempfile.mkdtemp(prefix="raftbus-test-"))
+        self.all = [Member(f"m{number}", self.directory, scheme) for number in range(1, size + 1)]
+        self.initial_cluster = ",".join(f"{member.name}={member.peer}" for member in self.all)
+        self.server_flags, self.client_flags = [], []
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, kind, *_):
+        for member in self.all:
+            if member.process:
+                member.process.kill()
+                member.process.wait()
+                if kind:
+                    print(member.name, member.said()[-2000:])
+        shutil.rmtree(self.directory, ignore_errors=True)
+
+    def cluster_flags(self, member):
+        return ["--name", member.name, "--data-dir", member.data, "--initial-cluster", self.initial_cluster,
+                "--initial-advertise-peer-urls", member.peer]
+
+    def launch(self, command, *members, flags=()):
+        for member in members or self.all:
+            words = [*command, *self.cluster_flags(member), "--listen-peer-urls", member.peer, "--listen-client-urls",
+                     member.client, "--advertise-client-urls", member.client, *self.server_flags, *flags]
+            with open(member.log, "wb") as log:
+                member.process = subprocess.Popen([*map(str, words)], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+
+    def healthy(self, member):
+        words = ["etcdctl", "--endpoints", member.client, "--command-timeout", "1s", *self.client_flags]
+        return not subprocess.run([*map(str, words), "endpoint", "health"], capture_output=True, check=False).returncode
+
+    def start(self, command, *members, flags=()):
+        self.launch(command, *members, flags=flags)
+        for member in members or self.all:
+            eventually(lambda: not member.runs() or self.healthy(member), lambda: member.said()[-2000:])
+            assert member.runs(), member.said()
+
+    def refusal(self, member):
+        """Starts raftbus, which must refuse, and returns its message."""
+        self.launch(RAFTBUS, member)
+        assert member.process.wait(PATIENCE) == 2, member.said()
+        return member.said()
+
+    def stop(self, *members):
+        for member in members or self.all:
+            member.process.terminate()
+        for member in members or self.all:
+            member.process.wait(PATIENCE)
+
+    def restore(self, snapshot, *flags):
+        for member in self.all:
+            shutil.rmtree(member.data, ignore_errors=True)
+            etcdutl("snapshot", "restore", snapshot, *self.cluster_flags(member), *flags)
+
+    def ctl(self, *words, at=None, **options):
+        return run_tool("etcdctl", "--endpoints", (at or self.all[0]).client, "--command-timeout", f"{PATIENCE}s",
+                        *self.client_flags, *words, **options)
+
+    def read(self, *words, at=None):
+        return json.loads(self.ctl(*words, "-w", "json", at=at))
+
+    def keys(self, at=None):
+        """Returns all keys with their values, revisions, versions and leases."""
+        return self.read("get", "", "--prefix", at=at).get("kvs", [])
+
+    def revision(self):
+        return self.read("get", "any")["header"]["revision"]

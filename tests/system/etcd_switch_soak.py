@@ -1,0 +1,113 @@
+# SPDX-License-Identifier: MPL-2.0
+"""Three members with TLS go from etcd to raftbus and back under a running kube-apiserver.
+
+The test follows docs/start/migrate/etcd.md, and runs the commands of that page. tests/soak.sh etcd-switch runs it.
+"""
+
+import base64
+import os
+import re
+import shutil
+import subprocess
+import time
+import unittest
+
+from api_server import MAPS, ApiServer
+from cluster import ROOT, eventually
+from etcd_switch import RAFTBUS, Members, run_tool
+
+OBJECTS = int(os.environ.get("RAFTBUS_KUBE_OBJECTS", "2000"))
+PAGE = (ROOT / "docs/start/migrate/etcd.md").read_text()
+# The API server rewrites these keys by itself, every few seconds.
+RESTLESS = (b"/registry/leases/", b"compact_rev_key")
+LISTS = (MAPS, "/api/v1/namespaces", "/api/v1/services", "/apis/rbac.authorization.k8s.io/v1/clusterroles")
+
+
+def commands_under(heading):
+    section = PAGE.partition(f"\n## {heading}\n")[2].partition("\n## ")[0]
+    return re.findall(r"```sh\n(.*?)```", section, re.DOTALL)
+
+
+class ThereAndBack(unittest.TestCase):
+    def setUp(self):
+        self.members = self.enterContext(Members(3, "https"))
+        # One self-signed certificate is the authority, and identifies every member and client.
+        certificate, key = self.members.directory / "tls.pem", self.members.directory / "tls-key.pem"
+        run_tool("openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=test", "-out", certificate,
+                 "-keyout", key, "-addext", "subjectAltName=IP:127.0.0.1")
+        for side in "--", "--peer-":
+            self.members.server_flags += [f"{side}cert-file", certificate, f"{side}key-file", key,
+                                          f"{side}trusted-ca-file", certificate, f"{side}client-cert-auth"]
+        self.files = {"cacert": certificate, "cert": certificate, "key": key}
+        self.members.client_flags = [f"--{name}={path}" for name, path in self.files.items()]
+        self.api = ApiServer(self.members.directory)
+
+    def type_in(self, commands, member):
+        variables = {"NAME": member.name, "DATA": member.data, "PEER_URL": member.peer,
+                     "CLUSTER": self.members.initial_cluster, "ETCDCTL_ENDPOINTS": member.client,
+                     **{f"ETCDCTL_{name.upper()}": path for name, path in self.files.items()}}
+        subprocess.run(["bash", "-euc", commands], cwd=self.members.directory, check=True,
+                       env=os.environ | {name: str(value) for name, value in variables.items()})
+
+    def objects(self):
+        """Returns the objects as the API server has them, and as the store has them."""
+        listed = {}
+        for path in LISTS:
+            eventually(lambda: time.sleep(0.2) or self.api.call("GET", path)[0] == 200, f"{path} is served", 120)
+            listed[path] = self.api.call("GET", path)[1][0]["items"]
+        return listed, [key for key in self.members.keys() if not base64.b64decode(key["key"]).startswith(RESTLESS)]
+
+    def expect_unchanged_and_writable(self, before, name):
+        listed, stored = self.objects()
+        self.assertTrue(listed == before[0], "the API server lists other objects")
+        self.assertTrue(stored == before[1], "the store has other keys")
+        print(f"{len(stored)} objects are unchanged on {name}")
+        oldest = listed[MAPS][0]
+        status, (changed,) = self.api.call("PUT", f"{MAPS}/{oldest['metadata']['name']}", oldest | {"data": {name: ""}})
+        self.assertEqual(status, 200, changed)
+        self.assertGreater(int(changed["metadata"]["resourceVersion"]), max(key["mod_revision"] for key in stored))
+        eventually(lambda: changed["metadata"] in (item["metadata"] for item in
+                                                   self.api.call("GET", f"{MAPS}?resourceVersion=0")[1][0]["items"]),
+                   "the watch cache has the change", 120)
+
+    def settled(self, member):
+        return not member.runs() or "have not converted" in member.said() or self.members.healthy(member)
+
+    def switch_to_raftbus(self):
+        """The API server keeps writing, so a write can fall between the stops of two members."""
+        save, check = commands_under("Switch to raftbus")
+        self.type_in(save, self.members.all[0])
+        for _ in range(3):
+            self.members.stop()
+            self.members.launch(RAFTBUS)
+            eventually(lambda: all(map(self.settled, self.members.all)), "raftbus serves or refuses", 120)
+            if all(map(self.members.healthy, self.members.all)):
+                break
+            self.members.stop()
+            for member in self.members.all:
+                shutil.rmtree(member.data / "raftbus", ignore_errors=True)
+            self.members.start(["etcd"])
+        self.type_in(check, self.members.all[0])
+        for member in self.members.all:
+            self.assertIn("converted revision", member.said())
+
+    def return_to_etcd(self):
+        save, restore = commands_under("Return to etcd")
+        self.type_in(save, self.members.all[0])
+        self.members.stop()
+        for member in self.members.all:
+            self.type_in(restore, member)
+        self.members.start(["etcd"])
+
+    def test_every_object_keeps_its_resource_version(self):
+        self.members.start(["etcd"])
+        options = {"etcd-cafile": self.files["cacert"], "etcd-certfile": self.files["cert"],
+                   "etcd-keyfile": self.files["key"]}
+        with self.api.serving([member.client for member in self.members.all], options):
+            for number in range(OBJECTS):
+                body = {"metadata": {"name": f"map-{number}"}, "data": {"text": os.urandom(2000).hex()}}
+                self.assertEqual(self.api.call("POST", MAPS, body)[0], 201)
+            for name, move in ("raftbus", self.switch_to_raftbus), ("etcd", self.return_to_etcd):
+                before = self.objects()
+                move()
+                self.expect_unchanged_and_writable(before, name)
