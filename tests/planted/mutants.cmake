@@ -277,7 +277,7 @@ mutate(lagging_node_reads actors/gateway/auth/access.cpp
 mutate(lagging_node_refuses actors/gateway/auth/access.cpp
     REPLACE [[arrival.released || revoked || crowded]] BY true)
 mutate(lagging_node_writes storage/kv/commands/permission.cpp
-    REPLACE [[!add_needs(command, needs).met()]] BY false)
+    REPLACE [[!needs.met()]] BY false)
 mutate(revoked_session_goes_on storage/kv/commands/permission.cpp
     REPLACE [[!command.author.name.empty()]] BY [[caller && !command.seq]])
 mutate(session_of_another storage/kv/commands/permission.cpp
@@ -285,9 +285,9 @@ mutate(session_of_another storage/kv/commands/permission.cpp
 mutate(snapshot_without_roles storage/kv/layers.cpp
     REPLACE [[table_.note(std::string(1, auth::Keyring::kSpace), parts_.keyring.encode());]])
 mutate(read_outlives_role actors/gateway/auth/access.cpp
-    REPLACE [[!caller || !reads]] BY true)
+    REPLACE [[if (!reads) continue;]] BY [[continue;]])
 mutate(watch_outlives_role actors/gateway/auth/access.cpp
-    AFTER [[auth::gate(watch.asked, limits_, needs); if (]] REPLACE [[needs.met()]] BY true)
+    REPLACE [[recheck(watch.caller, watch.asked)]] BY [[recheck({}, watch.asked)]])
 
 # ---- leases, ranges, the past
 
