@@ -94,7 +94,8 @@ class Member(Node):
                    for path in pathlib.Path(f"/proc/{self.process.pid}/fd").iterdir()}
         tables = pathlib.Path(f"/proc/{self.process.pid}/net").glob("tcp*")
         rows = [line.split() for table in tables for line in table.read_text().splitlines()[1:]]
-        return {int(row[1].rpartition(":")[2], 16) for row in rows if row[3] == "0A" and f"socket:[{row[9]}]" in sockets}
+        return {int(row[1].rpartition(":")[2], 16) for row in rows
+                if row[3] == "0A" and f"socket:[{row[9]}]" in sockets}
 
 
 def cluster_of(*members):
