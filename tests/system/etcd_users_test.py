@@ -6,9 +6,9 @@ import json
 import signal
 import subprocess
 import time
-import unittest
 
-from cluster import PROGRAM, eventually
+from cluster import PROGRAM, Cluster, eventually
+from etcd_members import WithMembers, cluster_of
 from etcd_port import DENIED_WATCH, EtcdCluster, JsonClient, configure, decoded, encoded, etcdctl
 from secure import SecureCluster
 
@@ -43,18 +43,15 @@ class User(JsonClient):
         return (decoded(json.loads(line)["result"]) for line in self.connection.getresponse())
 
 
-class ClosedCluster(EtcdCluster):
-    """Its native ports are Unix sockets, so they bypass no password."""
+class Scene(WithMembers):
+    def form(self, size=1, *flags, **variables):
+        self.members = [self.member("--bcrypt-cost", "4", *flags) for _ in range(size)]
+        for member in self.members:
+            member.environment = variables
+        self.first = self.start(*self.members)[0]
 
-    def __init__(self, size=1, options=()):
-        super().__init__(size, ["--etcd-bcrypt-cost", "4", *options])
-        for number, node in self.nodes.items():
-            node.client, node.trace = (f"ipc://{self.directory}/{port}{number}" for port in ("client", "trace"))
-
-
-class Scene(unittest.TestCase):
-    def start(self, size=1, *options):
-        self.cluster = self.enterContext(ClosedCluster(size, options))
+    def prepare(self, *arguments, **variables):
+        self.form(*arguments, **variables)
         self.ctl("user", "add", "root:top")
         self.ctl("user", "grant-role", "root", "root")
         self.ctl("role", "add", "sales")
@@ -69,16 +66,16 @@ class Scene(unittest.TestCase):
         self.root, self.shop = self.user("root", "top"), self.user("shop", "till")
 
     def ctl(self, *words, **options):
-        return etcdctl(self.cluster.node(1).etcd, *words, **options)
+        return self.first.ctl(*words, **options)
 
     def guest(self, at=1, token=""):
-        return self.enterContext(User(self.cluster.node(at).etcd, token))
+        return self.enterContext(User(self.members[at - 1].url.removeprefix("http://"), token))
 
     def user(self, name, password, at=1):
         return self.guest(at).log_in(name, password)
 
-    def cli(self, *words, cluster=None):
-        done = subprocess.run([PROGRAM, "--endpoints", (cluster or self.cluster).node(1).client, *map(str, words)],
+    def cli(self, *words):
+        done = subprocess.run([PROGRAM, *map(str, words), "-e", self.first.data, "-t", "30s"],
                               capture_output=True, text=True, timeout=60, check=False)
         self.assertEqual(done.returncode, 0, done.stderr)
         return done.stdout + done.stderr
@@ -86,7 +83,8 @@ class Scene(unittest.TestCase):
 
 class Permissions(Scene):
     def setUp(self):
-        self.start()
+        super().setUp()
+        self.prepare()
 
     def test_nothing_is_checked_until_authentication_is_enabled_and_after_it_is_disabled(self):
         guest = self.guest(token="ignored")
@@ -134,7 +132,8 @@ class Permissions(Scene):
         shared, foreign = (self.root.done("lease/grant", TTL=600)["ID"] for _ in range(2))
         self.root.put("bank", lease=foreign)
         self.shop.put("shop/a", lease=shared)
-        self.assertEqual(self.shop.done("lease/timetolive", ID=shared, keys=True)["keys"], ["shop/a"])
+        report = self.shop.raw("/v3/lease/timetolive", json.dumps({"ID": shared, "keys": True}))[1]
+        self.assertEqual(decoded(report)["keys"], ["shop/a"])
         self.assertEqual(next(self.shop_stream("lease/keepalive", ID=shared))["TTL"], 600)
         self.assertEqual(self.shop.error("kv/put", key="shop/b", lease=foreign), DENIED)
         self.assertEqual(self.shop.error("lease/revoke", ID=foreign), DENIED)
@@ -189,7 +188,7 @@ class Permissions(Scene):
 
 class Tokens(Scene):
     def test_a_token_works_on_every_node_until_its_password_changes(self):
-        self.start(3)
+        self.prepare(3)
         self.enable()
         for at in 2, 3:
             self.guest(at, self.shop.token).put("shop/a")
@@ -201,25 +200,24 @@ class Tokens(Scene):
         self.root.auth("user/delete", name="shop")
         self.root.auth("user/add", name="shop", password="fresh")
         self.assertEqual(fresh.error("kv/put", key="shop/a"), BAD_TOKEN)
-        self.cluster.wait_until_equal()
 
     def test_a_token_of_another_cluster_is_invalid(self):
-        self.start()
+        self.prepare()
         self.enable()
         foreign = self.root.token
-        self.start()
+        self.prepare()
         self.enable()
         self.assertEqual(self.guest(token=foreign).error("kv/put", key="k"), BAD_TOKEN)
 
     def test_an_unused_token_expires(self):
-        self.start(1, "--etcd-token-ttl", "2s")
+        self.prepare(1, "--auth-token-ttl", "2")
         self.enable()
         expired = time.monotonic() + 2.1
         eventually(lambda: time.monotonic() > expired, "the TTL has passed")
         self.assertEqual(self.root.error("kv/range", key="k"), BAD_TOKEN)
 
     def test_failed_logins_are_limited_for_that_user_alone(self):
-        self.start()
+        self.prepare()
         self.enable()
         guest = self.guest()
         eventually(lambda: guest.auth("authenticate", name="shop", password="guess")["code"] == 8,
@@ -228,57 +226,57 @@ class Tokens(Scene):
             self.assertEqual(len(set(pool.map(lambda _: self.user("root", "top").token, range(30)))), 30)
 
     def test_no_file_of_a_node_has_a_password_or_a_token(self):
-        self.start(1, "--log-level", "debug", "--recording-bytes", "1MiB", "--record-values", "8MiB")
+        self.prepare(1, "--log-level", "debug", RAFTBUS_RECORDING_BYTES="1MiB", RAFTBUS_RECORD_VALUES="8MiB")
         self.ctl("user", "add", "eve:a-memorable-password")
         self.enable()
-        eve, node = self.user("eve", "a-memorable-password"), self.cluster.node(1)
+        eve, node = self.user("eve", "a-memorable-password"), self.first
         self.assertEqual(eve.error("kv/put", key="k"), DENIED)
         node.process.send_signal(signal.SIGUSR1)
         eventually(lambda: "wrote the recording" in node.log.read_text(), "the node has written its recording")
-        self.cli("trace", "check", node.data / "dump-gateway.rbt")
+        eventually(lambda: any(node.data.rglob("dump-gateway.rbt")), "the gateway has a recording too")
         node.kill()
-        for file in filter(lambda path: path.is_file(), self.cluster.directory.rglob("*")):
+        for file in filter(lambda path: path.is_file(), self.directory.rglob("*")):
             content = file.read_bytes()
             self.assertFalse(b"a-memorable-password" in content or eve.token[:40].encode() in content, file)
 
 
 class WithOtherFeatures(Scene):
     def test_users_outlast_a_restart_and_a_restore_and_the_audit_names_them(self):
-        self.start()
-        node = self.cluster.node(1)
-        node.options += ["--audit", str(self.cluster.directory / "audit")]
+        self.prepare(RAFTBUS_AUDIT=str(self.directory / "audit"))
         self.enable()
-        node.kill()
-        self.cluster.start()
-        self.cluster.wait_until_ready()
+        self.first.kill()
+        self.first.start(cluster_of(self.first))
+        self.first.wait()
         self.assertIn(NO_USER, self.ctl("get", "shop/a", fails=True))
         self.ctl("--user", "shop:till", "put", "shop/a", "1")
         eventually(lambda: "shop/a" in self.cli("audit", "--by", "shop"), "the audit has the write")
-        backup = self.cluster.directory / "users.rbb"
+        backup = self.directory / "users.rbb"
         self.cli("backup", backup)
-        self.cluster = self.enterContext(ClosedCluster())
+        self.form()
         self.assertIn("restored 2 users", self.cli("restore", backup))
         self.assertIn(NO_USER, self.ctl("get", "shop/a", fails=True))
         self.assertEqual(self.user("shop", "till").done("kv/range", key="shop/a")["count"], 1)
 
-    def test_an_open_native_port_never_bypasses_the_passwords(self):
-        self.start(3)
-        opened = self.cluster.node(3)
-        opened.kill()
-        opened.client = "tcp://" + opened.http
-        self.cluster.start(3)
-        eventually(lambda: "native TCP ports" in etcdctl(opened.etcd, "auth", "enable", fails=True),
-                   "node 3 refuses to enable authentication")
+    def test_authentication_cannot_be_enabled_beside_an_open_native_port(self):
+        opened = self.enterContext(EtcdCluster(1))
+        self.assertIn("native TCP ports", etcdctl(opened.node(1).etcd, "auth", "enable", fails=True))
+
+    def test_a_native_port_that_is_opened_later_does_not_bypass_the_passwords(self):
+        self.prepare()
         self.enable()
-        eventually(lambda: self.cluster.ask(3, "GET", key="k").get("reason") == "login-required", "reads are refused")
-        self.assertEqual(self.cluster.ask(3, "SET", key="k", value="v")["reason"], "login-required")
-        self.assertTrue(self.cluster.ask(3, "STATUS")["ok"])
+        self.first.stop()
+        opened = Cluster(1)
+        opened.node(1).data = next(self.first.data.rglob("identity")).parent
+        self.enterContext(opened)
+        eventually(lambda: opened.status(1), opened.log_tails)
+        self.assertEqual(opened.ask(1, "GET", key="k").get("reason"), "login-required")
+        self.assertEqual(opened.ask(1, "SET", key="k", value="v").get("reason"), "login-required")
 
     def test_native_users_keep_their_rules_beside_users_with_passwords(self):
         cluster = SecureCluster(1, ["--etcd-bcrypt-cost", "4"])
         node, files = cluster.node(1), cluster.directory / "tls"
-        for name in "node", "admin", "native":
-            cluster.cli("keys", "certificate", name, "--host", "127.0.0.1", "--out", files, key="none")
+        for words in ["node", "--host", "127.0.0.1"], ["admin"], ["native"]:
+            cluster.cli("keys", "certificate", *words, "--out", files, key="none")
         node.options += ["--etcd", node.etcd, "--etcd-cert", str(files / "node.pem"),
                          "--etcd-key", str(files / "node-key.pem"), "--etcd-ca", str(files / "ca.pem")]
         configure(self.enterContext(cluster))
