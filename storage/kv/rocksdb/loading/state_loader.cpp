@@ -17,7 +17,7 @@
 namespace raftbus {
 namespace {
 
-// The same size as that of the files that RocksDB's compactions write.
+// A loaded file is as large as the files that RocksDB's compactions write.
 constexpr std::uint64_t kLoadedFileBytes = 64 << 20;
 constexpr std::uint64_t kBytesPerSpaceCheck = 2 << 20;
 
