@@ -97,7 +97,7 @@ class Etcdctl(OnEtcdPort):
 
     def test_other_methods_name_the_command_that_does_their_job(self):
         self.assertIn("raftbus members", self.ctl("member", "remove", 2, fails=True))
-        self.assertIn("raftbus keys", self.ctl("user", "list", fails=True))
+        self.assertIn("raftbus status", self.ctl("endpoint", "hashkv", fails=True))
 
     def test_a_request_may_have_one_and_a_half_megabytes(self):
         self.ctl("put", self.prefix, typed="x" * 1_500_000)
