@@ -34,7 +34,7 @@ namespace {
 constexpr const char* kEtcdOriginFile = "etcd-origin";
 constexpr std::string_view kConvertingSuffix = "-converting";
 
-bool path_exists(const std::string& path) {
+bool exists_or_fail(const std::string& path) {
     std::error_code error;
     const bool exists = std::filesystem::exists(path, error);
     if (error)
@@ -50,7 +50,8 @@ std::string wal_path(const EtcdDirectory& etcd) {
     return etcd.wal.empty() ? etcd.data + std::string(kEtcdWalPath) : etcd.wal;
 }
 bool has_etcd_data(const EtcdDirectory& etcd) {
-    return path_exists(database_path(etcd)) || path_exists(etcd.data + std::string(kEtcdWalPath));
+    return exists_or_fail(database_path(etcd)) ||
+           exists_or_fail(etcd.data + std::string(kEtcdWalPath));
 }
 
 // ---- the log
@@ -119,7 +120,7 @@ bool has_changed_since_conversion(const EtcdDirectory& etcd, const std::string& 
 
 // Returns true if the log has nothing but what the conversion wrote.
 bool is_unused_conversion(const std::string& converted) {
-    if (!path_exists(converted + "/" + kEtcdOriginFile)) return false;
+    if (!exists_or_fail(converted + "/" + kEtcdOriginFile)) return false;
     const std::unique_ptr<Disk> disk = or_refuse(open_disk_to_read(converted));
     const std::optional<Identity> identity = or_refuse(load_identity(*disk));
     if (!identity) return false;
@@ -193,7 +194,7 @@ void convert_directory(const EtcdDirectory& etcd, const NodeSettings& settings, 
 
 bool needs_take_over(const EtcdDirectory& etcd, const std::string& converted) {
     if (!has_etcd_data(etcd)) return false;
-    if (!path_exists(converted + "/identity")) return true;
+    if (!exists_or_fail(converted + "/identity")) return true;
     if (!has_changed_since_conversion(etcd, converted)) return false;
     if (is_unused_conversion(converted)) return true;
     throw Failure(Exit::refused,
@@ -231,7 +232,7 @@ void take_over_etcd(const EtcdDirectory& etcd, const NodeSettings& settings, spd
         const std::unique_ptr<Disk> disk = open_unfinished(unfinished);
         // Another process may have finished a conversion before this one got the lock.
         if (!needs_take_over(etcd, settings.data)) return remove_directory(unfinished);
-        if (path_exists(settings.data + "/identity")) {
+        if (exists_or_fail(settings.data + "/identity")) {
             move_directory(settings.data, unfinished + "/outdated");
             remove_directory(unfinished + "/outdated");
         }
