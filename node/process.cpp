@@ -205,6 +205,7 @@ struct Parts {
     RaftOptions raft;
     GatewayOptions gateway;
     std::optional<KeyOptions> keys;
+    std::string trace_bind;  // It is empty if the node opens no trace port.
     std::optional<AuditFiles> audit, archive;
 };
 
@@ -317,10 +318,13 @@ void open_security(Parts& parts, const NodeSettings& settings, spdlog::logger& l
     parts.gateway.open_ports = parts.keys
                                    ? is_tcp(settings.plain_client)
                                    : is_tcp(settings.client_bind) || is_tcp(settings.trace_bind);
-    if (parts.gateway.open_ports && keyring.accounts().required)
+    parts.trace_bind = settings.trace_bind;
+    if (parts.gateway.open_ports && keyring.accounts().required) {
+        if (!parts.keys) parts.trace_bind = parts.gateway.trace = "";
         log.warn(
-            "this cluster requires passwords, but this node's native ports have no authentication: "
-            "the client port refuses requests for data, and the trace port is open to anyone");
+            "this cluster requires passwords, so ports without authentication serve neither data "
+            "nor traces; start the node with raftbus etcd, or with --keys");
+    }
     parts.audit = open_trail(settings.audit, parts, log);
     parts.archive = open_trail(settings.archive, parts, log);
 }
@@ -417,7 +421,7 @@ NodeConfig config_for(const NodeSettings& settings, const Parts& parts,
     config.disk = parts.raft.disk;
     config.peer_bind = settings.peer_bind.empty() ? parts.address.at : settings.peer_bind;
     config.client_bind = settings.client_bind;
-    config.trace_bind = settings.trace_bind;
+    config.trace_bind = parts.trace_bind;
     config.insecure_bind = settings.insecure_bind;
     config.plain_client_bind = settings.plain_client;
     config.keys = parts.keys;

@@ -4,6 +4,7 @@
 import concurrent.futures
 import json
 import signal
+import socket
 import subprocess
 import time
 
@@ -271,6 +272,8 @@ class WithOtherFeatures(Scene):
         eventually(lambda: opened.status(1), opened.log_tails)
         self.assertEqual(opened.ask(1, "GET", key="k").get("reason"), "login-required")
         self.assertEqual(opened.ask(1, "SET", key="k", value="v").get("reason"), "login-required")
+        with self.assertRaises(ConnectionRefusedError):
+            socket.create_connection(("127.0.0.1", int(opened.node(1).trace.rpartition(":")[2]))).close()
 
     def test_native_users_keep_their_rules_beside_users_with_passwords(self):
         cluster = SecureCluster(1, ["--etcd-bcrypt-cost", "4"])
