@@ -40,6 +40,11 @@ Needs& Needs::write(std::string_view key) {
     return *this;
 }
 
+std::optional<std::string> Needs::write_from(std::string_view key) {
+    if (write(key).decided()) return std::nullopt;
+    return end_of_permission(Access::write, key);
+}
+
 Needs& Needs::read(std::string_view key) {
     if (!decided() && !permits(Access::read, key)) missing_ = "read " + client::printable(key);
     return *this;
@@ -100,19 +105,17 @@ bool Needs::permits(Access access, std::string_view key) const {
                             : prefix_with(access, key) != nullptr;
 }
 
+std::optional<std::string> Needs::end_of_permission(Access access, std::string_view key) const {
+    return user_ != nullptr ? permission_with(access, key)->end()
+                            : client::end_of_prefix(*prefix_with(access, key));
+}
+
 // Hops from the end of one prefix or permission to the end of the next.
 bool Needs::permits(Access access, std::string_view start,
                     std::optional<std::string_view> end) const {
     for (std::optional<std::string> at(start); at && (!end || at->compare(*end) < 0);) {
-        if (user_ != nullptr) {
-            const Permission* const permission = permission_with(access, *at);
-            if (permission == nullptr) return false;
-            at = permission->end();
-        } else {
-            const std::string* const prefix = prefix_with(access, *at);
-            if (prefix == nullptr) return false;
-            at = client::end_of_prefix(*prefix);
-        }
+        if (!permits(access, *at)) return false;
+        at = end_of_permission(access, *at);
     }
     return true;
 }

@@ -50,6 +50,9 @@ public:
 
     Needs& role(Role least);
     Needs& write(std::string_view key);
+    // Adds write(key), and returns the first later key that the same permission does not cover.
+    // Returns nullopt if no later key can change the outcome.
+    std::optional<std::string> write_from(std::string_view key);
     Needs& read(std::string_view key);
     Needs& read_prefix(std::string_view prefix);
     // `end` is exclusive; nullopt: to the last key. Adjacent prefixes may cover a range together.
@@ -70,6 +73,8 @@ private:
     const Permission* permission_with(Access access, std::string_view key) const;
     bool permits(Access access, std::string_view key) const;
     bool permits(Access access, std::string_view start, std::optional<std::string_view> end) const;
+    // The access to the key must be permitted. Returns nullopt if the permission has no end.
+    std::optional<std::string> end_of_permission(Access access, std::string_view key) const;
     bool decided() const { return !met() || grant_.role == Role::admin; }
 
     const Grant& grant_;

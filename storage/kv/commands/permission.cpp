@@ -64,6 +64,14 @@ bool uses_foreign_lease(const Command& command, std::uint32_t user, const Leases
            std::ranges::any_of(transaction.otherwise, foreign, &TransactionStep::lease);
 }
 
+// Skips the keys that a permission covers, so the work does not grow with the size of the lease.
+void add_needs(const LeaseKeys& keys, auth::Needs& needs) {
+    for (auto key = keys.begin(); key != keys.end();) {
+        const std::optional<std::string> uncovered = needs.write_from(*key);
+        key = uncovered ? keys.lower_bound(*uncovered) : keys.end();
+    }
+}
+
 // Like etcd's users, an account may attach a key to a lease only if it may write all its keys.
 void add_needs_of_leases(const Command& command, const Leases& leases, auth::Needs& needs) {
     if (command.kind != CommandKind::transaction || leases.ids().empty()) return;
@@ -72,8 +80,7 @@ void add_needs_of_leases(const Command& command, const Leases& leases, auth::Nee
     for (const auto* steps : {&transaction.then, &transaction.otherwise})
         for (const TransactionStep& step : *steps)
             if (leases.find(step.lease) != nullptr) ids.insert(step.lease);
-    for (const std::uint64_t id : ids)
-        for (const auto& key : leases.find(id)->keys) needs.write(key);
+    for (const std::uint64_t id : ids) add_needs(leases.find(id)->keys, needs);
 }
 
 }  // namespace
