@@ -64,7 +64,7 @@ private:
                 {"with_version", true}};
     }
 
-    // Without a leader, the node's own revision is chosen. Reading the leases still needs a quorum.
+    // Without a leader, the node's own revision is chosen.
     void choose_revision(bool local) {
         Value::Map request = pinning_scan();
         if (local) request.emplace_back("consistency", "local");

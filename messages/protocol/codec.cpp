@@ -297,6 +297,7 @@ private:
                         std::min<std::uint64_t>(limit(kRenewedMax), kRenewedMax),
                         flag(Field::all_ids)};
         if (list.lease && has_span()) list.span = span();
+        if (fields_.text(Field::consistency) == "local") list.consistency = Consistency::local;
         return list;
     }
     Compact read(As<Compact>) { return {needed(Field::revision)}; }

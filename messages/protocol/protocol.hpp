@@ -191,6 +191,7 @@ struct ListLeases {
     std::uint64_t limit = kRenewedMax;
     bool all_ids = false;              // The list includes the ids from 2^53 on.
     std::optional<KeySpan> span = {};  // The reply lists the lease's keys in this span.
+    Consistency consistency = Consistency::linearizable;
 };
 // Raises the compaction floor, below which revisions can be neither read nor watched.
 struct Compact {

@@ -273,6 +273,22 @@ class ThreeMembers(Switching):
         self.check_data()
 
 
+class WithoutQuorum(Switching):
+    SIZE = 3
+
+    def test_the_last_member_saves_its_own_state(self):
+        self.members.start(RAFTBUS)
+        self.make_data()
+        for member in self.members.all[1:]:
+            self.members.stop(member)
+        eventually(lambda: not self.members.healthy(self.first), "the member has lost its leader")
+        self.ctl("snapshot", "save", self.snapshot)
+        self.members.stop(self.first)
+        self.members.restore(self.snapshot)
+        self.members.start(self.etcd)
+        self.check_data()
+
+
 class MovingBack(Switching):
     def setUp(self):
         super().setUp()
