@@ -141,6 +141,17 @@ class Permissions(Scene):
         self.assertEqual(self.shop.raw("/v3/lease/timetolive", json.dumps({"ID": foreign, "keys": True}))[0], 403)
         self.shop.done("lease/revoke", ID=shared)
 
+    def test_one_forbidden_key_among_the_permitted_keys_of_a_lease_is_found(self):
+        self.enable()
+        lease = self.root.done("lease/grant", TTL=600)["ID"]
+        for key in "inbox/a", "inbox/m", "shop/", "shop/a", "shop/z":
+            self.shop.put(key, lease=lease)
+        for key in "a", "inbox/n", "notice", "shop0":
+            self.root.put(key, lease=lease)
+            self.assertEqual(self.shop.error("kv/put", key="shop/b", lease=lease), DENIED, key)
+            self.root.done("kv/deleterange", key=key)
+            self.shop.put("shop/b", lease=lease)
+
     def shop_stream(self, path, **request):
         client = self.user("shop", "till")
         client.connection.request("POST", f"/v3/{path}", json.dumps(request), {"Authorization": client.token})
