@@ -3,6 +3,8 @@
 
 #include <absl/container/btree_map.h>
 
+#include <algorithm>
+
 #include "etcd/database/accounts.hpp"
 #include "etcd/database/database_writer.hpp"
 #include "etcd/database/sha256.hpp"
@@ -44,6 +46,9 @@ public:
 
 private:
     static constexpr std::uint64_t kPageItems = 4'096;
+    // A page waits in memory until its reader takes it, so pages of large values have fewer keys.
+    static constexpr std::uint64_t kPageBytes = 1 << 20;
+    static constexpr std::uint64_t kFirstPageKeys = 16;
     static constexpr std::size_t kBlobBytes = 32 << 10;
     static constexpr std::uint64_t kLeaseBytes = 32;  // The memory of one lease.
     static constexpr std::int64_t kTtlOfEndedLease = 1;
@@ -102,8 +107,8 @@ private:
         pin_later();
     }
 
-    void ask(Value::Map request, Handler handler) {
-        request.insert(request.end(), {{"limit", kPageItems}, {"consistency", "local"}});
+    void ask(Value::Map request, std::uint64_t limit, Handler handler) {
+        request.insert(request.end(), {{"limit", limit}, {"consistency", "local"}});
         exchange_.try_to(
             std::move(request), [self = shared_from_this(), handler](const Value& reply) {
                 if (succeeded(reply)) return (*self.*handler)(reply);
@@ -137,7 +142,8 @@ private:
 
     void ask_leases() {
         const std::uint64_t after = leases_.empty() ? 0 : leases_.rbegin()->first;
-        ask({{"op", "LEASES"}, {"all_ids", true}, {"after", after}}, &SnapshotStream::on_leases);
+        ask({{"op", "LEASES"}, {"all_ids", true}, {"after", after}}, kPageItems,
+            &SnapshotStream::on_leases);
     }
     void on_leases(const Value& reply) {
         constexpr std::int64_t kMsPerSecond = 1'000;
@@ -171,18 +177,21 @@ private:
              {"no_end", true},
              {"at", revision_},
              {"with_version", true}},
-            &SnapshotStream::on_keys);
+            page_keys_, &SnapshotStream::on_keys);
     }
     // The leases were listed after the revision. A key whose lease had ended by then gets a lease
     // that expires at once, because etcd would otherwise keep the key for ever.
     void on_keys(const Value& page) {
         const Value::List& items = page["items"].list();
+        std::uint64_t bytes = 1;
         for (const Value& item : items) {
             const KeyValue key = key_value_of(item);
+            bytes += key.key.size() + key.value.size();
             if (key.lease != 0)
                 leases_.try_emplace(static_cast<std::uint64_t>(key.lease), kTtlOfEndedLease);
             writer_->add_key(key);
         }
+        page_keys_ = std::clamp<std::uint64_t>(items.size() * kPageBytes / bytes, 1, kPageItems);
         if (!items.empty()) next_key_ = Bytes(items.back()[0].text()) + '\0';
         if (!charge_leases() || !send(writer_->take())) return;
         next(page["more"].is_true() ? &SnapshotStream::ask_keys : &SnapshotStream::write_leases);
@@ -242,6 +251,7 @@ private:
 
     std::unique_ptr<database::DatabaseWriter> writer_;  // Each pass has its own writer.
     Bytes next_key_;                                    // The pass continues at this key.
+    std::uint64_t page_keys_ = kFirstPageKeys;          // The limit of the next page.
     std::uint64_t last_lease_ = 0;                      // The pass has written this lease.
 
     std::optional<database::BoltLayout> layout_;  // It is set when the first pass has ended.
