@@ -166,8 +166,9 @@ void EtcdDatabase::require_complete(const std::string& wal_directory) const {
         fmt::format("etcd's WAL has {} write{} that {} lacks, beginning with {} in Raft entry {}",
                     wal.missing().size(), wal.missing().size() == 1 ? "" : "s", name_, kind, index),
         "etcd was killed, or was stopped during a write: stop its clients, start etcd again on all "
-        "members, wait until it is healthy, and stop it with SIGTERM; etcd 3.4 must write a key "
-        "first");
+        "members, wait until it is healthy, and stop it with SIGTERM (etcd 3.4 must write a key "
+        "first); but if a quorum already runs raftbus, remove this member, and add it again with "
+        "an empty directory");
 }
 
 std::uint64_t EtcdDatabase::each_key(
