@@ -6,6 +6,7 @@ tests/soak.sh etcd runs these tests, and sets RAFTBUS_KUBE_BIN to the folder of 
 
 import glob
 import http.client
+import itertools
 import json
 import os
 import shutil
@@ -15,6 +16,7 @@ import unittest
 
 from api_server import MAPS, ApiServer, fetch, running
 from cluster import PROGRAM, eventually, free_ports
+from etcd_members import WithMembers, cluster_of
 from etcd_port import EtcdCluster, etcdctl
 
 SECONDS = float(os.environ.get("RAFTBUS_ETCD_SECONDS", "60"))
@@ -82,22 +84,29 @@ class Kubernetes(unittest.TestCase):
 
 class Patroni(unittest.TestCase):
     def setUp(self):
-        self.cluster = self.enterContext(EtcdCluster())
-        self.folder, self.port = self.cluster.directory / "patroni", free_ports(4)
+        self.start_store()
+        self.folder, self.port = self.directory / "patroni", free_ports(4)
         self.programs = max(glob.glob("/usr/lib/postgresql/*/bin"))
         self.folder.mkdir()
         self.as_user = []
         if os.getuid() == 0:  # PostgreSQL refuses to run as root.
-            self.cluster.directory.chmod(0o711)
+            self.directory.chmod(0o711)
             shutil.chown(self.folder, "postgres")
             self.as_user = ["setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups",
                             "env", f"HOME={self.folder}"]
 
-    def start(self, number):
+    def start_store(self):
+        self.cluster = self.enterContext(EtcdCluster())
+        self.directory, self.store = self.cluster.directory, {"hosts": self.cluster.etcd_endpoints()}
+
+    def under_faults(self, seconds):
+        return under_leader_kills(self.cluster, seconds)
+
+    def start_database(self, number):
         api, database = (f"127.0.0.1:{self.port + offset + number}" for offset in (0, 2))
         path = self.folder / f"{number}.yml"
         path.write_text(json.dumps({
-            "scope": "soak", "name": f"db{number}", "etcd3": {"hosts": self.cluster.etcd_endpoints()},
+            "scope": "soak", "name": f"db{number}", "etcd3": self.store,
             "restapi": {"listen": api, "connect_address": api}, "watchdog": {"mode": "off"},
             "bootstrap": {"dcs": {"ttl": 20, "loop_wait": 2, "retry_timeout": 8},
                           "initdb": ["no-sync", {"auth": "trust"}]},
@@ -120,12 +129,38 @@ class Patroni(unittest.TestCase):
         return fetch(connection, "GET", f"/{role}")[0] == 200
 
     def test_the_primary_keeps_its_lease_until_it_dies(self):
-        primary = self.start(0)
+        primary = self.start_database(0)
         eventually(lambda: self.has_role(0, "primary"), "the first database is the primary", 120)
-        self.start(1)
+        self.start_database(1)
         eventually(lambda: self.has_role(1, "replica"), "the second database is a replica", 120)
-        for _ in under_leader_kills(self.cluster, SECONDS):
+        for _ in self.under_faults(SECONDS):
             self.assertTrue(self.has_role(0, "primary") and not self.has_role(1, "primary"))
         primary.kill()
         self.stop_database(0)
-        self.assertTrue(any(self.has_role(1, "primary") for _ in under_leader_kills(self.cluster, 120)))
+        self.assertTrue(any(self.has_role(1, "primary") for _ in self.under_faults(120)))
+
+
+class PatroniWithPassword(Patroni, WithMembers):
+    def start_store(self):
+        WithMembers.setUp(self)
+        self.members = self.start(*(self.member() for _ in range(3)))
+        for command in ("user add root:top", "user grant-role root root", "role add databases",
+                        "role grant-permission databases --prefix readwrite /service/", "user add patroni:secret",
+                        "user grant-role patroni databases", "auth enable"):
+            self.members[0].ctl(*command.split())
+        self.store = {"hosts": [member.url.removeprefix("http://") for member in self.members],
+                      "username": "patroni", "password": "secret"}
+
+    def under_faults(self, seconds):
+        """Kills and restarts the members in turn. A restart makes the tokens of that member invalid."""
+        end = time.monotonic() + seconds
+        for member in itertools.cycle(self.members):
+            member.kill()
+            yield
+            member.start(cluster_of(*self.members))
+            member.wait()
+            next_kill = time.monotonic() + SECONDS_BETWEEN_KILLS
+            while time.monotonic() < next_kill:
+                yield
+            if next_kill > end:
+                return
