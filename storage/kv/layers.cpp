@@ -14,8 +14,7 @@
 namespace raftbus {
 namespace {
 
-std::optional<KvFound> found_at(const KvTable::Entry& entry) {
-    const KvTable::Record* record = entry.record;
+std::optional<KvFound> found_at(const KvTable::Record* record) {
     if (!record) return std::nullopt;
     return KvFound{record->value(), record->revision, record->expires_at(), 0, record->origin()};
 }
@@ -68,6 +67,7 @@ void KvLayers::take(Loaded loaded) {
     follow_settings();
     parts_.history.follow(parts_.floor, parts_.key_versions);
     records_.clear();
+    flushed_tables_.clear();
     base_keys_ = counter_.count().value_or(0);
     resize_caches();
 }
@@ -77,15 +77,22 @@ void KvLayers::take(Loaded loaded) {
 void KvLayers::resize_caches() {
     constexpr std::uint64_t kFilterAndIndexBytesPerKey = 3;
     const std::uint64_t all = options_.record_cache_bytes;
-    if (all == 0) return;
+    if (all == 0) return flushed_tables_.clear();
     const std::uint64_t taken = parts_.memory_bytes() + values_.index().memory_bytes() +
                                 base_keys_ * kFilterAndIndexBytesPerKey;
     const std::uint64_t shared = all - std::min(all, taken);
     constexpr std::uint64_t kGrowthOneIn = 16;
     const std::uint64_t for_records =
-        std::min(records_.bytes() + shared / kGrowthOneIn, shared / 2);
+        std::min(cached_record_bytes() + shared / kGrowthOneIn, shared / 2);
     values_.lend_to_cache(shared - for_records);
     records_.resize(shared - std::min(shared, values_.borrowed_bytes()));
+    fit_flushed_tables();
+}
+
+// Keys that were read take precedence over keys that were only written.
+void KvLayers::fit_flushed_tables() {
+    flushed_tables_.shrink_to(records_.capacity() -
+                              std::min(records_.capacity(), records_.bytes()));
 }
 
 void KvLayers::follow_settings() {
@@ -197,6 +204,7 @@ std::function<void()> KvLayers::begin_flush_some(Work& work) {
             add_records(frozen->table);
         Expiries::note(std::exchange(frozen->expiries, {}), frozen->table);
         frozen->written = base->write(frozen->table, frozen->progress);
+        if (frozen->written) frozen->table.drop_notes();
     };
 }
 
@@ -230,11 +238,14 @@ bool KvLayers::end_flush() {
     lookups_.base_written(frozen_->table);
     flushed_ = frozen_->progress.applied;
     references_flushed_ = frozen_->references;
+    const std::shared_ptr<const KvTable> table(frozen_, &frozen_->table);
     retired_.push_back(std::exchange(frozen_, nullptr));
     values_.flushed();
     scanner_.base_written();
     counter_.base_written();
     base_keys_ = counter_.count().value_or(0);
+    flushed_tables_.add(table, keys());
+    resize_caches();
     return true;
 }
 
@@ -328,15 +339,15 @@ std::optional<ScanAnswer> KvLayers::read(const ScanQuery& query, Work& work) {
 }
 
 std::optional<KvFound> KvLayers::find_small(std::string_view key, Work& work) {
-    if (const auto* entry = table_.find(key)) return found_at(*entry);
-    if (table_.hides(key)) return std::nullopt;
-    if (frozen_) {
-        if (const auto* entry = frozen_->table.find(key)) return found_at(*entry);
-        if (frozen_->table.hides(key)) return std::nullopt;
-    }
+    if (const auto record = table_.record_of(key)) return found_at(*record);
+    if (frozen_)
+        if (const auto record = frozen_->table.record_of(key)) return found_at(*record);
     if (const std::optional<KvFound> cached = records_.find(key)) return cached;
+    if (const auto record = flushed_tables_.find(key)) return found_at(*record);
     const std::optional<KvFound> found = lookups_.find(key, work);
-    if (found) records_.add(key, *found);
+    if (!found) return found;
+    records_.add(key, *found);
+    fit_flushed_tables();
     return found;
 }
 

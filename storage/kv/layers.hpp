@@ -16,6 +16,7 @@
 #include "storage/kv/commands/execute.hpp"
 #include "storage/kv/key_count/key_counter.hpp"
 #include "storage/kv/layer_scanner.hpp"
+#include "storage/kv/lookups/flushed_tables.hpp"
 #include "storage/kv/lookups/key_lookups.hpp"
 #include "storage/kv/lookups/record_cache.hpp"
 #include "storage/kv/state.hpp"
@@ -156,6 +157,8 @@ public:
     bool installed() const override { return base_->installed(); }
 
     const RecordCache& record_cache() const { return records_; }
+    // Returns the memory of that cache, and of the flushed tables that share its capacity.
+    std::uint64_t cached_record_bytes() const { return records_.bytes() + flushed_tables_.bytes(); }
 
 private:
     std::optional<KvFound> find(std::string_view key) override;
@@ -172,6 +175,7 @@ private:
     const KvTable* frozen_table() const { return frozen_ ? &frozen_->table : nullptr; }
     void follow_settings();
     void resize_caches();
+    void fit_flushed_tables();
     void freeze();
     // What the base holds, and what is damaged in its notes; empty if they are intact.
     struct Loaded {
@@ -223,6 +227,7 @@ private:
     std::shared_ptr<Frozen> frozen_;                    // null: no flush is under way or postponed
     bool flushing_ = false;                             // The job of a flush has been handed out.
     std::vector<std::shared_ptr<const void>> retired_;  // no longer used, but not freed yet
+    FlushedTables flushed_tables_{retired_};
 };
 
 }  // namespace raftbus

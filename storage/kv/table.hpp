@@ -107,6 +107,11 @@ public:
     std::uint64_t erased_beneath() const { return erased_beneath_; }
     // Deletions included; null if the table has no entry for the key.
     const Entry* find(std::string_view key) const;
+    // Returns nullopt if the layers beneath decide, and null if the key was deleted.
+    std::optional<const Record*> record_of(std::string_view key) const {
+        if (const Entry* const entry = find(key)) return entry->record;
+        return hides(key) ? std::optional<const Record*>(nullptr) : std::nullopt;
+    }
     // These keys will be looked up next: prefetches what that takes, without waiting for it.
     void expect(std::span<const std::string_view> keys) const;
     // In the order of their names.
@@ -114,6 +119,11 @@ public:
         std::function<void(std::string_view name, std::optional<std::string_view> content)>;
     void each_note(const UseNote& use) const;
     std::uint64_t note_bytes() const;
+    // Frees the notes, which bytes() does not count. Another thread may read the keys meanwhile.
+    void drop_notes() {
+        notes_.clear();
+        run_ = {};
+    }
 
     // Of memory, roughly; never falls: a value that was replaced by a larger one still counts.
     std::uint64_t bytes() const { return bytes_ + erased_.bytes() + erased_.size() * kRangeBytes; }

@@ -549,7 +549,7 @@ void KvRocksdb::resize_cache() {
                      .history = held.history.log().memory_bytes(),
                      .outcome_notes = held.outcome_notes.bytes(),
                      .value_index = values().index().memory_bytes(),
-                     .records = record_cache().bytes(),
+                     .records = cached_record_bytes(),
                      .records_capacity = record_cache().capacity(),
                      .borrowed_by_values = values().borrowed_bytes(),
                      .changes = unflushed_bytes()});
