@@ -103,7 +103,7 @@ Gateway::Gateway(Context& context, const GatewayOptions& options)
       members_(context, options_, in_flight_, replies_, kRetryMembers),
       watches_(context, options_, in_flight_, replies_,
                {kRetryStreams, kProgress, kMoreNews, kLeaderless}),
-      access_(context, options, limits_, in_flight_, replies_, watches_, kConfirm),
+      access_(context, options, in_flight_, replies_, watches_, kConfirm),
       version_wait_(context, in_flight_, kVersionWait, options.session_patience),
       deadline_(context, kDeadline),
       stop_(context, kStop) {
@@ -150,12 +150,12 @@ void Gateway::take(const ClientFrame& frame, std::optional<Moment> held_until) {
     const bool waits = awaits_version(request);
     if (const std::optional<Failure> failure = refusal_of(frame, decoded, waits)) {
         KeySummary keys;
-        keys.describe(request.operation, limits_);
+        keys.describe(request.operation);
         return replies_.refuse(frame.route, decoded.id, *failure, keys);
     }
     const RequestKey key = admit(frame, decoded, deadline, caller);
     if (!waits) return begin(key, request, caller);
-    in_flight_.keys(key).describe(request.operation, limits_);
+    in_flight_.keys(key).describe(request.operation);
     version_wait_.add(key, frame.body->view());
     if (catch_up_.done()) version_wait_.start_timer();
 }
@@ -205,7 +205,7 @@ RequestKey Gateway::admit(const ClientFrame& frame, const client::Decoded& decod
     const RequestId name = next_request();
     // The mark names keys, and the tracer's own may have been revoked.
     if (context_.traced() && (!access_.keys.has_file() || access_.keys.recent()))
-        mark_request(context_, name, request.operation, limits_);
+        mark_request(context_, name, request.operation);
     return in_flight_.add({
         .route = frame.route,
         .id = std::string(decoded.id),
@@ -241,13 +241,13 @@ void Gateway::begin(RequestKey key, const client::Request& request, auth::Caller
     const client::Operation& operation = request.operation;
     const Op op = client::op_of(operation);
     const bool is_command = takes_session(op) || op == kOp<client::OpenSession>;
-    if (!is_command) in_flight_.keys(key).describe(operation, limits_);
+    in_flight_.keys(key).describe(operation);
     if (is_query(op))
         return reads_.add(key, consistency_of(operation),
                           query_of(operation, options_, lease_user_of(caller), read_keys_));
     if (!is_command) return begin_other(key, operation, caller);
     std::string bytes;
-    Command command = command_of(operation, options_, limits_, bytes, in_flight_.keys(key));
+    Command command = command_of(operation, options_, limits_, bytes);
     command.author = author(caller);
     if (takes_session(op)) command.traceparent = request.traceparent;
     if (request.session) {
@@ -256,12 +256,13 @@ void Gateway::begin(RequestKey key, const client::Request& request, auth::Caller
     }
     if (command.kind == CommandKind::set) return writes_.add(key, command);
     // The decoder should have refused whatever the log cannot hold, but no request may stop a node.
-    if (const char* fault = validate(command);
-        fault || (command.kind == CommandKind::transaction && !read_transaction(command.value)))
+    const char* const fault = validate(command);
+    const std::optional<std::uint64_t> steps = fault ? std::nullopt : expensive_steps(command);
+    if (!steps)
         return replies_.give(
             key, Failure{ErrorCode::bad_request, std::string("the log cannot hold this write: ") +
                                                      (fault ? fault : "a malformed transaction")});
-    writes_.add(key, command, expensive_steps(command));
+    writes_.add(key, command, *steps);
 }
 
 void Gateway::begin_other(RequestKey key, const client::Operation& operation, auth::Caller caller) {

@@ -19,9 +19,8 @@ KeyInterval interval_of(const client::KeySpan& keys) {
 
 class CommandMaker {
 public:
-    CommandMaker(const GatewayOptions& options, const client::Limits& limits, std::string& bytes,
-                 KeySummary& keys)
-        : options_(options), limits_(limits), bytes_(bytes), keys_(keys) {}
+    CommandMaker(const GatewayOptions& options, const client::Limits& limits, std::string& bytes)
+        : options_(options), limits_(limits), bytes_(bytes) {}
 
     Command operator()(const client::Set& set) {
         if (!set.plain()) return alone(step_of(set), set.condition);
@@ -43,11 +42,9 @@ public:
     Command operator()(const client::DeleteRange& erase) { return alone(step_of(erase), {}); }
     Command operator()(const client::NoOp&) { return {}; }
     Command operator()(const client::Txn& txn) {
-        client::TxnParts parts = client::read_txn(txn, limits_);
-        keys_.describe(parts);
-        return packed({options_.scan_items_max, options_.scan_bytes_max,
-                       std::move(parts.conditions), steps_of(parts.then),
-                       steps_of(parts.otherwise)});
+        const client::TxnParts& parts = *txn.parts;
+        return packed({options_.scan_items_max, options_.scan_bytes_max, parts.conditions,
+                       steps_of(parts.then), steps_of(parts.otherwise)});
     }
 
     // A session with a lease must not end of itself while the lease lives.
@@ -171,7 +168,6 @@ private:
     const GatewayOptions& options_;
     const client::Limits& limits_;
     std::string& bytes_;
-    KeySummary& keys_;
     std::forward_list<KeyInterval> intervals_;  // steps point into them
 };
 
@@ -235,15 +231,16 @@ struct QueryMaker {
 }  // namespace
 
 Command command_of(const client::Operation& operation, const GatewayOptions& options,
-                   const client::Limits& limits, std::string& bytes, KeySummary& keys) {
-    if (!std::holds_alternative<client::Txn>(operation)) keys.describe(operation, limits);
-    return std::visit(CommandMaker(options, limits, bytes, keys), operation);
+                   const client::Limits& limits, std::string& bytes) {
+    return std::visit(CommandMaker(options, limits, bytes), operation);
 }
 
-std::uint64_t expensive_steps(const Command& command) {
+std::optional<std::uint64_t> expensive_steps(const Command& command) {
     if (command.kind == CommandKind::quota) return 1;
     if (command.kind != CommandKind::transaction) return 0;
-    const Transaction transaction = read_transaction(command.value).value();
+    const Result<Transaction> read = read_transaction(command.value);
+    if (!read) return std::nullopt;
+    const Transaction& transaction = *read;
     const auto in = [](const std::vector<TransactionStep>& steps) {
         // The GETs of a branch share one limit on their bytes, so together they count as one step.
         const bool gets = std::ranges::count(steps, StepKind::get, &TransactionStep::kind) > 0;

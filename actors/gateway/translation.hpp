@@ -8,7 +8,6 @@
 #include <string>
 
 #include "actors/gateway/options.hpp"
-#include "actors/gateway/requests/request_keys.hpp"
 #include "messages/protocol/codec.hpp"
 #include "messages/short_copies.hpp"
 #include "storage/kv/commands/command.hpp"
@@ -17,16 +16,15 @@ namespace raftbus {
 
 // For an op that takes a session, or a SESSION; without session, author and trace context. The
 // command points into the request, and into `bytes`.
-// The function also describes the operation in `keys`, so that a TXN is parsed only once.
 Command command_of(const client::Operation& operation, const GatewayOptions& options,
-                   const client::Limits& limits, std::string& bytes, KeySummary& keys);
+                   const client::Limits& limits, std::string& bytes);
 
 // For an op that is a query; copies what it needs. `lease_user`: see Leases::Lease::usable_by().
 Query query_of(const client::Operation& operation, const GatewayOptions& options,
                std::uint32_t lease_user, ShortCopies& keys);
 
 // The number of the valid command's steps whose work does not follow from their size
-// (actors/gateway/requests/write_pacer.hpp).
-std::uint64_t expensive_steps(const Command& command);
+// (actors/gateway/requests/write_pacer.hpp). Returns nullopt for a malformed transaction.
+std::optional<std::uint64_t> expensive_steps(const Command& command);
 
 }  // namespace raftbus

@@ -29,14 +29,14 @@ void add_needs(const client::TxnCondition& condition, Needs& needs) {
     if (const auto use = client::use_of(condition)) add_key_needs(*use, needs);
 }
 
-Certainty gate(const client::Operation& operation, const client::Limits& limits, Needs& needs) {
+Certainty gate(const client::Operation& operation, Needs& needs) {
     const client::OpInfo& info = info_of(client::op_of(operation));
     // Only an admin may restore a lease. The state machine checks who owns a lease.
     const auto* grant = std::get_if<client::GrantLease>(&operation);
     needs.role(grant && grant->lease ? Role::admin : info.role);
     if (info.has(client::kAllKeys)) needs.inspect();
     // Both branches of a TXN count: a refusal must not tell which one would have been taken.
-    client::for_each_key(operation, limits, [&](const auto& use) { add_key_needs(use, needs); });
+    client::for_each_key(operation, [&](const auto& use) { add_key_needs(use, needs); });
     const bool local = client::view_of(operation).consistency == client::Consistency::local;
     return local ? Certainty::recent : info.certainty;
 }

@@ -10,8 +10,8 @@
 
 namespace raftbus::auth {
 
-// Tells `needs` what the operation needs. `limits` are those under which it was decoded.
-Certainty gate(const client::Operation& operation, const client::Limits& limits, Needs& needs);
+// Tells `needs` what the operation needs.
+Certainty gate(const client::Operation& operation, Needs& needs);
 // Adds the permissions that one condition of a transaction requires to `needs`.
 void add_needs(const client::TxnCondition& condition, Needs& needs);
 

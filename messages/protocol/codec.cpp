@@ -254,7 +254,7 @@ private:
     // decode_txn() takes a nested transaction apart.
     static Nested read(As<Nested>) { return {}; }
     Txn read(As<Txn>) {
-        const TxnParts parts = txn_parts();
+        TxnParts parts = txn_parts();
         const std::size_t size =
             parts.conditions.size() + parts.then.size() + parts.otherwise.size();
         std::uint32_t version = 0;
@@ -269,9 +269,7 @@ private:
                 std::visit(
                     [&](const auto& one) { version = std::max(version, min_step_version(one)); },
                     step);
-        return {body_, static_cast<std::uint32_t>(parts.conditions.size()),
-                static_cast<std::uint32_t>(parts.then.size()),
-                static_cast<std::uint32_t>(parts.otherwise.size()), version};
+        return {std::make_shared<TxnParts>(std::move(parts)), version};
     }
 
     // ---- sessions, leases, quotas and settings
@@ -641,11 +639,6 @@ Decoded decode_request(std::string_view body, const Limits& limits) {
     }
     if (fields.failure()) decoded.outcome = *fields.failure();
     return decoded;
-}
-
-TxnParts read_txn(const Txn& txn, const Limits& limits) {
-    Fields fields(txn.map);
-    return OpDecoder(txn.map, fields, limits).txn_parts();
 }
 
 std::vector<std::uint64_t> read_renewal(const Renew& renew) {

@@ -31,7 +31,6 @@ struct Decoded {
 Decoded decode_request(std::string_view body, const Limits& limits);
 
 // The parts of a request that was decoded under these limits; they point into it.
-TxnParts read_txn(const Txn& txn, const Limits& limits);
 std::vector<std::uint64_t> read_renewal(const Renew& renew);
 auth::KeyChange read_change(const ChangeKey& change, const Limits& limits);
 

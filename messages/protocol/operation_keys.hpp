@@ -71,13 +71,12 @@ void for_each_key(const TxnParts& parts, Use&& use) {
                 use(*keys);
 }
 
-// The operation must have been decoded under these limits.
 template <class Use>
-void for_each_key(const Operation& operation, const Limits& limits, Use&& use) {
+void for_each_key(const Operation& operation, Use&& use) {
     std::visit(
         [&]<class T>(const T& one) {
             if constexpr (std::is_same_v<T, Txn>)
-                for_each_key(read_txn(one, limits), use);
+                for_each_key(*one.parts, use);
             else if (const auto keys = keys_of(one))
                 use(*keys);
         },

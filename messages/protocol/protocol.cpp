@@ -69,8 +69,9 @@ struct Line {
         return backup.backup ? "Backup from " + std::to_string(backup.offset) : "Backup";
     }
     std::string operator()(const Txn& txn) const {
-        return "Txn of " + std::to_string(txn.conditions) + " conditions, " +
-               std::to_string(txn.then) + " or " + std::to_string(txn.otherwise) + " steps";
+        return "Txn of " + std::to_string(txn.parts->conditions.size()) + " conditions, " +
+               std::to_string(txn.parts->then.size()) + " or " +
+               std::to_string(txn.parts->otherwise.size()) + " steps";
     }
     std::string operator()(const Watch& watch) const {
         return "Watch " + to_text(use_of(watch)) +

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -301,10 +302,9 @@ struct TxnParts {
     std::vector<TxnStep> then;
     std::vector<TxnStep> otherwise;
 };
-// A valid transaction, which read_txn() takes apart: its lists would make every request larger.
+// A valid transaction. Its parts are on the heap, because they would make every request larger.
 struct Txn {
-    std::string_view map;  // the request
-    std::uint32_t conditions = 0, then = 0, otherwise = 0;
+    std::shared_ptr<const TxnParts> parts;
     std::uint32_t version = 0;  // the oldest cluster version that supports all of its parts
     std::uint32_t min_version() const { return version; }
 };

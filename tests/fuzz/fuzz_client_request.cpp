@@ -33,10 +33,8 @@ void check_request(const client::Request& request) {
     CHECK(!to_text(request.operation).empty());
     const auto* txn = std::get_if<client::Txn>(&request.operation);
     if (!txn) return;
-    const client::TxnParts parts = read_txn(*txn, kLimits);
-    CHECK(parts.conditions.size() == txn->conditions, "a transaction is read twice alike");
-    CHECK(parts.then.size() == txn->then, "a transaction is read twice alike");
-    CHECK(parts.otherwise.size() == txn->otherwise, "a transaction is read twice alike");
+    const auto& [conditions, then, otherwise] = *txn->parts;
+    CHECK(conditions.size() + then.size() + otherwise.size() <= kLimits.txn_parts_max);
 }
 
 void check_body(std::string_view body) {

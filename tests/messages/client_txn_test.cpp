@@ -58,7 +58,7 @@ TEST(ClientRequest, ATransactionIsReadListByList) {
                                op("DELETE").field("key", "l")}))
             .raw("else", list({op("GET").field("key", "m"),
                                op("SCAN").field("prefix", "n").field("limit", 3)}));
-    const TxnParts txn = read_txn(taken<Txn>(body), kLimits);
+    const TxnParts txn = *taken<Txn>(body).parts;
     ASSERT_EQ(txn.conditions.size(), 3U);
     EXPECT_EQ(txn.conditions[0].value, "v");
     EXPECT_EQ(txn.conditions[1].revision, 0);
@@ -70,7 +70,7 @@ TEST(ClientRequest, ATransactionIsReadListByList) {
     ASSERT_EQ(txn.otherwise.size(), 2U);
     EXPECT_EQ(std::get<Get>(txn.otherwise[0]).key, "m");
     EXPECT_EQ(std::get<Scan>(txn.otherwise[1]).limit, 3);
-    EXPECT_EQ(taken<Txn>(op("TXN").raw("if", "\x90")).conditions, 0U);
+    EXPECT_EQ(taken<Txn>(op("TXN").raw("if", "\x90")).parts->conditions.size(), 0U);
 }
 
 TEST(ClientRequest, WhatIsWrongWithATransactionIsNamedWithItsPlace) {
@@ -100,7 +100,8 @@ TEST(ClientRequest, WhatIsWrongWithATransactionIsNamedWithItsPlace) {
                                       64, Body().field("key", "k").field("present", true))))
                        .raw("else", list(std::vector<std::string>(961, get))),
                    "BAD_REQUEST", "not 1025");
-    EXPECT_EQ(taken<Txn>(op("TXN").raw("then", list(std::vector<std::string>(1024, get)))).then,
+    EXPECT_EQ(taken<Txn>(op("TXN").raw("then", list(std::vector<std::string>(1024, get))))
+                  .parts->then.size(),
               1024U);
 }
 

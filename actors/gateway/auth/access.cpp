@@ -20,13 +20,11 @@ constexpr std::uint64_t kSecondsPerLine = 60;
 
 }  // namespace
 
-GatewayAccess::GatewayAccess(Context& context, const GatewayOptions& options,
-                             const client::Limits& limits, InFlight& in_flight, Replies& replies,
-                             GatewayWatches& watches, TimerId confirm)
+GatewayAccess::GatewayAccess(Context& context, const GatewayOptions& options, InFlight& in_flight,
+                             Replies& replies, GatewayWatches& watches, TimerId confirm)
     : keys(context, options.keys),
       context_(context),
       open_ports_(options.open_ports),
-      limits_(limits),
       in_flight_(in_flight),
       replies_(replies),
       watches_(watches),
@@ -75,7 +73,7 @@ std::optional<auth::Caller> GatewayAccess::pass(const Arrival& arrival) {
     if (request == nullptr) return caller;  // to be told what is wrong with it
 
     auth::Needs needs = keys.keyring().needs(caller);
-    const auth::Certainty certainty = auth::gate(request->operation, limits_, needs);
+    const auth::Certainty certainty = auth::gate(request->operation, needs);
     const bool passes_its_watch = cancels && account(caller).held > 0;
     if (!arrival.released && (!needs.met() || !sure_enough(certainty) || passes_its_watch))
         hold(arrival, caller, arrival.deadline);
@@ -92,7 +90,7 @@ std::optional<Failure> GatewayAccess::recheck(auth::Caller caller,
     if (!caller) return std::nullopt;
     if (!honours(caller)) return unauthorized(caller, {});
     auth::Needs needs = keys.keyring().needs(caller);
-    auth::gate(operation, limits_, needs);
+    auth::gate(operation, needs);
     if (needs.met()) return std::nullopt;
     return unauthorized(caller, needs.missing());
 }

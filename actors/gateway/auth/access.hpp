@@ -22,8 +22,8 @@ class GatewayWatches;
 
 class GatewayAccess {
 public:
-    GatewayAccess(Context& context, const GatewayOptions& options, const client::Limits& limits,
-                  InFlight& in_flight, Replies& replies, GatewayWatches& watches, TimerId confirm);
+    GatewayAccess(Context& context, const GatewayOptions& options, InFlight& in_flight,
+                  Replies& replies, GatewayWatches& watches, TimerId confirm);
 
     GatewayKeys keys;
 
@@ -110,7 +110,6 @@ private:
 
     Context& context_;
     const bool open_ports_;  // See GatewayOptions::open_ports.
-    const client::Limits& limits_;
     InFlight& in_flight_;
     Replies& replies_;
     GatewayWatches& watches_;

@@ -43,26 +43,26 @@ std::string keys_text(std::span<const KeyUse> uses, bool has_more) {
 
 }  // namespace
 
-void mark_request(Context& context, RequestId request, const client::Operation& operation,
-                  const client::Limits& limits) {
+void mark_request(Context& context, RequestId request, const client::Operation& operation) {
     std::string text = client::to_text(operation);
     if (const auto* txn = std::get_if<client::Txn>(&operation)) {
-        const FirstKeys first(client::read_txn(*txn, limits));
+        const FirstKeys first(*txn->parts);
         // The keys come first, because a narrow terminal cuts off the end.
         if (!first.shown().empty())
             text = "Txn " + keys_text(first.shown(), first.has_more()) + " (if " +
-                   std::to_string(txn->conditions) + ", then " + std::to_string(txn->then) +
-                   ", else " + std::to_string(txn->otherwise) + ")";
+                   std::to_string(txn->parts->conditions.size()) + ", then " +
+                   std::to_string(txn->parts->then.size()) + ", else " +
+                   std::to_string(txn->parts->otherwise.size()) + ")";
     }
     std::vector<KeyUse> uses;
-    client::for_each_key(operation, limits, [&](const KeyUse& use) { uses.push_back(use); });
+    client::for_each_key(operation, [&](const KeyUse& use) { uses.push_back(use); });
     context.mark(request, text, encode_traced_keys(uses));
 }
 
-void KeySummary::describe(const client::Operation& operation, const client::Limits& limits) {
+void KeySummary::describe(const client::Operation& operation) {
     if (const auto* set = std::get_if<client::Set>(&operation)) return describe_key(set->key);
     if (const auto* get = std::get_if<client::Get>(&operation)) return describe_key(get->key);
-    describe_other(operation, limits);
+    describe_other(operation);
 }
 
 // Nearly every request takes this path, which costs a third of the general one.
@@ -76,10 +76,8 @@ void KeySummary::describe_key(std::string_view key) {
     key.copy(&bytes_[kHeadBytes], size);
 }
 
-[[gnu::noinline]] void KeySummary::describe_other(const client::Operation& operation,
-                                                  const client::Limits& limits) {
-    if (const auto* txn = std::get_if<client::Txn>(&operation))
-        return describe(client::read_txn(*txn, limits));
+[[gnu::noinline]] void KeySummary::describe_other(const client::Operation& operation) {
+    if (const auto* txn = std::get_if<client::Txn>(&operation)) return describe(*txn->parts);
     clear();
     std::visit(
         [this](const auto& one) {

@@ -10,8 +10,7 @@
 namespace raftbus {
 
 // Adds the mark that begins a request to the trace.
-void mark_request(Context& context, RequestId request, const client::Operation& operation,
-                  const client::Limits& limits);
+void mark_request(Context& context, RequestId request, const client::Operation& operation);
 
 // A copy of the first keys of a request, which outlives the request's frame. Every request has one,
 // so it has a fixed size and allocates nothing. Written keys come first, and no key comes twice.
@@ -21,9 +20,8 @@ public:
         size_ = 0;
         omitted_ = false;
     }
-    // These methods replace the summary.
-    void describe(const client::Operation& operation, const client::Limits& limits);
-    void describe(const client::TxnParts& parts);
+    // Replaces the summary.
+    void describe(const client::Operation& operation);
 
     // Returns the first key, prefix or start of a range; nullopt if the request has no keys.
     std::optional<std::string_view> first() const;
@@ -36,7 +34,8 @@ private:
     static constexpr std::size_t kHeadBytes = 3;
 
     void describe_key(std::string_view key);
-    void describe_other(const client::Operation& operation, const client::Limits& limits);
+    void describe_other(const client::Operation& operation);
+    void describe(const client::TxnParts& parts);
     void append(const client::KeyUse& use);
     std::vector<client::KeyUse> uses() const;
 
