@@ -59,6 +59,12 @@ public:
         std::uint8_t nothing = 0;
         return take_fix(0xc0, 0x00, nothing);
     }
+    bool take_bool(bool& truth) {
+        std::uint8_t bit = 0;
+        if (!take_fix(0xc2, 0x01, bit)) return false;
+        truth = bit != 0;
+        return true;
+    }
     bool take_fixstr(std::string_view& text) {
         return !rest_.empty() && (byte(0) & 0xe0) == 0xa0 && take_bytes(1, byte(0) & 0x1f, text);
     }

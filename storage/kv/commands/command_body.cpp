@@ -27,14 +27,19 @@ bool stores_nothing(const Transaction& transaction) {
 }  // namespace
 
 std::optional<Command> CommandBody::next() {
+    std::optional<Command> command = next_without_steps();
+    if (command && command->kind == CommandKind::transaction && !read_transaction(command->value))
+        command.reset();
+    return command;
+}
+
+std::optional<Command> CommandBody::next_without_steps() {
     if (broken_) return std::nullopt;
     const Result<Command> command = reader_.next();
     if (!command) {
         broken_ = true;
         return std::nullopt;
     }
-    const bool steps = command->kind == CommandKind::transaction;
-    if (steps && !read_transaction(command->value)) return std::nullopt;
     if (command->kind == CommandKind::keys && !auth::decode_change(command->value))
         return std::nullopt;
     if (command->kind == CommandKind::setting && !can_be_set(*command)) return std::nullopt;

@@ -59,9 +59,8 @@ bool holds(const Command& command, const std::optional<KvFound>& found) {
 }
 
 // The oldest cluster version that executes the command. In an older one the command has no effect.
-std::uint32_t version_for(const Command& command) {
-    if (command.kind == CommandKind::transaction)
-        return read_transaction(command.value).value().min_version();
+std::uint32_t version_for(const Command& command, const Transaction& transaction) {
+    if (command.kind == CommandKind::transaction) return transaction.min_version();
     return info_of(command.kind).since ? version_for_numbers(command) : 0;
 }
 
@@ -128,6 +127,8 @@ private:
             if (at_ == ahead_) read_ahead(header.count - done_);
             for (; at_ < ahead_; ++at_, ++done_) {
                 if (!work.left()) return false;
+                if (commands_[at_] && commands_[at_]->kind == CommandKind::transaction && !running_)
+                    read_steps(commands_[at_]);
                 if (parts_.deletion && !running_ && commands_[at_] &&
                     !parts_.deletion->make_way_for(*commands_[at_], work))
                     return false;
@@ -147,10 +148,18 @@ private:
         ahead_ = std::min(left, kReadAhead);
         at_ = 0;
         for (std::uint64_t i = 0; i < ahead_; ++i) {
-            commands_[i] = body_.next();
+            commands_[i] = body_.next_without_steps();
             keys[i] = commands_[i] ? commands_[i]->key : std::string_view();
         }
         target_.expect({keys.data(), ahead_});
+    }
+
+    // Discards the command if its transaction cannot be read.
+    void read_steps(std::optional<Command>& command) {
+        Result<Transaction> transaction = read_transaction(command->value);
+        if (!transaction) return command.reset();
+        transaction_ = std::move(*transaction);
+        may_detach_ = may_detach_deletions(transaction_, parts_.version);
     }
 
     // A command that cannot be read, or is denied: takes its index, and does nothing.
@@ -258,11 +267,12 @@ private:
     std::optional<CommandOutcome> execute(const Command& command, std::uint64_t index, Work& work) {
         if (!running_ && (parts_.keyring.changed() || !command.author.name.empty())) {
             caller_ = parts_.keyring.by_name(command.author.name, command.author.rotations);
-            if (auto denied = denial(command, caller_, parts_))
+            if (auto denied = denial(command, transaction_, caller_, parts_))
                 return pass_over(*std::move(denied), index, work);
         }
         if (!running_ && command.if_value && !fetch_for(command)) return std::nullopt;
-        if (!running_ && parts_.version < kVersions.newest && parts_.version < version_for(command))
+        if (!running_ && parts_.version < kVersions.newest &&
+            parts_.version < version_for(command, transaction_))
             return pass_over(ConditionFailed{}, index, work);
         const bool writes_key =
             command.kind == CommandKind::set || command.kind == CommandKind::erase;
@@ -339,7 +349,8 @@ private:
             case CommandKind::session:
                 return open_session(command, index);
             case CommandKind::transaction:
-                if (!running_) begin_transaction(command);
+                if (!running_)
+                    running_ = execute_transaction(command, std::exchange(transaction_, {}), keys_);
                 return running_->go_on(work);
             case CommandKind::lease:
             case CommandKind::renew:
@@ -355,12 +366,6 @@ private:
         }
         CHECK(false, "a command of no known kind");
         return {};
-    }
-
-    void begin_transaction(const Command& command) {
-        Transaction transaction = read_transaction(command.value).value();
-        may_detach_ = may_detach_deletions(transaction, parts_.version);
-        running_ = execute_transaction(command, std::move(transaction), keys_);
     }
 
     CommandOutcome set(const Command& command, std::uint64_t index) {
@@ -448,12 +453,7 @@ private:
         if (const auto* renewed = std::get_if<Renewed>(&outcome))
             for (const std::uint64_t ttl_ms : renewed->ttl_ms) digest(ttl_ms);
         if (const auto* transacted = std::get_if<Transacted>(&outcome)) {
-            // A retry has not been run.
-            const bool deletes =
-                command.kind == CommandKind::transaction &&
-                (running_ ? may_detach_
-                          : may_detach_deletions(read_transaction(command.value).value(),
-                                                 parts_.version));
+            const bool deletes = command.kind == CommandKind::transaction && may_detach_;
             if (!deletes) digest(crc32c(transacted->reply.view()));
         }
         if (!command.seq) return;
@@ -481,8 +481,9 @@ private:
     std::uint64_t ahead_ = 0, at_ = 0;           // of these: as many were read, and carried out
     std::uint64_t done_ = 0;                     // commands of the batch
     std::unique_ptr<CommandExecution> running_;  // of a command that takes several turns
-    bool may_detach_ = false;                    // The last transaction may detach its deletions.
-    Quotas planned_;                             // kept to reuse its memory
+    Transaction transaction_;  // The steps of the current command, if it has any, until it runs.
+    bool may_detach_ = false;  // The last transaction may detach its deletions.
+    Quotas planned_;           // kept to reuse its memory
 };
 
 BatchExecution::BatchExecution(const Batch& batch, CommandTarget& target, KvParts& parts)

@@ -27,7 +27,7 @@ auth::Needs& add_needs(const Transaction& transaction, auth::Needs& needs) {
     return needs;
 }
 
-auth::Needs& add_needs(const Command& command, auth::Needs& needs) {
+auth::Needs& add_needs(const Command& command, const Transaction& transaction, auth::Needs& needs) {
     switch (command.kind) {
         case CommandKind::set:
         case CommandKind::erase:
@@ -44,7 +44,7 @@ auth::Needs& add_needs(const Command& command, auth::Needs& needs) {
         case CommandKind::compact:
             return needs.role(auth::Role::operator_);
         case CommandKind::transaction:
-            return add_needs(read_transaction(command.value).value(), needs.role(auth::Role::app));
+            return add_needs(transaction, needs.role(auth::Role::app));
         case CommandKind::keys:
             break;
     }
@@ -52,14 +52,14 @@ auth::Needs& add_needs(const Command& command, auth::Needs& needs) {
 }
 
 // True if it ends a lease of another name, or gives one a key. A renewal passes those over.
-bool uses_foreign_lease(const Command& command, std::uint32_t user, const Leases& leases) {
+bool uses_foreign_lease(const Command& command, const Transaction& transaction, std::uint32_t user,
+                        const Leases& leases) {
     const auto foreign = [&](std::uint64_t id) {
         const Leases::Lease* lease = leases.find(id);
         return lease && !lease->usable_by(user);
     };
     if (command.kind == CommandKind::revoke) return foreign(unpack_numbers(command.value)->at(0));
     if (command.kind != CommandKind::transaction || leases.ids().empty()) return false;
-    const Transaction transaction = read_transaction(command.value).value();
     return std::ranges::any_of(transaction.then, foreign, &TransactionStep::lease) ||
            std::ranges::any_of(transaction.otherwise, foreign, &TransactionStep::lease);
 }
@@ -73,9 +73,7 @@ void add_needs(const LeaseKeys& keys, auth::Needs& needs) {
 }
 
 // Like etcd's users, an account may attach a key to a lease only if it may write all its keys.
-void add_needs_of_leases(const Command& command, const Leases& leases, auth::Needs& needs) {
-    if (command.kind != CommandKind::transaction || leases.ids().empty()) return;
-    const Transaction transaction = read_transaction(command.value).value();
+void add_needs_of_leases(const Transaction& transaction, const Leases& leases, auth::Needs& needs) {
     std::set<std::uint64_t> ids;
     for (const auto* steps : {&transaction.then, &transaction.otherwise})
         for (const TransactionStep& step : *steps)
@@ -94,7 +92,8 @@ std::uint32_t lease_owner(auth::Caller caller, const auth::Keyring& keyring) {
     return caller && !keyring.holder(caller).account ? caller.holder : 0;
 }
 
-std::optional<Denied> denial(const Command& command, auth::Caller caller, const KvParts& parts) {
+std::optional<Denied> denial(const Command& command, const Transaction& transaction,
+                             auth::Caller caller, const KvParts& parts) {
     const auth::Keyring& keyring = parts.keyring;
     const Sessions& sessions = parts.sessions;
     if (command.author.is_guest() && keyring.accounts().required) return Denied{};
@@ -102,11 +101,11 @@ std::optional<Denied> denial(const Command& command, auth::Caller caller, const 
         if (!keyring.refusal(caller, command.author.time()).empty()) return Denied{};
         const std::uint32_t user = lease_user(caller, keyring);
         auth::Needs needs = keyring.needs(caller);
-        // An admin has every permission, so its transaction need not be read.
-        if (user != 0) add_needs(command, needs);
-        if (user == Leases::kAnyAccount) add_needs_of_leases(command, parts.leases, needs);
+        if (user != 0) add_needs(command, transaction, needs);
+        if (user == Leases::kAnyAccount && command.kind == CommandKind::transaction)
+            add_needs_of_leases(transaction, parts.leases, needs);
         if (!needs.met()) return Denied{SharedBytes::copy(needs.missing())};
-        if (user != 0 && uses_foreign_lease(command, user, parts.leases))
+        if (user != 0 && uses_foreign_lease(command, transaction, user, parts.leases))
             return Denied{SharedBytes::copy("own lease")};
     }
     if (command.seq && sessions.owner(command.session).value_or(caller.holder) != caller.holder)

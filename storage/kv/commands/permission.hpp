@@ -7,12 +7,15 @@
 
 #include "messages/auth/keyring.hpp"
 #include "storage/kv/commands/command.hpp"
+#include "storage/kv/commands/transaction.hpp"
 #include "storage/kv/metadata/parts.hpp"
 
 namespace raftbus {
 
-// Nullopt: it may. `caller` is the command's author, as the keyring knows it.
-std::optional<Denied> denial(const Command& command, auth::Caller caller, const KvParts& parts);
+// Nullopt: it may. `caller` is the command's author, as the keyring knows it. `transaction` is used
+// only if the command is one.
+std::optional<Denied> denial(const Command& command, const Transaction& transaction,
+                             auth::Caller caller, const KvParts& parts);
 
 // For Lease::usable_by(): a name uses only its own leases, unless it is an admin's.
 std::uint32_t lease_user(auth::Caller caller, const auth::Keyring& keyring);

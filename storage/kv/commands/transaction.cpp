@@ -176,12 +176,20 @@ public:
     explicit Reader(std::string_view bytes) : in_(bytes) {}
 
     bool array(std::uint64_t& size) {
-        size = 0;
-        if (!in_.enter(value_) || value_.kind != MsgpackKind::array) return false;
-        size = value_.number;
+        std::uint8_t few = 0;
+        const bool is_short = in_.take_fixarray(few);
+        size = few;
+        if (!is_short) {
+            if (!in_.enter(value_) || value_.kind != MsgpackKind::array) return false;
+            size = value_.number;
+        }
         return size <= in_.left();
     }
     bool get(std::uint64_t& number) {
+        if (std::uint8_t small = 0; in_.take_fixint(small)) {
+            number = small;
+            return true;
+        }
         if (!in_.enter(value_) || value_.kind != MsgpackKind::unsigned_integer) return false;
         number = value_.number;
         return true;
@@ -193,23 +201,16 @@ public:
         count = static_cast<std::uint32_t>(number);
         return true;
     }
-    bool get(bool& truth) {
-        if (!in_.enter(value_) || value_.kind != MsgpackKind::boolean) return false;
-        truth = value_.boolean;
-        return true;
-    }
+    bool get(bool& truth) { return in_.take_bool(truth); }
     bool get(std::string_view& bytes) {
+        if (in_.take_short_bin(bytes)) return true;
         if (!in_.enter(value_) || value_.kind != MsgpackKind::binary) return false;
         bytes = value_.bytes;
         return true;
     }
     template <class T>
     bool get(std::optional<T>& value) {
-        MsgpackReader ahead = in_;
-        if (!ahead.enter(value_)) return false;
-        if (value_.kind != MsgpackKind::nil) return get(value.emplace());
-        in_ = ahead;
-        return true;
+        return in_.take_nil() || get(value.emplace());
     }
     bool get(TransactionCondition& condition) {
         std::uint64_t size;
@@ -271,6 +272,7 @@ public:
     bool get(std::vector<T>& all) {
         std::uint64_t size;
         if (!array(size) || size > kStoredPartsMax) return false;
+        all.reserve(std::min<std::uint64_t>(size, client::kPlainTxnPartsMax));
         for (; size > 0; --size)
             if (!get(all.emplace_back())) return false;
         return true;

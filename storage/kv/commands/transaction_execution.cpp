@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "storage/kv/commands/transaction_execution.hpp"
 
-#include <deque>
+#include <list>
 #include <utility>
 
 #include "messages/crc32c.hpp"
@@ -452,7 +452,7 @@ private:
     Verdicts verdicts_;
     bool holds_ = true;                              // The condition under way holds so far.
     std::vector<TransactionStep>* steps_ = nullptr;  // of the branch
-    std::deque<std::string> named_;                  // the keys of those with `sequence`
+    std::list<std::string> named_;                   // the keys of those with `sequence`
     std::optional<TransactionPlan> plan_;            // once the branch is chosen
     std::optional<client::TxnReplyWriter> reply_;    // once the plan has found nothing in the way
     OutcomeNote note_;

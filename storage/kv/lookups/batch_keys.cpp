@@ -29,8 +29,14 @@ void each_key_of_transaction(std::string_view bytes, std::uint64_t revision, con
     if (!transaction) return;
     for (const TransactionCondition& condition : transaction->conditions)
         if (condition.on_key()) use(condition.key);
+    // A guarded update names one key in its condition and in both branches.
+    const auto use_unless_tested = [&](std::string_view key) {
+        const auto& conditions = transaction->conditions;
+        if (conditions.empty() || !conditions[0].on_key() || conditions[0].key != key) use(key);
+    };
     for (const auto* branch : {&transaction->then, &transaction->otherwise})
-        for (const TransactionStep& step : *branch) each_key_of_step(step, revision, parts, use);
+        for (const TransactionStep& step : *branch)
+            each_key_of_step(step, revision, parts, use_unless_tested);
 }
 
 }  // namespace
