@@ -5,6 +5,7 @@
 // as much as packing a whole field. Must not know: what is packed.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstring>
 #include <string>
@@ -31,7 +32,11 @@ public:
     }
 
 private:
+    // A few short fields usually follow, for which the long bytes must not be copied again.
     [[gnu::noinline]] void write_long(const char* bytes, std::size_t size) {
+        constexpr std::size_t kTailBytes = 128;
+        if (const std::size_t needed = out_.size() + used_ + size; needed > out_.capacity())
+            out_.reserve(std::max(needed + kTailBytes, 2 * out_.capacity()));
         flushed().append(bytes, size);
     }
 

@@ -177,6 +177,12 @@ void append_reply(std::string& out, const ReplyHead& head, const QuotasReply& re
 void append_event(std::string& out, KeyEvent event, std::string_view key, std::string_view value,
                   std::uint64_t revision, std::string_view traceparent, const Previous& previous,
                   const std::optional<VersionFields>& version) {
+    // The sink gathers a short event by itself. Growing for a second long value would copy the
+    // first.
+    constexpr std::size_t kLongBytes = 256, kFieldsBytes = 192;
+    if (const std::size_t bytes = key.size() + value.size() + previous.value.size();
+        bytes > kLongBytes)
+        out.reserve(out.size() + bytes + traceparent.size() + kFieldsBytes);
     MapWriter map(out, PairsOnly());
     if (!traceparent.empty()) map.field("traceparent", traceparent);  // first: see below
     add_event(map, event, key, value, revision);
