@@ -11,15 +11,15 @@
 
 namespace raftbus {
 
-void TurnGauge::look(Moment now) {
-    looked_ = now;
+void TurnGauge::look() {
+    unmeasured_ = {};
     used_ = thread_time();
 }
 
 // The processor time since the last reading, but no more than the turn lasted.
 void TurnGauge::measure(Moment now) {
     const Duration before = used_;
-    look(now);
+    look();
     turn_.took = std::min(used_ - before, now - began_);
     if (turn_.took > longest_.took) longest_ = turn_;
 }

@@ -3,8 +3,8 @@
 // drain of one actor. While it lasts, no heartbeats are sent.
 //
 // Owns: the measurement, in the thread's processor time, so that other programs do not distort it.
-// Reading that clock is a system call, so it is done about once a millisecond, and a turn may
-// include the time of short ones before it.
+// Reading that clock is a system call, so it is done after each millisecond of turns, and a turn
+// may include the time of short ones before it.
 #pragma once
 
 #include <cstdint>
@@ -35,7 +35,7 @@ public:
         turn_ = {actor, kind, which};
         began_ = now;
         meters_.of(actor).turn_since.store(now, std::memory_order_relaxed);
-        if (now - looked_ >= kLook) look(now);
+        if (unmeasured_ >= kLook) look();
     }
     // The thread sleeps, or does something that belongs to no turn.
     void end(Moment now) {
@@ -43,6 +43,7 @@ public:
         ActorMeters& meters = meters_.of(turn_.actor);
         meters.turns.add(now - began_);
         meters.turn_since.store(Moment(), std::memory_order_relaxed);
+        unmeasured_ += now - began_;
         if (now - began_ >= kLook) measure(now);
         began_ = Moment();
     }
@@ -50,14 +51,14 @@ public:
 
 private:
     static constexpr Duration kLook = std::chrono::milliseconds(1);
-    void look(Moment now);
+    void look();
     void measure(Moment now);
 
     NodeMeters& meters_;
     Turn turn_, longest_;
-    Moment began_;     // 0: no turn is under way
-    Moment looked_;    // when the processor time was read last
-    Duration used_{};  // as it was then
+    Moment began_;                 // 0: no turn is under way
+    Duration unmeasured_ = kLook;  // The turns have lasted this long since the last reading
+    Duration used_{};              // of the processor time, which had this value.
 };
 
 // "state_machine, Apply"; empty if there was none.
