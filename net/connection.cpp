@@ -17,16 +17,22 @@ Connection::Connection(int socket, SSL_CTX* tls, OpenSession open, Moment now, s
 
 bool Connection::read() {
     std::array<char, Stream::kBufferBytes> buffer;
-    for (int turn = 0; turn < kBuffersPerTurn; ++turn) {
+    // With TLS, each call returns one record, which may be short.
+    constexpr std::size_t kCallsPerTurn = 64;
+    std::size_t bytes = 0;
+    for (std::size_t calls = 0; calls < kCallsPerTurn && bytes < kBuffersPerTurn * buffer.size();
+         ++calls) {
         const std::ptrdiff_t size = stream_.receive(buffer);
         wants_write_ |= stream_.awaits_writable();
+        has_input_ = size > 0 && stream_.has_read_ahead();
         if (size < 0)
             stream_.answer_plain_http(
                 "HTTP/1.0 400 Bad Request\r\nContent-Type: text/plain\r\n\r\n"
                 "This port requires TLS. Use https:// instead of http://.\n");
         if (size <= 0) return size == 0;
+        bytes += static_cast<std::size_t>(size);
         if (!take({buffer.data(), static_cast<std::size_t>(size)})) return false;
-        if (!wants_input() || (!stream_.tls() && size < std::ssize(buffer))) break;
+        if (!wants_input() || (!has_input_ && size < std::ssize(buffer))) break;
     }
     return true;
 }

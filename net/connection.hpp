@@ -37,6 +37,8 @@ public:
     // True if write() has more to do once the socket is writable.
     bool wants_write() const { return wants_write_; }
     bool wants_input() const { return !session_ || session_->wants_input(); }
+    // True if read() has more to do, although the socket may not be readable.
+    bool has_input() const { return has_input_ && wants_input(); }
     bool committed() const { return session_ && session_->committed(); }
     const Stream& stream() const { return stream_; }
 
@@ -50,7 +52,8 @@ private:
     std::string output_;
     std::size_t written_ = 0;  // The bytes of output_ that the socket has accepted.
     bool wants_write_ = false;
-    Moment progress_at_;  // When the socket was accepted, or last took or got output.
+    bool has_input_ = false;  // TLS has read ahead of the last record that it has returned.
+    Moment progress_at_;      // When the socket was accepted, or last took or got output.
 };
 
 }  // namespace raftbus::net

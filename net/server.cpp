@@ -75,7 +75,7 @@ void Server::run(const std::stop_token& stop) {
 
 // An idle port without TLS never wakes up.
 int Server::timeout_ms() const {
-    if (!with_output_.empty()) return 0;
+    if (!with_output_.empty() || !with_input_.empty()) return 0;
     std::optional<Moment> next = service_.next_due();
     if (options_.tls != nullptr || !clients_.empty() || !accepting_)
         next = std::min(check_at_, next.value_or(check_at_));
@@ -88,6 +88,7 @@ void Server::serve_once(int timeout_ms) {
     const int count = ::epoll_wait(epoll_, events.data(), events.size(), timeout_ms);
     now_ = steady_now();
     service_.begin_turn(now_);
+    for (const std::uint64_t number : std::exchange(with_input_, {})) on_event(number, EPOLLIN);
     for (const epoll_event& event :
          std::span(events).first(static_cast<std::size_t>(std::max(count, 0))))
         on_event(event.data.u64, event.events);
@@ -165,6 +166,7 @@ void Server::flush() {
             close(client);
             continue;
         }
+        if (connection.has_input()) with_input_.push_back(number);
         const std::uint32_t events = (connection.wants_input() ? std::uint32_t{EPOLLIN} : 0) |
                                      (connection.wants_write() ? std::uint32_t{EPOLLOUT} : 0);
         if (std::exchange(client->second.events, events) != events)

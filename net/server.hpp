@@ -10,6 +10,7 @@
 #include <optional>
 #include <set>
 #include <thread>
+#include <vector>
 
 #include "net/connection.hpp"
 #include "net/listener.hpp"
@@ -110,6 +111,7 @@ private:
     Wakeup stop_{[] {}};
     bool accepting_ = true;                // It is false while a further connection would not fit.
     std::set<std::uint64_t> with_output_;  // These clients are flushed at the end of the turn.
+    std::vector<std::uint64_t> with_input_;  // These clients are read in the next turn.
     Clients clients_;
     std::uint64_t last_client_ = 0;
     Moment now_, check_at_, complain_at_;  // `now_` is the start of the current turn.

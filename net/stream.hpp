@@ -14,8 +14,7 @@ namespace raftbus::net {
 
 class Stream {
 public:
-    // This size exceeds a TLS record. With such a buffer, OpenSSL keeps no bytes that a poll of the
-    // socket would miss.
+    // This size exceeds a TLS record.
     static constexpr std::size_t kBufferBytes = 64 << 10;
 
     // Takes the socket. `tls` is null for a port without TLS.

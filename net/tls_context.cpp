@@ -208,6 +208,7 @@ Status TlsContext::configure(SSL_CTX* context) const {
     SSL_CTX_set_min_proto_version(context, protocol_number(files_.policy.oldest));
     SSL_CTX_set_max_proto_version(context, protocol_number(files_.policy.newest));
     SSL_CTX_set_mode(context, SSL_MODE_ENABLE_PARTIAL_WRITE);
+    SSL_CTX_set_read_ahead(context, 1);
     // A resumed session would skip the check of the certificate.
     SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
     SSL_CTX_set_num_tickets(context, 0);
@@ -217,9 +218,8 @@ Status TlsContext::configure(SSL_CTX* context) const {
         SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS);
         SSL_CTX_set_alpn_select_cb(context, select_protocol, nullptr);
     } else {
-        // A relay has few busy connections, so it reads several records with one system call.
+        // A relay has few busy connections, so each can have a buffer for several long records.
         constexpr std::size_t kReadAheadBytes = 64 << 10;
-        SSL_CTX_set_read_ahead(context, 1);
         SSL_CTX_set_default_read_buffer_len(context, kReadAheadBytes);
         SSL_CTX_set_alpn_select_cb(context, select_first_protocol, nullptr);
     }
