@@ -4,6 +4,8 @@
 #include <array>
 #include <utility>
 
+#include "net/sockets.hpp"
+
 namespace raftbus::net {
 namespace {
 
@@ -49,37 +51,52 @@ bool Connection::take(std::string_view bytes) {
     return session_ != nullptr;
 }
 
-bool Connection::write(Moment now) {
+bool Connection::write(Moment now, std::string& buffer) {
     if (!session_)
         return !std::exchange(wants_write_, false) || read();  // The handshake continues.
     wants_write_ = true;
-    for (int turn = 0; turn < kBuffersPerTurn;) {
-        if (written_ == output_.size()) {
-            output_.clear();
-            written_ = 0;
+    for (int turn = 0; turn < kBuffersPerTurn; ++turn) {
+        if (output_.empty()) {
+            output_.swap(buffer);
             session_->produce(output_);
             progress_at_ = now;
-            ++turn;
         }
-        if (output_.empty()) {
-            constexpr std::size_t kIdleBytesMax = 32 << 10;
-            if (output_.capacity() > kIdleBytesMax) std::string().swap(output_);
+        const bool idle = output_.empty();
+        if (!idle && !send_output(now)) return false;
+        if (written_ < output_.size()) return true;
+        output_.clear();
+        written_ = 0;
+        if (output_.capacity() > buffer.capacity()) output_.swap(buffer);
+        std::string().swap(output_);
+        if (idle) {
             wants_write_ = false;
             return !session_->ended();
         }
-        const std::ptrdiff_t size = stream_.send(std::string_view(output_).substr(written_));
-        if (size <= 0) return size == 0;
+    }
+    return true;
+}
+
+// TLS writes each record by itself, and the client would be woken for each of them.
+bool Connection::send_output(Moment now) {
+    constexpr std::size_t kCorkedFromBytes = 32 << 10;
+    const bool corks = stream_.tls() != nullptr && output_.size() - written_ >= kCorkedFromBytes;
+    if (corks) set_corked(stream_.socket(), true);
+    std::ptrdiff_t size = 0;
+    while (written_ < output_.size()) {
+        size = stream_.send(std::string_view(output_).substr(written_));
+        if (size <= 0) break;
         written_ += static_cast<std::size_t>(size);
         progress_at_ = now;
     }
-    return true;
+    if (corks) set_corked(stream_.socket(), false);
+    return size >= 0;
 }
 
 bool Connection::check_progress(Moment now, Duration stall_max) {
     const bool stalled = now - progress_at_ >= stall_max;
     if (!session_) return !stalled;
     session_->drop_stalled(now);
-    return written_ == output_.size() || !stalled;
+    return output_.empty() || !stalled;
 }
 
 }  // namespace raftbus::net

@@ -29,8 +29,9 @@ public:
     // These three methods return false if the connection is to be destroyed.
     // Reads a bounded number of bytes.
     bool read();
-    // Writes a bounded number of bytes.
-    bool write(Moment now);
+    // Writes a bounded number of bytes. `buffer` is an empty string whose memory the connections
+    // share. A connection keeps that memory only while its socket is full.
+    bool write(Moment now, std::string& buffer);
     // Gives up what has made no progress for `stall_max`. Call it regularly.
     bool check_progress(Moment now, Duration stall_max);
 
@@ -44,6 +45,7 @@ public:
 
 private:
     bool take(std::string_view bytes);
+    bool send_output(Moment now);
 
     Stream stream_;
     const OpenSession open_;

@@ -162,7 +162,7 @@ void Server::flush() {
         const auto client = clients_.find(number);
         if (client == clients_.end()) continue;
         Connection& connection = *client->second.connection;
-        if (!connection.write(now_)) {
+        if (!connection.write(now_, output_buffer_)) {
             close(client);
             continue;
         }

@@ -112,6 +112,7 @@ private:
     bool accepting_ = true;                // It is false while a further connection would not fit.
     std::set<std::uint64_t> with_output_;  // These clients are flushed at the end of the turn.
     std::vector<std::uint64_t> with_input_;  // These clients are read in the next turn.
+    std::string output_buffer_;              // See Connection::write().
     Clients clients_;
     std::uint64_t last_client_ = 0;
     Moment now_, check_at_, complain_at_;  // `now_` is the start of the current turn.

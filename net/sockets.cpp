@@ -49,6 +49,10 @@ void tune_connection(int socket, std::chrono::seconds idle, std::chrono::seconds
     set_option(socket, IPPROTO_TCP, TCP_KEEPCNT, kProbes);
 }
 
+void set_corked(int socket, bool corked) {
+    set_option(socket, IPPROTO_TCP, TCP_CORK, corked ? 1 : 0);
+}
+
 Result<int> connect_tcp(const Endpoint& address) {
     std::string host = address.host;
     if (host.starts_with('[')) host = host.substr(1, host.size() - 2);

@@ -13,6 +13,8 @@ namespace raftbus::net {
 // Disables Nagle's algorithm, and lets the kernel end a TCP connection after three unanswered
 // probes.
 void tune_connection(int socket, std::chrono::seconds idle, std::chrono::seconds between_probes);
+// While a TCP socket is corked, it sends only full segments.
+void set_corked(int socket, bool corked);
 
 // Begins to connect to a numeric address. The socket becomes writable when the attempt has ended.
 Result<int> connect_tcp(const Endpoint& address);
