@@ -8,6 +8,7 @@
 #include <optional>
 #include <stdexcept>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace raftbus::etcd {
@@ -44,6 +45,10 @@ private:
     std::size_t depth_ = 0, elements_ = 0;
 };
 
+// A message with views can only be encoded.
+template <class T>
+inline constexpr bool kIsBytes =
+    std::is_same_v<T, std::string> || std::is_same_v<T, std::string_view>;
 template <class T>
 inline constexpr bool kIsList = false;
 template <class T>

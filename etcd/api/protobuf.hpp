@@ -10,31 +10,56 @@
 
 namespace raftbus::etcd::protobuf {
 
-template <class Message>
-void write_fields(protozero::pbf_writer& out, const Message& message);
+// Takes the place of a writer, and counts the bytes that it would write. With the sizes known,
+// encoding allocates once, and moves no bytes to insert a length.
+struct SizeCounter {
+    void add_uint64(std::uint32_t number, std::uint64_t value) {
+        constexpr int kWireTypeBits = 3;
+        bytes += static_cast<std::size_t>(protozero::length_of_varint(number << kWireTypeBits) +
+                                          protozero::length_of_varint(value));
+    }
+    void add_bytes(std::uint32_t number, const char* /*content*/, std::size_t size) {
+        add_uint64(number, size);
+        bytes += size;
+    }
+    std::size_t bytes = 0;
+};
 
-// A field with its default value is left out, unless it is an `element` of a list.
-template <class T>
-void write_field(protozero::pbf_writer& out, std::uint32_t number, const T& value,
-                 bool element = false) {
+template <class Out, class Message>
+void write_fields(Out& out, const Message& message);
+
+template <class Message>
+std::size_t encoded_size(const Message& message) {
+    SizeCounter counter;
+    write_fields(counter, message);
+    return counter.bytes;
+}
+
+// A field with its default value is left out, unless it is `present` in a list or an optional.
+template <class Out, class T>
+void write_field(Out& out, std::uint32_t number, const T& value, bool present = false) {
     if constexpr (kIsList<T>) {
         for (const auto& one : value) write_field(out, number, one, true);
     } else if constexpr (kIsOptional<T>) {
-        if (value) write_field(out, number, *value);
+        if (value) write_field(out, number, *value, true);
     } else if constexpr (std::is_same_v<T, Text>) {
-        write_field(out, number, value.value, element);
-    } else if constexpr (std::is_same_v<T, Bytes>) {
-        if (element || !value.empty()) out.add_bytes(number, value);
+        write_field(out, number, value.value, present);
+    } else if constexpr (kIsBytes<T>) {
+        if (present || !value.empty()) out.add_bytes(number, value.data(), value.size());
     } else if constexpr (std::is_scalar_v<T>) {
-        if (element || value != T()) out.add_uint64(number, static_cast<std::uint64_t>(value));
+        if (present || value != T()) out.add_uint64(number, static_cast<std::uint64_t>(value));
+    } else if (const std::size_t size = encoded_size(value); size == 0) {
+        if (present) out.add_bytes(number, "", 0);
+    } else if constexpr (std::is_same_v<Out, SizeCounter>) {
+        out.add_bytes(number, nullptr, size);
     } else {
-        protozero::pbf_writer inner(out, number);
+        protozero::pbf_writer inner(out, number, size);
         write_fields(inner, value);
     }
 }
 
-template <class Message>
-void write_fields(protozero::pbf_writer& out, const Message& message) {
+template <class Out, class Message>
+void write_fields(Out& out, const Message& message) {
     Message::fields(message, [&](std::uint32_t number, std::string_view, const auto& value) {
         write_field(out, number, value);
     });
@@ -43,6 +68,7 @@ void write_fields(protozero::pbf_writer& out, const Message& message) {
 template <class Message>
 std::string encode(const Message& message) {
     std::string bytes;
+    bytes.reserve(encoded_size(message));
     protozero::pbf_writer out(bytes);
     write_fields(out, message);
     return bytes;
