@@ -35,14 +35,14 @@ std::function<void(Result)> if_open(Exchange& exchange, std::function<void(Resul
 
 // Waits until this node knows every change that was acknowledged before the call.
 void once_current(Exchange& exchange, std::function<void()> then) {
-    exchange.ask_as_node({{"op", "GET"}, {"key", Blob{std::string(1, '\0')}}},
-                         [&exchange, then = std::move(then)](const Value& reply) {
+    exchange.ask_as_node({{"op", "GET"}, {"key", Binary{std::string(1, '\0')}}},
+                         [&exchange, then = std::move(then)](const ValueView& reply) {
                              succeeded(reply) ? then() : exchange.finish(status_of(reply));
                          });
 }
 
 OnReply with_accounts_of_reply(Exchange& exchange, OnAccounts then) {
-    return [&exchange, then = std::move(then)](const Value& reply) {
+    return [&exchange, then = std::move(then)](const ValueView& reply) {
         if (!succeeded(reply)) return exchange.finish(status_of(reply));
         then(accounts_in(reply), reply["revision"].number());
     };
@@ -58,7 +58,8 @@ void read_accounts(Exchange& exchange, OnAccounts then) {
 // Any other user may read the part that `is_own` accepts for it.
 void read_own_accounts(Exchange& exchange, const std::function<bool(const auth::Account&)>& is_own,
                        const OnAccounts& then) {
-    const auto as_user = [&exchange, is_own, then](const RpcStatus& denied, const Value& status) {
+    const auto as_user = [&exchange, is_own, then](const RpcStatus& denied,
+                                                   const ValueView& status) {
         const auto check = [&exchange, is_own, then, denied,
                             name = std::string(status["user"].text())](
                                const auth::Accounts& accounts, std::uint64_t revision) {
@@ -68,7 +69,7 @@ void read_own_accounts(Exchange& exchange, const std::function<bool(const auth::
         exchange.ask_as_node({{"op", "KEYS"}}, with_accounts_of_reply(exchange, check));
     };
     once_current(exchange, [&exchange, as_user, then] {
-        exchange.try_to({{"op", "KEYS"}}, [&exchange, as_user, then](const Value& reply) {
+        exchange.try_to({{"op", "KEYS"}}, [&exchange, as_user, then](const ValueView& reply) {
             if (!failed_with(reply, "UNAUTHORIZED"))
                 return with_accounts_of_reply(exchange, then)(reply);
             exchange.ask({{"op", "STATUS"}}, std::bind_front(as_user, status_of(reply)));
@@ -78,14 +79,14 @@ void read_own_accounts(Exchange& exchange, const std::function<bool(const auth::
 
 // ---- changing
 
-Value::Map change_request(AccountAction action, Value::Map fields) {
-    fields.emplace_back("op", "CHANGE-KEY");
-    fields.emplace_back("action", to_string(action));
+NativeRequest change_request(AccountAction action, NativeRequest fields) {
+    fields.add("op", "CHANGE-KEY");
+    fields.add("action", to_string(action));
     return fields;
 }
 
-void change(Exchange& exchange, AccountAction action, Value::Map fields = {}) {
-    exchange.ask(change_request(action, std::move(fields)), [&exchange](const Value& reply) {
+void change(Exchange& exchange, AccountAction action, NativeRequest fields = NativeRequest()) {
+    exchange.ask(change_request(action, std::move(fields)), [&exchange](const ValueView& reply) {
         exchange.reply(HeaderResponse{exchange.header(reply["revision"].number())});
     });
 }
@@ -103,7 +104,7 @@ void change_password(Exchange& exchange, AccountAction action, const std::string
         change(exchange, action, {{"name", user}, {"password_hash", std::move(hash)}});
     });
     exchange.ask({{"op", "KEYS"}, {"name", user}},
-                 [&exchange, secrets, password, store](const Value&) {
+                 [&exchange, secrets, password, store](const ValueView&) {
                      if (!secrets->hash(password, store)) exchange.finish(too_many_requests());
                  });
 }
@@ -119,7 +120,7 @@ void reply_with_token(Exchange& exchange, Secrets& secrets, const auth::Account&
     if (signer_known) return reply();
     exchange.ask_as_node(change_request(AccountAction::sign, {{"node", exchange.header().member_id},
                                                               {"public_key", secrets.signer()}}),
-                         [&exchange, reply](const Value& changed) {
+                         [&exchange, reply](const ValueView& changed) {
                              succeeded(changed) ? reply() : exchange.finish(status_of(changed));
                          });
 }
@@ -154,24 +155,24 @@ bool has_name(Exchange& exchange, const Text& name, const char* kind) {
 
 }  // namespace
 
-auth::Accounts accounts_in(const Value& reply) {
-    const auto text_of = [](const Value& field) { return std::string(field.text()); };
+auth::Accounts accounts_in(const ValueView& reply) {
+    const auto text_of = [](const ValueView& field) { return std::string(field.text()); };
     auth::Accounts accounts{.required = reply["login_required"].is_true()};
-    for (const Value& entry : reply["accounts"].list()) {
+    for (const ValueView& entry : reply["accounts"].list()) {
         auth::Account& user = accounts.users.emplace_back();
         user.name = text_of(entry["name"]);
         user.password_hash = text_of(entry["password_hash"]);
         user.generation = static_cast<std::uint32_t>(entry["generation"].number());
-        for (const Value& role : entry["roles"].list()) user.roles.push_back(text_of(role));
+        for (const ValueView& role : entry["roles"].list()) user.roles.push_back(text_of(role));
     }
-    for (const Value& entry : reply["roles"].list()) {
+    for (const ValueView& entry : reply["roles"].list()) {
         auth::NamedRole& role = accounts.roles.emplace_back();
         role.name = text_of(entry["name"]);
-        for (const Value& one : entry["permissions"].list())
+        for (const ValueView& one : entry["permissions"].list())
             role.permissions.push_back({text_of(one["key"]), text_of(one["end"]),
                                         auth::access_from(one["access"].text()).value()});
     }
-    for (const Value& entry : reply["signers"].list())
+    for (const ValueView& entry : reply["signers"].list())
         accounts.signers.push_back({NodeId(static_cast<NodeId::rep>(entry["node"].number())),
                                     text_of(entry["public_key"])});
     return accounts;
@@ -304,16 +305,16 @@ void serve_role_grant_permission(Exchange& exchange, const RoleGrantPermissionRe
         return exchange.finish(invalid("invalid auth management"));
     change(exchange, AccountAction::permit,
            {{"role", request.name.value},
-            {"key", Blob{key}},
-            {"end", Blob{range_end}},
+            {"key", Binary{key}},
+            {"end", Binary{range_end}},
             {"access", to_string(permission.access)}});
 }
 
 void serve_role_revoke_permission(Exchange& exchange, const RoleRevokePermissionRequest& request) {
     change(exchange, AccountAction::forbid,
            {{"role", request.role.value},
-            {"key", Blob{request.key}},
-            {"end", Blob{request.range_end}}});
+            {"key", Binary{request.key}},
+            {"end", Binary{request.range_end}}});
 }
 
 }  // namespace raftbus::etcd

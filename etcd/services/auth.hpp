@@ -10,7 +10,7 @@
 namespace raftbus::etcd {
 
 // Converts a KEYS reply.
-auth::Accounts accounts_in(const Value& reply);
+auth::Accounts accounts_in(const ValueView& reply);
 
 void serve_authenticate(Exchange& exchange, const AuthenticateRequest& request);
 void serve_auth_enable(Exchange& exchange, const Empty& request);

@@ -17,7 +17,7 @@ public:
           memory_(exchange.translator().budget(), Pool::events) {}
 
     // Takes a native event.
-    void add(const Value& native) {
+    void add(const ValueView& native) {
         const std::string_view key = native["key"].text();
         const bool put = native["event"].text() == "set";
         events_.push_back({put ? EventType::put : EventType::erase, key_value_of(key, native),

@@ -36,11 +36,11 @@ bool omits_check(const Exchange& exchange, std::string_view name) {
     return excludes(exchange, name) || (slash > 0 && path.substr(slash + 1) != name);
 }
 
-bool has_alarm(const Value& status, AlarmType type) {
+bool has_alarm(const ValueView& status, AlarmType type) {
     return std::ranges::count(alarms_in(status), type, &AlarmMember::alarm) > 0;
 }
 
-std::string_view service_fault(Exchange& exchange, const Value& status) {
+std::string_view service_fault(Exchange& exchange, const ValueView& status) {
     if (!exchange.translator().serves() || !succeeded(status))
         return "the node is stopping, removed, damaged or far behind";
     if (!exchange.translator().prepared()) return "the node is starting";
@@ -50,10 +50,11 @@ std::string_view service_fault(Exchange& exchange, const Value& status) {
 }
 
 // Tells `then` whether a quorum confirms the node's leader.
-void check_quorum(Exchange& exchange, const Value& status, const std::function<void(bool)>& then) {
+void check_quorum(Exchange& exchange, const ValueView& status,
+                  const std::function<void(bool)>& then) {
     if (status["leader"].number() == 0) return then(false);
     exchange.ask_as_node({{"op", "HEARTBEAT"}},
-                         [then](const Value& reply) { then(succeeded(reply)); });
+                         [then](const ValueView& reply) { then(succeeded(reply)); });
 }
 
 void report_checks(Exchange& exchange, const std::vector<ProbeCheck>& checks) {
@@ -72,7 +73,7 @@ void report_checks(Exchange& exchange, const std::vector<ProbeCheck>& checks) {
 
 }  // namespace
 
-std::vector<AlarmMember> alarms_in(const Value& status) {
+std::vector<AlarmMember> alarms_in(const ValueView& status) {
     std::vector<AlarmMember> alarms;
     const std::uint64_t node = status["node"].number();
     if (status["storage_full"].is_true()) alarms.push_back({node, AlarmType::no_space});
@@ -81,11 +82,10 @@ std::vector<AlarmMember> alarms_in(const Value& status) {
     return alarms;
 }
 
-const Value& setting_in(const Value& status, std::string_view name) {
-    static const Value kUnknown;
-    for (const Value& setting : status["settings"].list())
+const ValueView& setting_in(const ValueView& status, std::string_view name) {
+    for (const ValueView& setting : status["settings"].list())
         if (setting["name"].text() == name) return setting;
-    return kUnknown;
+    return ValueView::none();
 }
 
 void serve_health(Exchange& exchange, const Empty&) {
@@ -93,7 +93,7 @@ void serve_health(Exchange& exchange, const Empty&) {
         exchange.send(HealthPage{{healthy ? "true" : "false"}});
         exchange.finish({healthy ? Code::ok : Code::unavailable});
     };
-    exchange.with_status([&exchange, report](const Value& status) {
+    exchange.with_status([&exchange, report](const ValueView& status) {
         if ((has_alarm(status, AlarmType::no_space) && !excludes(exchange, "NOSPACE")) ||
             (has_alarm(status, AlarmType::corrupt) && !excludes(exchange, "CORRUPT")))
             return report(false);
@@ -105,13 +105,13 @@ void serve_health(Exchange& exchange, const Empty&) {
 
 // Any reply shows that the node's main thread runs.
 void serve_liveness(Exchange& exchange, const Empty&) {
-    exchange.with_status([&exchange](const Value&) {
+    exchange.with_status([&exchange](const ValueView&) {
         report_checks(exchange, {{"serializable_read", {}}});
     });
 }
 
 void serve_readiness(Exchange& exchange, const Empty&) {
-    exchange.with_status([&exchange](const Value& status) {
+    exchange.with_status([&exchange](const ValueView& status) {
         const std::vector<ProbeCheck> local{
             {"data_corruption", has_alarm(status, AlarmType::corrupt) ? "alarm CORRUPT" : ""},
             {"serializable_read", service_fault(exchange, status)},

@@ -3,15 +3,16 @@
 #pragma once
 
 #include "etcd/api/messages.hpp"
-#include "messages/protocol/value.hpp"
+#include "etcd/translator/native_request.hpp"
+#include "etcd/translator/value_view.hpp"
 
 namespace raftbus::etcd {
 
 // Revisions and versions are below 2^53, and the id of a lease keeps its 64 bits.
-inline std::int64_t signed_in(const Value& number) {
+inline std::int64_t signed_in(const ValueView& number) {
     return static_cast<std::int64_t>(number.number());
 }
-inline Value native_number(std::int64_t number) {
+inline std::uint64_t native_number(std::int64_t number) {
     return static_cast<std::uint64_t>(number);
 }
 
@@ -25,16 +26,16 @@ inline bool range_contains(std::string_view key, std::string_view range_end, std
 }
 
 // Adds the fields that select one key, if `range_end` is empty, or else a range.
-inline void add_keys(Value::Map& request, const Bytes& key, const Bytes& range_end) {
-    request.emplace_back(range_end.empty() ? "key" : "start", Blob{key});
+inline void add_keys(FieldWriter request, std::string_view key, std::string_view range_end) {
+    request.add(range_end.empty() ? "key" : "start", Binary{key});
     if (is_open_end(range_end))
-        request.emplace_back("no_end", true);
+        request.add("no_end", true);
     else if (!range_end.empty())
-        request.emplace_back("end", Blob{range_end});
+        request.add("end", Binary{range_end});
 }
 
 // Converts the fields of a GET reply, of a set event, or of a `previous` map.
-inline KeyValue key_value_of(std::string_view key, const Value& fields) {
+inline KeyValue key_value_of(std::string_view key, const ValueView& fields) {
     return {Bytes(key),
             signed_in(fields["created"]),
             signed_in(fields["revision"]),
@@ -43,12 +44,12 @@ inline KeyValue key_value_of(std::string_view key, const Value& fields) {
             signed_in(fields["lease"])};
 }
 // Converts an item of a SCAN reply.
-inline KeyValue key_value_of(const Value& item) {
+inline KeyValue key_value_of(const ValueView& item) {
     enum Position : int { kKey, kValue, kRevision, kCreated, kVersion, kLease };
     return {Bytes(item[kKey].text()),  signed_in(item[kCreated]),  signed_in(item[kRevision]),
             signed_in(item[kVersion]), Bytes(item[kValue].text()), signed_in(item[kLease])};
 }
-inline std::optional<KeyValue> previous_in(std::string_view key, const Value& reply) {
+inline std::optional<KeyValue> previous_in(std::string_view key, const ValueView& reply) {
     if (reply["previous"].empty()) return std::nullopt;
     return key_value_of(key, reply["previous"]);
 }

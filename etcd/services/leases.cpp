@@ -10,14 +10,14 @@ namespace {
 constexpr std::int64_t kTtlMin = 2, kTtlMax = 9'000'000'000;  // These are etcd's bounds.
 constexpr std::int64_t kMsPerSecond = 1'000;
 
-std::int64_t seconds_in(const Value& ms) {
+std::int64_t seconds_in(const ValueView& ms) {
     return signed_in(ms) / kMsPerSecond;
 }
 
 // The native replies about leases have no revision.
 template <class Response>
 void reply_with_current_header(Exchange& exchange, Response response) {
-    exchange.with_status([&exchange, response = std::move(response)](const Value&) mutable {
+    exchange.with_status([&exchange, response = std::move(response)](const ValueView&) mutable {
         response.header = exchange.header();
         exchange.reply(response);
     });
@@ -25,9 +25,9 @@ void reply_with_current_header(Exchange& exchange, Response response) {
 
 using LeaseReport = std::shared_ptr<LeaseTimeToLiveResponse>;
 
-Value::Map lease_request(const LeaseReport& report, Value::Map span) {
-    span.emplace_back("op", "LEASES");
-    span.emplace_back("lease", native_number(report->id));
+NativeRequest lease_request(const LeaseReport& report, NativeRequest span) {
+    span.add("op", "LEASES");
+    span.add("lease", native_number(report->id));
     return span;
 }
 
@@ -36,8 +36,8 @@ void reply_if_readable(Exchange& exchange, const LeaseReport& report, std::size_
     if (checked == report->keys.size())
         return reply_with_current_header(exchange, std::move(*report));
     const Bytes& key = report->keys[checked];
-    exchange.ask(lease_request(report, {{"start", Blob{key}}, {"end", Blob{key + '\0'}}}),
-                 [&exchange, report, checked](const Value&) {
+    exchange.ask(lease_request(report, {{"start", Binary{key}}, {"end", Binary{key + '\0'}}}),
+                 [&exchange, report, checked](const ValueView&) {
                      reply_if_readable(exchange, report, checked + 1);
                  });
 }
@@ -46,26 +46,27 @@ void reply_if_readable(Exchange& exchange, const LeaseReport& report, std::size_
 // of the store, the node reads them, and the user's permission is then checked for each.
 void read_lease(Exchange& exchange, const LeaseReport& report, const std::optional<Bytes>& start,
                 bool as_node = false) {
-    const auto take = [&exchange, report, start, as_node](const Value& reply) {
+    const auto take = [&exchange, report, start, as_node](const ValueView& reply) {
         if (failed_with(reply, "UNAUTHORIZED") && start && !as_node)
-            return exchange.ask(
-                lease_request(report, {}), [&exchange, report, start](const Value& own) {
-                    const bool visible = !own["leases"][0].empty();
-                    read_lease(exchange, report, visible ? start : std::nullopt, visible);
-                });
+            return exchange.ask(lease_request(report, NativeRequest()), [&exchange, report, start](
+                                                                            const ValueView& own) {
+                const bool visible = !own["leases"][0].empty();
+                read_lease(exchange, report, visible ? start : std::nullopt, visible);
+            });
         if (!succeeded(reply)) return exchange.finish(status_of(reply));
-        const Value& lease = reply["leases"][0];
+        const ValueView& lease = reply["leases"][0];
         if (lease.empty())
             return reply_with_current_header(exchange, LeaseTimeToLiveResponse{{}, report->id, -1});
-        for (const Value& key : reply["keys"].list()) report->keys.emplace_back(key.text());
+        for (const ValueView& key : reply["keys"].list()) report->keys.emplace_back(key.text());
         if (reply["more"].is_true())
             return read_lease(exchange, report, report->keys.back() + '\0', as_node);
         report->ttl = seconds_in(lease["left_ms"]);
         report->granted_ttl = seconds_in(lease["ttl_ms"]);
         reply_if_readable(exchange, report, as_node ? 0 : report->keys.size());
     };
-    Value::Map request = lease_request(
-        report, start ? Value::Map{{"start", Blob{*start}}, {"no_end", true}} : Value::Map{});
+    NativeRequest request =
+        lease_request(report, start ? NativeRequest{{"start", Binary{*start}}, {"no_end", true}}
+                                    : NativeRequest());
     as_node ? exchange.ask_as_node(std::move(request), take)
             : exchange.try_to(std::move(request), take);
 }
@@ -79,8 +80,8 @@ struct ListedLease {
 void list_leases(Exchange& exchange, const std::shared_ptr<std::vector<ListedLease>>& all) {
     const std::int64_t after = all->empty() ? 0 : all->back().lease.id;
     exchange.ask({{"op", "LEASES"}, {"all_ids", true}, {"after", native_number(after)}},
-                 [&exchange, all](const Value& reply) {
-                     for (const Value& lease : reply["leases"].list())
+                 [&exchange, all](const ValueView& reply) {
+                     for (const ValueView& lease : reply["leases"].list())
                          all->push_back({lease["left_ms"].number(), {signed_in(lease["lease"])}});
                      if (reply["more"].is_true()) return list_leases(exchange, all);
                      std::ranges::stable_sort(*all, {}, &ListedLease::left_ms);
@@ -97,14 +98,15 @@ public:
     void renew(const LeaseId& lease) {
         const std::uint64_t number = answered_ + renewals_.size();
         renewals_.push_back({lease.id});
-        exchange_.ask({{"op", "RENEW"}, {"leases", Value::List{native_number(lease.id)}}},
-                      [this, number](const Value& reply) {
-                          const std::int64_t ttl = seconds_in(reply["leases"][0]["ttl_ms"]);
-                          exchange_.with_status([this, number, ttl](const Value&) {
-                              renewals_.at(number - answered_).ttl = ttl;
-                              answer();
-                          });
-                      });
+        NativeRequest renewal{{"op", "RENEW"}};
+        renewal.fields().add_list("leases").add(native_number(lease.id));
+        exchange_.ask(std::move(renewal), [this, number](const ValueView& reply) {
+            const std::int64_t ttl = seconds_in(reply["leases"][0]["ttl_ms"]);
+            exchange_.with_status([this, number, ttl](const ValueView&) {
+                renewals_.at(number - answered_).ttl = ttl;
+                answer();
+            });
+        });
     }
     void end() {
         ended_ = true;
@@ -136,9 +138,9 @@ void serve_grant(Exchange& exchange, const LeaseGrantRequest& grant) {
     if (grant.ttl > kTtlMax)
         return exchange.finish(etcd_error(Code::out_of_range, "too large lease TTL"));
     const std::int64_t ttl = std::max(grant.ttl, kTtlMin);
-    Value::Map request{{"op", "LEASE"}, {"ttl_ms", native_number(ttl * kMsPerSecond)}};
-    if (grant.id != 0) request.emplace_back("lease_id", native_number(grant.id));
-    exchange.try_to(std::move(request), [&exchange, ttl](const Value& reply) {
+    NativeRequest request{{"op", "LEASE"}, {"ttl_ms", native_number(ttl * kMsPerSecond)}};
+    if (grant.id != 0) request.add("lease_id", native_number(grant.id));
+    exchange.try_to(std::move(request), [&exchange, ttl](const ValueView& reply) {
         if (failed_with(reply, "CONDITION_FAILED"))
             return exchange.finish(etcd_error(Code::failed_precondition, "lease already exists"));
         if (!succeeded(reply)) return exchange.finish(status_of(reply));
@@ -149,7 +151,7 @@ void serve_grant(Exchange& exchange, const LeaseGrantRequest& grant) {
 void serve_revoke(Exchange& exchange, const LeaseId& lease) {
     if (lease.id == 0) return exchange.finish(lease_not_found());
     exchange.ask({{"op", "REVOKE"}, {"lease", native_number(lease.id)}},
-                 [&exchange](const Value& reply) {
+                 [&exchange](const ValueView& reply) {
                      exchange.reply(HeaderResponse{exchange.header(reply["revision"].number())});
                  });
 }

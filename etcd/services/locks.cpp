@@ -41,10 +41,10 @@ TxnRequest if_created_at(const Bytes& key, std::int64_t revision) {
 
 // Calls `then` with the revision of the first matching change after `after`, or with 0 if the
 // caller must read the keys again.
-void await_change(Exchange& exchange, Value::Map watch, std::int64_t after,
+void await_change(Exchange& exchange, NativeRequest watch, std::int64_t after,
                   const std::function<void(std::int64_t revision)>& then) {
-    watch.emplace_back("from", native_number(after + 1));
-    exchange.watch(std::move(watch), [&exchange, then](const Value& message) {
+    watch.add("from", native_number(after + 1));
+    exchange.watch(std::move(watch), [&exchange, then](const ValueView& message) {
         if (failed_with(message, "COMPACTED")) return then(0);
         // The read shows whether the user has really lost access, or only has a new key.
         if (is_throttled(message) || lost_its_key(message))
@@ -67,7 +67,7 @@ void await_turn(Exchange& exchange, const LeaderKey& own, const OnHeld& then) {
             found.kvs[0].create_revision != own.rev)
             return exchange.finish({Code::unknown, "mutex: session is expired"});
         if (found.kvs.size() == 1) return then(own, found.header);
-        await_change(exchange, {{"key", Blob{found.kvs[1].key}}, {"only", "delete"}},
+        await_change(exchange, {{"key", Binary{found.kvs[1].key}}, {"only", "delete"}},
                      found.header.revision,
                      [&exchange, own, then](std::int64_t) { await_turn(exchange, own, then); });
     });
@@ -95,7 +95,7 @@ private:
 
     void withdraw_if_due() {
         if (!failed_ || created_ == 0) return;
-        const auto retry = [self = shared_from_this()](const Value& reply) {
+        const auto retry = [self = shared_from_this()](const ValueView& reply) {
             const bool may_pass_later =
                 !succeeded(reply) &&
                 (is_throttled(reply) || status_of(reply).code == Code::unavailable);
@@ -104,7 +104,7 @@ private:
                                          [self] { self->withdraw_if_due(); });
         };
         translator_.native().send(
-            route_, {{"op", "DELETE"}, {"key", Blob{key_}}, {"if_revision", created_}}, retry);
+            route_, {{"op", "DELETE"}, {"key", Binary{key_}}, {"if_revision", created_}}, retry);
     }
 
     Translator& translator_;
@@ -117,7 +117,7 @@ private:
 
 void contend(Exchange& exchange, CampaignRequest contender, const OnHeld& then) {
     if (contender.lease == 0) {
-        const auto with_lease = [&exchange, contender, then](const Value& reply) {
+        const auto with_lease = [&exchange, contender, then](const ValueView& reply) {
             contend(exchange, {contender.name, signed_in(reply["lease"]), contender.value}, then);
         };
         return exchange.ask({{"op", "LEASE"}, {"ttl_ms", kDefaultLeaseMs}}, with_lease);
@@ -128,14 +128,13 @@ void contend(Exchange& exchange, CampaignRequest contender, const OnHeld& then) 
     exchange.on_failure = [withdrawal] { withdrawal->call_failed(); };
 
     // A contender that exists keeps its place, because a Put does not change the create revision.
-    Value::Map put =
-        step_of(PutRequest{own.key, std::move(contender.value), own.lease, /*prev_kv=*/true});
-    put.emplace_back("with_version", true);
-    const auto note_creation = [withdrawal, key = own.key](const Value& reply) {
+    NativeRequest put =
+        request_of(PutRequest{own.key, std::move(contender.value), own.lease, /*prev_kv=*/true});
+    const auto note_creation = [withdrawal, key = own.key](const ValueView& reply) {
         if (succeeded(reply) && !previous_in(key, reply))
             withdrawal->key_created(reply["revision"].number());
     };
-    const auto wait = [&exchange, own, then](const Value& reply) {
+    const auto wait = [&exchange, own, then](const ValueView& reply) {
         const std::optional<KeyValue> previous = previous_in(own.key, reply);
         LeaderKey placed = own;
         placed.rev = previous ? previous->create_revision : signed_in(reply["revision"]);
@@ -153,7 +152,7 @@ void observe(Exchange& exchange, const Bytes& name, std::int64_t revision, std::
         const std::int64_t current = found.kvs.empty() ? 0 : found.kvs[0].mod_revision;
         if (current != 0 && current != reported)
             exchange.send(LeaderResponse{found.header, found.kvs[0]});
-        await_change(exchange, {{"prefix", Blob{oldest.key}}},
+        await_change(exchange, {{"prefix", Binary{oldest.key}}},
                      revision > 0 ? revision : found.header.revision,
                      [&exchange, name, current](std::int64_t next) {
                          observe(exchange, name, next, current);
@@ -176,9 +175,10 @@ void serve_lock(Exchange& exchange, const LockRequest& lock) {
 
 void serve_unlock(Exchange& exchange, const UnlockRequest& unlock) {
     if (unlock.key.empty()) return exchange.finish(key_not_provided());
-    exchange.ask({{"op", "DELETE"}, {"key", Blob{unlock.key}}}, [&exchange](const Value& reply) {
-        exchange.reply(HeaderResponse{exchange.header(reply["revision"].number())});
-    });
+    exchange.ask({{"op", "DELETE"}, {"key", Binary{unlock.key}}},
+                 [&exchange](const ValueView& reply) {
+                     exchange.reply(HeaderResponse{exchange.header(reply["revision"].number())});
+                 });
 }
 
 void serve_campaign(Exchange& exchange, const CampaignRequest& campaign) {

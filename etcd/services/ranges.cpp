@@ -30,14 +30,14 @@ public:
 
 private:
     // The first reply fixes the revision. This node has it from then on, so no leader is needed.
-    void ask(Value::Map request, const CountCache::Range& keys,
-             void (RangeRead::*handler)(const Value&)) {
-        add_keys(request, keys.key, keys.range_end);
-        request.emplace_back("with_version", true);
-        if (rest_.revision > 0) request.emplace_back("at", native_number(rest_.revision));
-        if (request_.serializable || newest_ > 0) request.emplace_back("consistency", "local");
+    void ask(NativeRequest request, const CountCache::Range& keys,
+             void (RangeRead::*handler)(const ValueView&)) {
+        add_keys(request.fields(), keys.key, keys.range_end);
+        request.add("with_version", true);
+        if (rest_.revision > 0) request.add("at", native_number(rest_.revision));
+        if (request_.serializable || newest_ > 0) request.add("consistency", "local");
         exchange_.try_to(std::move(request),
-                         [self = shared_from_this(), handler](const Value& reply) {
+                         [self = shared_from_this(), handler](const ValueView& reply) {
                              if (!succeeded(reply)) return self->on_failure(reply);
                              if (self->newest_ == 0) self->newest_ = reply["applied"].number();
                              self->rest_.revision = signed_in(reply["at"]);
@@ -45,12 +45,12 @@ private:
                          });
     }
 
-    void on_failure(const Value& failure) {
+    void on_failure(const ValueView& failure) {
         if (hooks_.on_compacted && failed_with(failure, "COMPACTED")) return hooks_.on_compacted();
         exchange_.finish(status_of(failure));
     }
 
-    void on_key(const Value& reply) {
+    void on_key(const ValueView& reply) {
         if (reply["found"].is_true()) selection_.add(key_value_of(request_.key, reply));
         if (keep_keys(/*complete=*/true)) finish(0);
     }
@@ -67,9 +67,9 @@ private:
             rest_, &RangeRead::on_page);
     }
 
-    void on_page(const Value& page) {
-        const Value::List& items = page["items"].list();
-        for (const Value& item : items) selection_.add(key_value_of(item));
+    void on_page(const ValueView& page) {
+        const std::span<const ValueView> items = page["items"].list();
+        for (const ValueView& item : items) selection_.add(key_value_of(item));
         if (!keep_keys(!page["more"].is_true())) return;
         if (!page["more"].is_true()) return finish(0);
         const Bytes last(items.back()[0].text());
@@ -123,8 +123,8 @@ private:
         ask({{"op", "COUNT"}}, {rest_.revision, known->range.key, request_.key},
             &RangeRead::on_count_before);
     }
-    void on_count(const Value& reply) { finish(signed_in(reply["count"])); }
-    void on_count_before(const Value& reply) {
+    void on_count(const ValueView& reply) { finish(signed_in(reply["count"])); }
+    void on_count_before(const ValueView& reply) {
         finish(known_ - signed_in(reply["count"]) - selection_.count());
     }
 

@@ -145,13 +145,11 @@ private:
 
     void probe() {
         const Keys keys = std::move(unread_.extract(unread_.begin()).value());
-        Value::Map request{{"op", keys.second.empty() ? "GET" : "SCAN"}, {"with_version", true}};
-        add_keys(request, keys.first, keys.second);
-        if (!keys.second.empty())
-            request.insert(request.end(), {{"limit", native_number(1)}, {"keys_only", true}});
-        if (revision_ > 0 || serializable_.value_or(false))
-            request.emplace_back("consistency", "local");
-        exchange_.ask(std::move(request), [self = shared_from_this()](const Value& reply) {
+        NativeRequest request{{"op", keys.second.empty() ? "GET" : "SCAN"}, {"with_version", true}};
+        add_keys(request.fields(), keys.first, keys.second);
+        if (!keys.second.empty()) request.add({{"limit", native_number(1)}, {"keys_only", true}});
+        if (revision_ > 0 || serializable_.value_or(false)) request.add("consistency", "local");
+        exchange_.ask(std::move(request), [self = shared_from_this()](const ValueView& reply) {
             if (self->revision_ == 0) self->revision_ = signed_in(reply["applied"]);
             self->proceed();
         });

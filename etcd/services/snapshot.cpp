@@ -39,7 +39,7 @@ public:
 
     // Only root may list the users, so this request also authorizes the call.
     void start() {
-        exchange_.ask({{"op", "KEYS"}}, [self = shared_from_this()](const Value&) {
+        exchange_.ask({{"op", "KEYS"}}, [self = shared_from_this()](const ValueView&) {
             self->choose_revision(self->exchange_.translator().view().leaderless_for().has_value());
         });
     }
@@ -58,12 +58,12 @@ private:
     static constexpr Duration kStallMax = std::chrono::minutes(10);
 
     using Step = void (SnapshotStream::*)();
-    using Handler = void (SnapshotStream::*)(const Value&);
+    using Handler = void (SnapshotStream::*)(const ValueView&);
 
     // A scan of all keys that returns one of them, and thereby pins the others.
-    static Value::Map pinning_scan() {
+    static NativeRequest pinning_scan() {
         return {{"op", "SCAN"},
-                {"prefix", Blob{}},
+                {"prefix", Binary{}},
                 {"limit", std::uint64_t{1}},
                 {"keys_only", true},
                 {"with_version", true}};
@@ -71,10 +71,10 @@ private:
 
     // Without a leader, the node's own revision is chosen.
     void choose_revision(bool local) {
-        Value::Map request = pinning_scan();
-        if (local) request.emplace_back("consistency", "local");
+        NativeRequest request = pinning_scan();
+        if (local) request.add("consistency", "local");
         exchange_.try_to(std::move(request), [self = shared_from_this(),
-                                              local](const Value& reply) {
+                                              local](const ValueView& reply) {
             if (succeeded(reply)) return self->on_revision(reply["at"].number());
             const bool no_quorum = failed_with(reply, "NO_LEADER") || failed_with(reply, "TIMEOUT");
             if (no_quorum && !local) return self->choose_revision(/*local=*/true);
@@ -85,7 +85,7 @@ private:
     void on_revision(std::uint64_t revision) {
         revision_ = revision;
         pin_later();
-        exchange_.ask({{"op", "KEYS"}}, [self = shared_from_this()](const Value& reply) {
+        exchange_.ask({{"op", "KEYS"}}, [self = shared_from_this()](const ValueView& reply) {
             self->auth_ = database::records_of(accounts_in(reply));
             self->ask_leases();
         });
@@ -101,16 +101,16 @@ private:
         if (exchange_.translator().now() - stepped_at_ > kStallMax)
             return exchange_.finish(
                 own_error(Code::deadline_exceeded, "the snapshot has stalled for ten minutes"));
-        Value::Map request = pinning_scan();
-        request.insert(request.end(), {{"at", revision_}, {"consistency", "local"}});
-        exchange_.try_to(std::move(request), [](const Value&) {});
+        NativeRequest request = pinning_scan();
+        request.add({{"at", revision_}, {"consistency", "local"}});
+        exchange_.try_to(std::move(request), [](const ValueView&) {});
         pin_later();
     }
 
-    void ask(Value::Map request, std::uint64_t limit, Handler handler) {
-        request.insert(request.end(), {{"limit", limit}, {"consistency", "local"}});
+    void ask(NativeRequest request, std::uint64_t limit, Handler handler) {
+        request.add({{"limit", limit}, {"consistency", "local"}});
         exchange_.try_to(
-            std::move(request), [self = shared_from_this(), handler](const Value& reply) {
+            std::move(request), [self = shared_from_this(), handler](const ValueView& reply) {
                 if (succeeded(reply)) return (*self.*handler)(reply);
                 self->exchange_.finish(
                     failed_with(reply, "COMPACTED")
@@ -145,9 +145,9 @@ private:
         ask({{"op", "LEASES"}, {"all_ids", true}, {"after", after}}, kPageItems,
             &SnapshotStream::on_leases);
     }
-    void on_leases(const Value& reply) {
+    void on_leases(const ValueView& reply) {
         constexpr std::int64_t kMsPerSecond = 1'000;
-        for (const Value& lease : reply["leases"].list())
+        for (const ValueView& lease : reply["leases"].list())
             leases_.emplace(lease["lease"].number(),
                             (signed_in(lease["ttl_ms"]) + kMsPerSecond - 1) / kMsPerSecond);
         if (!charge_leases()) return;
@@ -173,7 +173,7 @@ private:
 
     void ask_keys() {
         ask({{"op", "SCAN"},
-             {"start", Blob{next_key_}},
+             {"start", Binary{next_key_}},
              {"no_end", true},
              {"at", revision_},
              {"with_version", true}},
@@ -181,10 +181,10 @@ private:
     }
     // The leases were listed after the revision. A key whose lease had ended by then gets a lease
     // that expires at once, because etcd would otherwise keep the key for ever.
-    void on_keys(const Value& page) {
-        const Value::List& items = page["items"].list();
+    void on_keys(const ValueView& page) {
+        const std::span<const ValueView> items = page["items"].list();
         std::uint64_t bytes = 1;
-        for (const Value& item : items) {
+        for (const ValueView& item : items) {
             const KeyValue key = key_value_of(item);
             bytes += key.key.size() + key.value.size();
             if (key.lease != 0)

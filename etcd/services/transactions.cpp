@@ -11,18 +11,17 @@
 namespace raftbus::etcd {
 namespace {
 
-Value condition_of(const Compare& compare) {
+void append_condition(ListWriter conditions, const Compare& compare) {
     // These names are in the order of CompareTarget and CompareResult.
     constexpr std::string_view kTargets[] = {"version", "created", "revision", "value", "lease"};
     constexpr std::string_view kRelations[] = {"=", ">", "<", "!="};
-    const Value operands[] = {compare.version, compare.create_revision, compare.mod_revision,
-                              Blob{compare.value}, native_number(compare.lease)};
+    const Scalar operands[] = {compare.version, compare.create_revision, compare.mod_revision,
+                               Binary{compare.value}, native_number(compare.lease)};
     const auto target = static_cast<std::size_t>(compare.target);
-    Value::Map condition{{"compare", kTargets[target]},
-                         {"is", kRelations[static_cast<std::size_t>(compare.result)]},
-                         {"to", operands[target]}};
-    add_keys(condition, compare.key, compare.range_end);
-    return condition;
+    add_keys(conditions.add_map({{"compare", kTargets[target]},
+                                 {"is", kRelations[static_cast<std::size_t>(compare.result)]},
+                                 {"to", operands[target]}}),
+             compare.key, compare.range_end);
 }
 
 // Such a Range takes two steps: a SCAN up to the limit, and a COUNT.
@@ -31,11 +30,10 @@ bool stops_at_limit(const RangeRequest& range) {
            Selection(range).follows_keys();
 }
 
-void append_read_steps(Value::List& steps, const RangeRequest& range) {
+void append_read_steps(ListWriter steps, const RangeRequest& range) {
     const Selection selection(range);
-    const auto append = [&](Value::Map step) {
-        add_keys(step, range.key, range.range_end);
-        steps.emplace_back(std::move(step));
+    const auto append = [&](NativeFields step) {
+        add_keys(steps.add_map(step), range.key, range.range_end);
     };
     if (range.range_end.empty()) return append({{"op", "GET"}});
     if (range.count_only) return append({{"op", "COUNT"}});
@@ -48,15 +46,15 @@ void append_read_steps(Value::List& steps, const RangeRequest& range) {
     append({{"op", "COUNT"}});
 }
 
-const Value& take_first(std::span<const Value>& results) {
+const ValueView& take_first(std::span<const ValueView>& results) {
     return std::exchange(results, results.subspan(1)).front();
 }
 
-RangeResponse take_response(std::span<const Value>& results, const RangeRequest& range) {
-    const Value& result = take_first(results);
+RangeResponse take_response(std::span<const ValueView>& results, const RangeRequest& range) {
+    const ValueView& result = take_first(results);
     Selection selection(range);
     if (result["found"].is_true()) selection.add(key_value_of(range.key, result));
-    for (const Value& item : result["items"].list()) selection.add(key_value_of(item));
+    for (const ValueView& item : result["items"].list()) selection.add(key_value_of(item));
     RangeResponse response = selection.finish();
     response.count += signed_in(result["count"]);
     if (stops_at_limit(range)) {
@@ -74,45 +72,42 @@ public:
           txn_(std::move(txn)),
           then_(std::move(then)),
           memory_(exchange.translator().budget()),
-          native_(native_of(txn_)) {}
+          native_(protobuf::encoded_size(txn_)) {
+        write_txn(native_.fields(), txn_);
+    }
 
     // Reads the ranges of the past one after the other, and then sends the TXN.
     void proceed() {
         if (!unread_.empty())
             return read_range(exchange_, *unread_.back(),
                               std::bind_front(&TxnRun::on_past, shared_from_this()));
-        native_.emplace_back("with_version", true);
-        exchange_.ask(std::move(native_), [self = shared_from_this()](const Value& reply) {
+        native_.add("with_version", true);
+        exchange_.ask(std::move(native_), [self = shared_from_this()](const ValueView& reply) {
             self->header_ = self->exchange_.header(reply["revision"].number());
             self->then_(self->response_to(self->txn_, reply));
         });
     }
 
 private:
-    Value::Map native_of(const TxnRequest& txn) {
-        Value::List conditions;
-        for (const Compare& compare : txn.compare) conditions.push_back(condition_of(compare));
-        Value::Map native;
-        native.emplace_back("op", "TXN");
-        native.emplace_back("if", std::move(conditions));
-        native.emplace_back("then", steps_of(txn.success));
-        native.emplace_back("else", steps_of(txn.failure));
-        return native;
+    void write_txn(FieldWriter native, const TxnRequest& txn) {
+        native.add("op", "TXN");
+        const ListWriter conditions = native.add_list("if");
+        for (const Compare& compare : txn.compare) append_condition(conditions, compare);
+        write_steps(native.add_list("then"), txn.success);
+        write_steps(native.add_list("else"), txn.failure);
     }
 
-    Value::List steps_of(const std::vector<RequestOp>& branch) {
-        Value::List steps;
+    void write_steps(ListWriter steps, const std::vector<RequestOp>& branch) {
         for (const RequestOp& op : branch) {
-            if (op.request_put) steps.emplace_back(step_of(*op.request_put));
+            if (op.request_put) write_step(steps.add_map(), *op.request_put);
             if (op.request_delete_range) append_steps(steps, *op.request_delete_range);
-            if (op.request_txn) steps.emplace_back(native_of(*op.request_txn));
+            if (op.request_txn) write_txn(steps.add_map(), *op.request_txn);
             if (!op.request_range) continue;
             if (op.request_range->revision > 0)
                 unread_.push_back(op.request_range.get());
             else
                 append_read_steps(steps, *op.request_range);
         }
-        return steps;
     }
 
     void on_past(RangeResponse response) {
@@ -127,15 +122,15 @@ private:
         proceed();
     }
 
-    TxnResponse response_to(const TxnRequest& txn, const Value& reply) {
+    TxnResponse response_to(const TxnRequest& txn, const ValueView& reply) {
         TxnResponse response{header_, reply["succeeded"].is_true(), {}};
-        std::span<const Value> results = reply["results"].list();
+        std::span<const ValueView> results = reply["results"].list();
         for (const RequestOp& op : response.succeeded ? txn.success : txn.failure)
             response.responses.push_back(take_result(op, results));
         return response;
     }
 
-    ResponseOp take_result(const RequestOp& op, std::span<const Value>& results) {
+    ResponseOp take_result(const RequestOp& op, std::span<const ValueView>& results) {
         if (op.request_put) {
             note_write();
             return {.response_put = boxed(
@@ -174,7 +169,7 @@ private:
     std::vector<const RangeRequest*> unread_;  // The ranges of the past that are not read yet.
     std::map<const RangeRequest*, RangeResponse> past_;
     Charge memory_;  // The memory of past_.
-    Value::Map native_;
+    NativeRequest native_;
     ResponseHeader header_;
     // The headers of the results so far, while no step has changed a key.
     std::optional<std::vector<ResponseHeader*>> before_writes_{std::in_place};

@@ -98,17 +98,17 @@ private:
     void subscribe(std::int64_t id, std::int64_t from) {
         Watcher& watcher = watchers_.at(id);
         const WatchCreateRequest& request = watcher.request;
-        Value::Map watch{{"with_version", true}, {"prev", request.prev_kv}};
-        add_keys(watch, request.key, request.range_end);
-        if (from > 0) watch.emplace_back("from", native_number(from));
-        if (watcher.partial_revision > 0) watch.emplace_back("from_part", watcher.parts);
+        NativeRequest watch{{"with_version", true}, {"prev", request.prev_kv}};
+        add_keys(watch.fields(), request.key, request.range_end);
+        if (from > 0) watch.add("from", native_number(from));
+        if (watcher.partial_revision > 0) watch.add("from_part", watcher.parts);
         watcher.begun = false;
         ++subscriptions_;
-        if (request.progress_notify) watch.emplace_back("progress_ms", kProgressNotifyMs);
+        if (request.progress_notify) watch.add("progress_ms", kProgressNotifyMs);
         if (watcher.filters(FilterType::no_put))
-            watch.emplace_back("only", "delete");
+            watch.add("only", "delete");
         else if (watcher.filters(FilterType::no_delete))
-            watch.emplace_back("only", "set");
+            watch.add("only", "set");
         watcher.native_id =
             exchange_.watch(std::move(watch), std::bind_front(&WatchStream::on_message, this, id));
     }
@@ -141,7 +141,7 @@ private:
 
     // ---- messages of the gateway
 
-    void on_message(std::int64_t id, const Value& message) {
+    void on_message(std::int64_t id, const ValueView& message) {
         if (succeeded(message) && !message["event"].empty()) return on_event(id, message);
         if (!succeeded(message)) {
             on_failure(id, message);
@@ -160,7 +160,7 @@ private:
         serve_queue();
     }
 
-    void on_event(std::int64_t id, const Value& event) {
+    void on_event(std::int64_t id, const ValueView& event) {
         Watcher& watcher = watchers_.at(id);
         const Budget& budget = exchange_.translator().budget();
         if (watcher.partial_revision == 0 && budget.used(Pool::events) >= 2 * budget.share())
@@ -200,7 +200,7 @@ private:
         });
     }
 
-    void on_failure(std::int64_t id, const Value& failure) {
+    void on_failure(std::int64_t id, const ValueView& failure) {
         // A watch from a future revision begins now, and its early events are dropped.
         if (creating_ == id && failed_with(failure, "BAD_REVISION"))
             return subscribe(id, signed_in(failure["revision"]) + 1);
@@ -260,7 +260,7 @@ private:
         const bool all_begun =
             std::ranges::all_of(watchers_, [](const auto& entry) { return entry.second.begun; });
         exchange_.ask_progress(
-            [this, subscriptions = subscriptions_, all_begun](const Value& reply) {
+            [this, subscriptions = subscriptions_, all_begun](const ValueView& reply) {
                 // The answer says nothing about a watch that began after the question.
                 if (reply["revision"].empty() || subscriptions != subscriptions_ || !all_begun) {
                     progress_wanted_ = true;

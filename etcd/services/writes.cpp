@@ -11,6 +11,12 @@ bool needs_scan(const DeleteRangeRequest& erase) {
     return erase.prev_kv && !erase.range_end.empty();
 }
 
+void write_deletion(FieldWriter step, const DeleteRangeRequest& erase) {
+    step.add("op", "DELETE");
+    add_keys(step, erase.key, erase.range_end);
+    if (erase.prev_kv && !needs_scan(erase)) step.add("prev", true);
+}
+
 }  // namespace
 
 std::optional<RpcStatus> fault_in(const PutRequest& put) {
@@ -26,43 +32,38 @@ std::optional<RpcStatus> fault_in(const DeleteRangeRequest& erase) {
     return erase.key.empty() ? std::optional(key_not_provided()) : std::nullopt;
 }
 
-Value::Map step_of(const PutRequest& put) {
-    constexpr std::size_t kUsualFields = 8;
-    Value::Map set;
-    set.reserve(kUsualFields);
-    set.emplace_back("op", "SET");
-    set.emplace_back("key", Blob{put.key});
-    if (put.ignore_value)
-        set.emplace_back("keep_value", true);
-    else
-        set.emplace_back("value", Blob{put.value});
-    if (put.ignore_lease) set.insert(set.end(), {{"keep_ttl", true}, {"existing", true}});
-    if (put.lease != 0) set.emplace_back("lease", native_number(put.lease));
-    if (put.prev_kv) set.emplace_back("prev", true);
+void write_step(FieldWriter step, const PutRequest& put) {
+    step.add({{"op", "SET"},
+              {"key", Binary{put.key}},
+              put.ignore_value ? NativeField{"keep_value", true}
+                               : NativeField{"value", Binary{put.value}}});
+    if (put.ignore_lease) step.add({{"keep_ttl", true}, {"existing", true}});
+    if (put.lease != 0) step.add("lease", native_number(put.lease));
+    if (put.prev_kv) step.add("prev", true);
+}
+
+NativeRequest request_of(const PutRequest& put) {
+    NativeRequest set(put.key.size() + put.value.size());
+    write_step(set.fields(), put);
+    set.add("with_version", true);
     return set;
 }
 
-void append_steps(Value::List& steps, const DeleteRangeRequest& erase) {
-    if (needs_scan(erase)) {
-        Value::Map scan{{"op", "SCAN"}, {"whole", true}};
-        add_keys(scan, erase.key, erase.range_end);
-        steps.emplace_back(std::move(scan));
-    }
-    Value::Map step{{"op", "DELETE"}};
-    add_keys(step, erase.key, erase.range_end);
-    if (erase.prev_kv && !needs_scan(erase)) step.emplace_back("prev", true);
-    steps.emplace_back(std::move(step));
+void append_steps(ListWriter steps, const DeleteRangeRequest& erase) {
+    if (needs_scan(erase))
+        add_keys(steps.add_map({{"op", "SCAN"}, {"whole", true}}), erase.key, erase.range_end);
+    write_deletion(steps.add_map(), erase);
 }
 
-DeleteRangeResponse take_response(std::span<const Value>& results,
+DeleteRangeResponse take_response(std::span<const ValueView>& results,
                                   const DeleteRangeRequest& erase) {
     DeleteRangeResponse response;
     if (needs_scan(erase)) {
-        for (const Value& item : results.front()["items"].list())
+        for (const ValueView& item : results.front()["items"].list())
             response.prev_kvs.push_back(key_value_of(item));
         results = results.subspan(1);
     }
-    const Value& result = results.front();
+    const ValueView& result = results.front();
     results = results.subspan(1);
     response.deleted = result["found"].is_true() ? 1 : signed_in(result["deleted"]);
     if (auto previous = previous_in(erase.key, result))
@@ -72,24 +73,25 @@ DeleteRangeResponse take_response(std::span<const Value>& results,
 
 void serve_put(Exchange& exchange, const PutRequest& put) {
     if (const auto fault = fault_in(put)) return exchange.finish(*fault);
-    Value::Map set = step_of(put);
-    set.emplace_back("with_version", true);
-    exchange.ask(std::move(set), [&exchange, key = put.prev_kv ? put.key : ""](const Value& reply) {
-        exchange.reply(
-            PutResponse{exchange.header(reply["revision"].number()), previous_in(key, reply)});
-    });
+    exchange.ask(
+        request_of(put), [&exchange, key = put.prev_kv ? put.key : ""](const ValueView& reply) {
+            exchange.reply(
+                PutResponse{exchange.header(reply["revision"].number()), previous_in(key, reply)});
+        });
 }
 
 // A DELETE on its own may be a long deletion, which other requests can pass.
 void serve_delete_range(Exchange& exchange, const DeleteRangeRequest& erase) {
     if (const auto fault = fault_in(erase)) return exchange.finish(*fault);
-    Value::List steps;
-    append_steps(steps, erase);
-    Value::Map request = needs_scan(erase) ? Value::Map{{"op", "TXN"}, {"then", steps}}
-                                           : std::get<Value::Map>(steps.front().data);
-    request.emplace_back("with_version", true);
-    exchange.ask(std::move(request), [&exchange, erase](const Value& reply) {
-        std::span<const Value> results(&reply, 1);
+    NativeRequest request{{"with_version", true}};
+    if (needs_scan(erase)) {
+        request.add("op", "TXN");
+        append_steps(request.fields().add_list("then"), erase);
+    } else {
+        write_deletion(request.fields(), erase);
+    }
+    exchange.ask(std::move(request), [&exchange, erase](const ValueView& reply) {
+        std::span<const ValueView> results(&reply, 1);
         if (needs_scan(erase)) results = reply["results"].list();
         DeleteRangeResponse response = take_response(results, erase);
         response.header = exchange.header(reply["revision"].number());
@@ -102,7 +104,7 @@ void serve_compact(Exchange& exchange, const CompactionRequest& compaction) {
     if (compaction.revision >= static_cast<std::int64_t>(kIndexEnd))
         return exchange.finish(future_revision());
     exchange.ask({{"op", "COMPACT"}, {"revision", native_number(compaction.revision)}},
-                 [&exchange](const Value& reply) {
+                 [&exchange](const ValueView& reply) {
                      exchange.reply(HeaderResponse{exchange.header(reply["revision"].number())});
                  });
 }

@@ -13,12 +13,14 @@ namespace raftbus::etcd {
 std::optional<RpcStatus> fault_in(const PutRequest& put);
 std::optional<RpcStatus> fault_in(const DeleteRangeRequest& erase);
 
-Value::Map step_of(const PutRequest& put);
+void write_step(FieldWriter step, const PutRequest& put);
+NativeRequest request_of(const PutRequest& put);
 // The previous keys of a range need a SCAN in front of the DELETE.
-void append_steps(Value::List& steps, const DeleteRangeRequest& erase);
+void append_steps(ListWriter steps, const DeleteRangeRequest& erase);
 
 // Takes the results of those steps from the front of `results`. The response has no header yet.
-DeleteRangeResponse take_response(std::span<const Value>& results, const DeleteRangeRequest& erase);
+DeleteRangeResponse take_response(std::span<const ValueView>& results,
+                                  const DeleteRangeRequest& erase);
 
 void serve_put(Exchange& exchange, const PutRequest& put);
 void serve_delete_range(Exchange& exchange, const DeleteRangeRequest& erase);

@@ -29,7 +29,7 @@ void AutoCompaction::look_later() {
     });
 }
 
-void AutoCompaction::on_status(const Value& status) {
+void AutoCompaction::on_status(const ValueView& status) {
     if (translator_.phase() == Translator::Phase::stopping) return;
     look_later();
     if (!succeeded(status)) return;
@@ -39,7 +39,7 @@ void AutoCompaction::on_status(const Value& status) {
         translator_.now() < compact_at_)
         return;
     translator_.native().send(
-        {}, {{"op", "COMPACT"}, {"revision", revision}}, [this, revision](const Value& reply) {
+        {}, {{"op", "COMPACT"}, {"revision", revision}}, [this, revision](const ValueView& reply) {
             if (!succeeded(reply) && !failed_with(reply, "COMPACTED")) return;
             floor_ = std::max(floor_, revision);
             compact_at_ = translator_.now() + std::min(retention_.time, kCompactEveryMax);

@@ -30,7 +30,7 @@ private:
     };
 
     void look_later();
-    void on_status(const Value& status);
+    void on_status(const ValueView& status);
     std::uint64_t expired_revision(std::uint64_t applied);
 
     Translator& translator_;

@@ -161,7 +161,7 @@ void Exchange::close(Code code) {
 }
 
 OnReply Exchange::while_open(OnReply on_reply) {
-    return [self = weak_from_this(), on_reply = std::move(on_reply)](const Value& reply) {
+    return [self = weak_from_this(), on_reply = std::move(on_reply)](const ValueView& reply) {
         const auto exchange = self.lock();
         if (!exchange || !exchange->open()) return;
         exchange->admitted_ = exchange->admitted_ || succeeded(reply);
@@ -169,8 +169,8 @@ OnReply Exchange::while_open(OnReply on_reply) {
     };
 }
 
-void Exchange::ask(Value::Map request, OnReply on_success, OnReply on_any_reply) {
-    auto on_reply = [this, on_success = std::move(on_success)](const Value& reply) {
+void Exchange::ask(NativeRequest request, OnReply on_success, OnReply on_any_reply) {
+    auto on_reply = [this, on_success = std::move(on_success)](const ValueView& reply) {
         succeeded(reply) ? on_success(reply) : fail(reply);
     };
     try_to(std::move(request), std::move(on_reply), std::move(on_any_reply));
@@ -179,18 +179,18 @@ void Exchange::ask(Value::Map request, OnReply on_success, OnReply on_any_reply)
 // The lack of a leader may mean that the node was removed a moment ago. etcd's client repeats a
 // write on another node only if the call is refused, so a call without any effect waits for that
 // news.
-void Exchange::fail(const Value& reply) {
+void Exchange::fail(const ValueView& reply) {
     const RpcStatus status = status_of(reply);
     if (admitted_ || call_.method->streams() || !failed_with(reply, "NO_LEADER") ||
         reply["executed"].text() == "unknown")
         return finish(status);
-    translator_.view().with_status(while_open([this, status](const Value&) {
+    translator_.view().with_status(while_open([this, status](const ValueView&) {
         translator_.serves() ? finish(status) : refuse(server_stopped());
     }));
 }
 
 // Each request of a stream is a call of its own for the user's limits.
-void Exchange::try_to(Value::Map request, OnReply on_reply, OnReply on_any_reply) {
+void Exchange::try_to(NativeRequest request, OnReply on_reply, OnReply on_any_reply) {
     if (admitted_ && call_.method->shape != Shape::both_stream)
         persist(std::move(request), std::move(on_reply), std::move(on_any_reply),
                 deadline_.value_or(translator_.now() + kNativeTimeoutMax));
@@ -198,9 +198,10 @@ void Exchange::try_to(Value::Map request, OnReply on_reply, OnReply on_any_reply
         send_native(std::move(request), std::move(on_reply), std::move(on_any_reply));
 }
 
-void Exchange::persist(Value::Map request, OnReply on_reply, OnReply on_any_reply, Moment until) {
+void Exchange::persist(NativeRequest request, OnReply on_reply, OnReply on_any_reply,
+                       Moment until) {
     auto retry = [this, request, on_reply = std::move(on_reply), on_any_reply,
-                  until](const Value& reply) {
+                  until](const ValueView& reply) {
         if (!is_throttled(reply) || translator_.now() >= until) return on_reply(reply);
         supervise();
         run_after(kThrottledRetry, [=, this] { persist(request, on_reply, on_any_reply, until); });
@@ -208,32 +209,32 @@ void Exchange::persist(Value::Map request, OnReply on_reply, OnReply on_any_repl
     send_native(std::move(request), std::move(retry), std::move(on_any_reply));
 }
 
-Value::Map::value_type Exchange::native_timeout(Duration least) const {
+NativeField Exchange::native_timeout(Duration least) const {
     const Duration left = deadline_ ? *deadline_ - translator_.now() : kNativeTimeoutDefault;
     const Duration timeout = std::clamp(left, least, kNativeTimeoutMax);
     return {"timeout_ms", static_cast<std::uint64_t>(timeout / 1ms)};
 }
 
 // A reply that is needed after the end of the call must not end with the call's deadline.
-void Exchange::send_native(Value::Map request, OnReply on_reply, OnReply on_any_reply) {
+void Exchange::send_native(NativeRequest request, OnReply on_reply, OnReply on_any_reply) {
     if (is_overdue()) return finish(deadline_exceeded());
-    request.push_back(native_timeout(on_any_reply ? kNativeTimeoutDefault : Duration(1ms)));
+    request.add({native_timeout(on_any_reply ? kNativeTimeoutDefault : Duration(1ms))});
     on_reply = while_open(std::move(on_reply));
     if (on_any_reply)
         on_reply = [first = std::move(on_any_reply),
-                    second = std::move(on_reply)](const Value& reply) {
+                    second = std::move(on_reply)](const ValueView& reply) {
             first(reply);
             second(reply);
         };
     translator_.native().send(call_.route, std::move(request), std::move(on_reply));
 }
 
-void Exchange::ask_as_node(Value::Map request, OnReply on_reply) {
-    request.push_back(native_timeout(1ms));
+void Exchange::ask_as_node(NativeRequest request, OnReply on_reply) {
+    request.add({native_timeout(1ms)});
     translator_.native().send({}, std::move(request), while_open(std::move(on_reply)));
 }
 
-std::uint64_t Exchange::watch(Value::Map request, OnReply on_message) {
+std::uint64_t Exchange::watch(NativeRequest request, OnReply on_message) {
     NativeClient& native = translator_.native();
     leave_lists();
     supervise();
@@ -241,8 +242,8 @@ std::uint64_t Exchange::watch(Value::Map request, OnReply on_message) {
         watch_route_ = {translator_.new_route(), call_.route.credential, call_.route.socket};
         native.set_flow(*watch_route_, LocalFlow::open);
     }
-    request.emplace_back("op", "WATCH");
-    auto handler = [this, on_message = std::move(on_message)](const Value& message) {
+    request.add("op", "WATCH");
+    auto handler = [this, on_message = std::move(on_message)](const ValueView& message) {
         if (!succeeded(message)) {
             watches_.erase(message["id"].number());
             translator_.native().forget(message["id"].number());
@@ -262,7 +263,7 @@ void Exchange::cancel_watch(std::uint64_t id) {
 
 void Exchange::ask_progress(OnReply on_reply) {
     // The gateway drops the reply if the route is closed first, so it counts as a watch until then.
-    auto handler = [this, on_reply = std::move(on_reply)](const Value& reply) {
+    auto handler = [this, on_reply = std::move(on_reply)](const ValueView& reply) {
         watches_.erase(reply["id"].number());
         on_reply(reply);
     };

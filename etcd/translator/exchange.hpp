@@ -101,12 +101,12 @@ public:
     // request of the call has succeeded, later ones wait for the user's limits instead of failing.
     // `on_any_reply` is called first, and even after the end of the exchange, so it must not refer
     // to the exchange.
-    void ask(Value::Map request, OnReply on_success, OnReply on_any_reply = {});
+    void ask(NativeRequest request, OnReply on_success, OnReply on_any_reply = {});
     // Sends a native request, and passes on a failure too.
-    void try_to(Value::Map request, OnReply on_reply, OnReply on_any_reply = {});
+    void try_to(NativeRequest request, OnReply on_reply, OnReply on_any_reply = {});
     // These two methods ask in the name of the node, so they need no permission. The second one
     // also makes the header current.
-    void ask_as_node(Value::Map request, OnReply on_reply);
+    void ask_as_node(NativeRequest request, OnReply on_reply);
     void with_status(OnReply then) { translator_.view().with_status(while_open(std::move(then))); }
 
     // Returns true if the call may collect a large response, until it sends one or begins a watch.
@@ -123,7 +123,7 @@ public:
     void await_reader(std::function<void()> then);
 
     // Begins a native watch, and returns its id. All watches of an exchange share one route.
-    std::uint64_t watch(Value::Map request, OnReply on_message);
+    std::uint64_t watch(NativeRequest request, OnReply on_message);
     // Does nothing if the watch has failed or was cancelled.
     void cancel_watch(std::uint64_t id);
     // Asks for the revision that all watches have reached. The reply is in line with their events.
@@ -138,10 +138,10 @@ public:
 private:
     void deliver(std::string_view request);
     void supervise();
-    Value::Map::value_type native_timeout(Duration least) const;
-    void persist(Value::Map request, OnReply on_reply, OnReply on_any_reply, Moment until);
-    void send_native(Value::Map request, OnReply on_reply, OnReply on_any_reply);
-    void fail(const Value& reply);
+    NativeField native_timeout(Duration least) const;
+    void persist(NativeRequest request, OnReply on_reply, OnReply on_any_reply, Moment until);
+    void send_native(NativeRequest request, OnReply on_reply, OnReply on_any_reply);
+    void fail(const ValueView& reply);
     void close(Code code);
     OnReply while_open(OnReply on_reply);
 

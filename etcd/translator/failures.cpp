@@ -34,7 +34,7 @@ constexpr auto kAuthErrors = [] {
 
 }  // namespace
 
-RpcStatus status_of(const Value& failure) {
+RpcStatus status_of(const ValueView& failure) {
     const std::string_view error = failure["error"].text(), message = failure["message"].text();
     if (failure["executed"].text() == "unknown")
         return etcd_error(Code::unavailable, "request timed out");
@@ -68,7 +68,7 @@ RpcStatus status_of(Incident::Reason reason) {
     return etcd_error(found->code, found->text);
 }
 
-bool is_throttled(const Value& reply) {
+bool is_throttled(const ValueView& reply) {
     return failed_with(reply, "BUSY") && status_of(reply).code == Code::resource_exhausted;
 }
 

@@ -3,35 +3,35 @@
 #pragma once
 
 #include "etcd/api/rpc_status.hpp"
+#include "etcd/translator/value_view.hpp"
 #include "messages/incident.hpp"
-#include "messages/protocol/value.hpp"
 
 namespace raftbus::etcd {
 
-inline bool succeeded(const Value& reply) {
+inline bool succeeded(const ValueView& reply) {
     return reply["ok"].is_true();
 }
-inline bool failed_with(const Value& reply, std::string_view error) {
+inline bool failed_with(const ValueView& reply, std::string_view error) {
     return reply["error"].text() == error;
 }
 
-inline bool failed_because(const Value& reply, Incident::Reason reason) {
+inline bool failed_because(const ValueView& reply, Incident::Reason reason) {
     return reply["reason"].text() == to_string(reason);
 }
 
 // Returns true if a running watch has ended because the user's key is no longer valid. A
 // certificate stands for the user's current key, so a new watch succeeds if the key was only
 // rotated.
-inline bool lost_its_key(const Value& message) {
+inline bool lost_its_key(const ValueView& message) {
     return failed_with(message, "UNAUTHORIZED") && !message["revision"].empty();
 }
 
 // A write whose outcome is unknown always times out, so that no client takes it for refused.
-RpcStatus status_of(const Value& failure);
+RpcStatus status_of(const ValueView& failure);
 // The reason must be one that concerns users with passwords.
 RpcStatus status_of(Incident::Reason reason);
 // Returns true if a limit on the load has refused the request, so that it may pass later.
-bool is_throttled(const Value& reply);
+bool is_throttled(const ValueView& reply);
 
 inline RpcStatus no_leader() {
     return etcd_error(Code::unavailable, "no leader");

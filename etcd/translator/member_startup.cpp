@@ -18,7 +18,7 @@ constexpr Duration kMemberPatience = 3s, kRetryChangeAfter = 2s;
 // The interval is a tenth of the time since the start, so that a single node is ready at once.
 constexpr Duration kMemberPollMin = 2ms, kMemberPollMax = 200ms;
 
-bool lacks_key_versions(const Value& status) {
+bool lacks_key_versions(const ValueView& status) {
     return setting_in(status, "key-versions")["revision"].number() == 0;
 }
 
@@ -42,7 +42,7 @@ void MemberStartup::poll(Duration delay) {
     });
 }
 
-void MemberStartup::on_status(const Value& status) {
+void MemberStartup::on_status(const ValueView& status) {
     if (translator_.phase() == Translator::Phase::stopping) return;
     if (changing_ == 0 && has_caught_up(status)) {
         std::vector<Change> changes = missing_changes(status);
@@ -61,7 +61,7 @@ void MemberStartup::on_status(const Value& status) {
 }
 
 // An entry that is not applied yet may be an operator's setting, which must not be overwritten.
-bool MemberStartup::has_caught_up(const Value& status) {
+bool MemberStartup::has_caught_up(const ValueView& status) {
     if (status["leader"].number() == 0 || status["cluster_version"].number() < kKnowsMemberLabels)
         return false;
     const std::uint64_t applied = status["applied"].number();
@@ -71,7 +71,7 @@ bool MemberStartup::has_caught_up(const Value& status) {
     return applied >= *log_end_;
 }
 
-std::vector<MemberStartup::Change> MemberStartup::missing_changes(const Value& status) const {
+std::vector<MemberStartup::Change> MemberStartup::missing_changes(const ValueView& status) const {
     std::vector<Change> changes;
     const auto set = [&](std::string_view name, std::uint64_t value) {
         changes.push_back({{{"op", "CONFIG"}, {"name", name}, {"value", value}},
@@ -87,18 +87,18 @@ std::vector<MemberStartup::Change> MemberStartup::missing_changes(const Value& s
 }
 
 // The flag has only the initial peer URLs, so it must not undo a MemberUpdate.
-std::optional<MemberStartup::Change> MemberStartup::announcement(const Value& self) const {
+std::optional<MemberStartup::Change> MemberStartup::announcement(const ValueView& self) const {
     const std::string client_urls = list_of(options_.client_urls);
     if (self.empty() ||
         (self["name"].text() == options_.name && self["client_urls"].text() == client_urls))
         return std::nullopt;
     Change change{{{"op", "UPDATE"},
-                   {"node", self["node"]},
+                   {"node", self["node"].number()},
                    {"name", options_.name},
                    {"client_urls", client_urls}},
                   "publish this member's name and URLs"};
     if (self["peer_urls"].empty() && self["peer"].text() == options_.peer_urls[0].address.text())
-        change.request.emplace_back("peer_urls", list_of(options_.peer_urls));
+        change.request.add("peer_urls", list_of(options_.peer_urls));
     return change;
 }
 
@@ -106,7 +106,7 @@ void MemberStartup::request(Change change) {
     ++changing_;
     translator_.native().send(
         {}, std::move(change.request),
-        [this, description = std::move(change.description)](const Value& reply) {
+        [this, description = std::move(change.description)](const ValueView& reply) {
             --changing_;
             if (succeeded(reply) || translator_.phase() == Translator::Phase::stopping) return;
             retry_at_ = translator_.now() + kRetryChangeAfter;

@@ -27,15 +27,15 @@ public:
 
 private:
     struct Change {
-        Value::Map request;
+        NativeRequest request;
         std::string description;
     };
 
     void poll(Duration delay);
-    void on_status(const Value& status);
-    bool has_caught_up(const Value& status);
-    std::vector<Change> missing_changes(const Value& status) const;
-    std::optional<Change> announcement(const Value& self) const;
+    void on_status(const ValueView& status);
+    bool has_caught_up(const ValueView& status);
+    std::vector<Change> missing_changes(const ValueView& status) const;
+    std::optional<Change> announcement(const ValueView& self) const;
     void request(Change change);
 
     Translator& translator_;

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "etcd/translator/native_client.hpp"
 
-#include "messages/protocol/value_codec.hpp"
+#include <utility>
 
 namespace raftbus::etcd {
 
-std::uint64_t NativeClient::send(const LocalRoute& route, Value::Map request, OnReply on_reply,
+std::uint64_t NativeClient::send(const LocalRoute& route, NativeRequest request, OnReply on_reply,
                                  Replies replies) {
     constexpr std::uint64_t kRequestOverhead = 512;
     const std::uint64_t id = ++last_id_;
-    request.emplace_back("id", id);
-    std::string body = pack(Value(std::move(request)));
-    pending_.emplace(id, Pending{std::make_shared<OnReply>(std::move(on_reply)), replies,
+    request.add("id", id);
+    std::string body = std::move(request).bytes();
+    pending_.emplace(id, Pending{std::move(on_reply), replies,
                                  Charge(budget_, Pool::calls, kRequestOverhead + body.size())});
     gateway_.send(route, std::move(body));
     return id;
@@ -19,16 +19,22 @@ std::uint64_t NativeClient::send(const LocalRoute& route, Value::Map request, On
 
 void NativeClient::cancel(const LocalRoute& route, std::uint64_t id) {
     forget(id);
-    gateway_.send(route, pack(Value::Map{{"op", "CANCEL"}, {"id", id}}));
+    gateway_.send(route, NativeRequest{{"op", "CANCEL"}, {"id", id}}.bytes());
 }
 
-void NativeClient::on_reply(std::string_view body) {
-    const Value reply = unpack(body).value();
-    const auto found = pending_.find(reply["id"].number());
+// The handler leaves the map while it runs, because it may forget its own request, or send others.
+void NativeClient::on_reply(const SharedBytes& body) {
+    const ParsedReply reply(body.view());
+    const std::uint64_t id = reply.root()["id"].number();
+    auto found = pending_.find(id);
     if (found == pending_.end()) return;
-    const std::shared_ptr<OnReply> handler = found->second.on_reply;
+    OnReply handler = std::exchange(found->second.on_reply, nullptr);
     if (found->second.replies == Replies::one) pending_.erase(found);
-    if (*handler) (*handler)(reply);
+    current_reply_ = body;
+    if (handler) handler(reply.root());
+    current_reply_ = {};
+    found = pending_.find(id);
+    if (found != pending_.end()) found->second.on_reply = std::move(handler);
 }
 
 }  // namespace raftbus::etcd

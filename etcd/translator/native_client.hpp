@@ -5,18 +5,21 @@
 // how the bytes travel, and etcd's API.
 #pragma once
 
+#include <absl/container/flat_hash_map.h>
+
 #include <functional>
 #include <memory>
 #include <string>
-#include <unordered_map>
 
 #include "bus/client_port/local_route.hpp"
 #include "etcd/translator/budget.hpp"
-#include "messages/protocol/value.hpp"
+#include "etcd/translator/native_request.hpp"
+#include "etcd/translator/value_view.hpp"
+#include "messages/bytes.hpp"
 
 namespace raftbus::etcd {
 
-using OnReply = std::function<void(const Value& reply)>;
+using OnReply = std::function<void(const ValueView& reply)>;
 
 class NativeClient {
 public:
@@ -25,7 +28,7 @@ public:
 
     enum class Replies : std::uint8_t { one, many };
     // Returns the request's id. With Replies::many, `on_reply` is called until forget().
-    std::uint64_t send(const LocalRoute& route, Value::Map request, OnReply on_reply,
+    std::uint64_t send(const LocalRoute& route, NativeRequest request, OnReply on_reply,
                        Replies replies = Replies::one);
     void forget(std::uint64_t id) { pending_.erase(id); }
     // Forgets a watch, and ends it at the gateway.
@@ -37,11 +40,13 @@ public:
     bool idle() const { return pending_.empty(); }
 
     // Takes one message of the gateway.
-    void on_reply(std::string_view body);
+    void on_reply(const SharedBytes& body);
+    // Returns the message whose handler is running. A copy keeps the texts of its views valid.
+    const SharedBytes& current_reply() const { return current_reply_; }
 
 private:
     struct Pending {
-        std::shared_ptr<OnReply> on_reply;  // The function may forget its own request.
+        OnReply on_reply;
         Replies replies;
         Charge charge;
     };
@@ -49,7 +54,8 @@ private:
     LocalSender& gateway_;
     Budget& budget_;
     std::uint64_t last_id_ = 0;
-    std::unordered_map<std::uint64_t, Pending> pending_;
+    absl::flat_hash_map<std::uint64_t, Pending> pending_;  // It is never iterated.
+    SharedBytes current_reply_;
 };
 
 }  // namespace raftbus::etcd

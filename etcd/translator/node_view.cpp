@@ -9,7 +9,7 @@ namespace {
 // A node whose log lacks more committed entries than this would keep its clients waiting.
 constexpr std::uint64_t kMissingEntriesMax = 20'000;
 
-bool is_able(const Value& status) {
+bool is_able(const ValueView& status) {
     const bool removed = !status["member"].empty() && !status["member"].is_true();
     const std::uint64_t committed = status["applied"].number() + status["behind"].number();
     return !removed && status["damaged"].empty() && status["diverged"].empty() &&
@@ -22,7 +22,7 @@ bool is_able(const Value& status) {
 void NodeView::refresh() {
     if (std::exchange(asking_, true)) return;
     native_.send({}, {{"op", "STATUS"}},
-                 [this, served = std::exchange(waiting_, {})](const Value& status) {
+                 [this, served = std::exchange(waiting_, {})](const ValueView& status) {
                      asking_ = false;
                      on_reply_(status);
                      for (const OnReply& then : served) then(status);
@@ -35,7 +35,7 @@ void NodeView::with_status(OnReply then) {
     refresh();
 }
 
-void NodeView::take(const Value& status, Moment now) {
+void NodeView::take(const ValueView& status, Moment now) {
     const std::string_view cluster = status["cluster"].text();
     std::from_chars(cluster.data(), cluster.data() + cluster.size(), header_.cluster_id, 16);
     header_.member_id = status["node"].number();

@@ -24,7 +24,7 @@ public:
     void refresh();
     // Passes a status that is requested after this call to `then`.
     void with_status(OnReply then);
-    void take(const Value& status, Moment now);
+    void take(const ValueView& status, Moment now);
 
     // With a revision of 0, the header has the newest revision that the port has seen.
     ResponseHeader header(std::uint64_t revision = 0);

@@ -22,15 +22,15 @@ constexpr std::string_view kHistorySettings[] = {"history-bytes", "history-revis
                                                  "history-time"};
 constexpr std::uint64_t kHistoryBytes = 4ULL << 30, kValueBytesMax = 1536 << 10;
 
-bool is_chosen(const Value& status, std::string_view setting) {
+bool is_chosen(const ValueView& status, std::string_view setting) {
     return setting_in(status, setting)["revision"].number() != 0;
 }
-bool is_on(const Value& status, std::string_view setting) {
+bool is_on(const ValueView& status, std::string_view setting) {
     return setting_in(status, setting)["value"].number() != 0;
 }
 
 std::vector<std::pair<std::string_view, std::uint64_t>> missing_settings(
-    const Value& status, const StartupOptions& options) {
+    const ValueView& status, const StartupOptions& options) {
     std::vector<std::pair<std::string_view, std::uint64_t>> missing;
     if (!options.keeps_history &&
         std::ranges::none_of(kHistorySettings, std::bind_front(is_chosen, std::cref(status))))
@@ -60,7 +60,7 @@ void Startup::poll(Duration delay) {
     });
 }
 
-void Startup::on_status(const Value& status) {
+void Startup::on_status(const ValueView& status) {
     if (translator_.phase() == Translator::Phase::stopping) return;
     const std::uint64_t entries =
         std::max(status["last"].number(), status["applied"].number() + status["behind"].number());
@@ -75,7 +75,7 @@ void Startup::on_status(const Value& status) {
 
 // Returns true once no setting is missing. An entry that is not applied yet may be a user's
 // setting, which must not be overwritten, so a busy log delays the change for a moment.
-bool Startup::configure(const Value& status) {
+bool Startup::configure(const ValueView& status) {
     if (status["cluster_version"].number() < kKnowsKeyVersions || changing_ > 0) return false;
     const auto missing = missing_settings(status, options_);
     if (missing.empty()) return true;
@@ -86,7 +86,7 @@ bool Startup::configure(const Value& status) {
         ++changing_;
         const std::string change = fmt::format("{} = {}", name, value);
         translator_.native().send({}, {{"op", "CONFIG"}, {"name", name}, {"value", value}},
-                                  [this, change](const Value& reply) {
+                                  [this, change](const ValueView& reply) {
                                       --changing_;
                                       if (succeeded(reply))
                                           inform_("the cluster is new, so it now has " + change);
@@ -96,7 +96,7 @@ bool Startup::configure(const Value& status) {
 }
 
 // Returns false until the node has applied the settings that its log had at the start.
-bool Startup::advise(const Value& status) {
+bool Startup::advise(const ValueView& status) {
     log_end_ = std::min(log_end_.value_or(UINT64_MAX), status["last"].number());
     if (status["applied"].number() < *log_end_ || status["behind"].number() > kNewClusterEntriesMax)
         return false;

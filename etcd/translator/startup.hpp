@@ -26,9 +26,9 @@ public:
 
 private:
     void poll(Duration delay);
-    void on_status(const Value& status);
-    bool configure(const Value& status);
-    bool advise(const Value& status);
+    void on_status(const ValueView& status);
+    bool configure(const ValueView& status);
+    bool advise(const ValueView& status);
 
     Translator& translator_;
     StartupOptions options_;

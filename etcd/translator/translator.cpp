@@ -93,7 +93,7 @@ void Translator::enter(Phase phase) {
     on_state_changed(served);
 }
 
-void Translator::on_status(const Value& status) {
+void Translator::on_status(const ValueView& status) {
     const bool served = serves();
     if (succeeded(status)) view_.take(status, now_);
     on_state_changed(served);

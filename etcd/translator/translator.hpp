@@ -60,7 +60,7 @@ public:
 
     // The responder must live until the exchange has finished or was abandoned.
     std::shared_ptr<Exchange> begin(Call call, Responder& responder);
-    void on_reply(std::string_view body) { native_.on_reply(body); }
+    void on_reply(const SharedBytes& body) { native_.on_reply(body); }
     // Sets the time, and runs the functions that are due.
     void advance(Moment now);
     std::optional<Moment> next_due() const;
@@ -99,7 +99,7 @@ public:
     const TranslatorOptions& options() const { return options_; }
 
     // Takes the facts of a STATUS reply.
-    void on_status(const Value& status);
+    void on_status(const ValueView& status);
 
 private:
     void on_state_changed(bool served);

@@ -142,7 +142,7 @@ void EtcdPorts::abandon(NodeId node, std::uint64_t call) {
 
 void EtcdPorts::on_reply(const ClientFrame& frame) {
     if (Port* const port = find(frame.route.view()).first)
-        port->act([&] { port->translator.on_reply(frame.body->view()); });
+        port->act([&] { port->translator.on_reply(*frame.body); });
 }
 
 ClientEvents::Heard EtcdPorts::on_stream(const StreamFrame& frame) {

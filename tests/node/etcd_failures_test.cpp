@@ -4,7 +4,6 @@
 
 #include "etcd/translator/failures.hpp"
 #include "messages/protocol/replies.hpp"
-#include "messages/protocol/value_codec.hpp"
 
 namespace raftbus::etcd_failures_test {
 
@@ -15,7 +14,7 @@ etcd::Code code_for(ErrorCode code, Incident::Reason reason, const char* message
     std::string reply;
     client::append_reply(reply, {},
                          client::Failure{.code = code, .message = message, .reason = reason});
-    return etcd::status_of(unpack(reply).value()).code;
+    return etcd::status_of(etcd::ParsedReply(reply).root()).code;
 }
 
 TEST(EtcdFailures, TheReasonSelectsTheCode) {

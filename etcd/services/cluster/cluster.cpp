@@ -9,7 +9,7 @@ namespace {
 
 // Asks in the name of the user, who must be known.
 void with_status(Exchange& exchange, OnReply then) {
-    exchange.ask({{"op", "STATUS"}}, [&exchange, then = std::move(then)](const Value& status) {
+    exchange.ask({{"op", "STATUS"}}, [&exchange, then = std::move(then)](const ValueView& status) {
         exchange.translator().on_status(status);
         then(status);
     });
@@ -18,7 +18,7 @@ void with_status(Exchange& exchange, OnReply then) {
 }  // namespace
 
 void serve_status(Exchange& exchange, const Empty&) {
-    with_status(exchange, [&exchange](const Value& status) {
+    with_status(exchange, [&exchange](const ValueView& status) {
         const auto bytes = static_cast<std::int64_t>(exchange.translator().options().data_bytes());
         StatusResponse response{.header = exchange.header(),
                                 .version = {kEtcdVersion},
@@ -45,7 +45,7 @@ void serve_alarm(Exchange& exchange, const AlarmRequest& request) {
                       "an alarm cannot be raised by hand: to limit writes, use raftbus quota"));
     if (request.action == AlarmAction::deactivate)
         return exchange.reply(AlarmResponse{exchange.header()});
-    with_status(exchange, [&exchange](const Value& status) {
+    with_status(exchange, [&exchange](const ValueView& status) {
         exchange.reply(AlarmResponse{exchange.header(), alarms_in(status)});
     });
 }
@@ -55,8 +55,8 @@ void serve_defragment(Exchange& exchange, const Empty&) {
 }
 
 void serve_move_leader(Exchange& exchange, const MoveLeaderRequest& request) {
-    exchange.try_to({{"op", "ELECT"}, {"node", request.target_id}}, [&exchange,
-                                                                     request](const Value& reply) {
+    exchange.try_to({{"op", "ELECT"}, {"node", request.target_id}}, [&exchange, request](
+                                                                        const ValueView& reply) {
         if (failed_with(reply, "BAD_REQUEST"))
             return exchange.finish(etcd_error(Code::failed_precondition, "bad leader transferee"));
         if (!succeeded(reply)) return exchange.finish(status_of(reply));

@@ -35,12 +35,12 @@ std::vector<Text> texts_of(std::string_view list) {
 }
 
 // A new voter is a learner until it has caught up, but etcd's clients must not promote it.
-bool stays_learner(const Value& member) {
+bool stays_learner(const ValueView& member) {
     return member["kind"].text() == "learner" && !member["promote"].is_true();
 }
 
 // etcd's clients do not connect to a member without a name.
-Member member_of(Exchange& exchange, const Value& native) {
+Member member_of(Exchange& exchange, const ValueView& native) {
     Member member{.id = native["node"].number(), .is_learner = stays_learner(native)};
     if (const std::optional<bool> tls = exchange.translator().options().peer_tls) {
         member.name = {std::string(native["name"].text())};
@@ -55,16 +55,16 @@ Member member_of(Exchange& exchange, const Value& native) {
     return member;
 }
 
-MemberListResponse list_in(Exchange& exchange, const Value& reply) {
+MemberListResponse list_in(Exchange& exchange, const ValueView& reply) {
     MemberListResponse response{exchange.header()};
-    for (const Value& member : reply["members"].list())
+    for (const ValueView& member : reply["members"].list())
         response.members.push_back(member_of(exchange, member));
     return response;
 }
 
 // The request is made in the name of the user, who must be known.
 void with_members(Exchange& exchange, OnReply then) {
-    exchange.ask({{"op", "STATUS"}}, [&exchange, then = std::move(then)](const Value& status) {
+    exchange.ask({{"op", "STATUS"}}, [&exchange, then = std::move(then)](const ValueView& status) {
         exchange.translator().on_status(status);
         then(status);
     });
@@ -75,7 +75,7 @@ void before_change(Exchange& exchange, OnReply then) {
     if (!exchange.translator().options().peer_tls)
         return exchange.finish(unimplemented(exchange.call().method->grpc_name));
     exchange.ask_as_node({{"op", "GET"}, {"key", "member"}},
-                         [&exchange, then = std::move(then)](const Value& reply) {
+                         [&exchange, then = std::move(then)](const ValueView& reply) {
                              if (!succeeded(reply)) return exchange.finish(status_of(reply));
                              with_members(exchange, then);
                          });
@@ -83,7 +83,7 @@ void before_change(Exchange& exchange, OnReply then) {
 
 // Calls `then` with the status if the member exists.
 void before_change_of(Exchange& exchange, std::uint64_t id, OnReply then) {
-    before_change(exchange, [&exchange, id, then = std::move(then)](const Value& status) {
+    before_change(exchange, [&exchange, id, then = std::move(then)](const ValueView& status) {
         if (member_in(status, id).empty())
             return exchange.finish(etcd_error(Code::not_found, "member not found"));
         then(status);
@@ -91,8 +91,8 @@ void before_change_of(Exchange& exchange, std::uint64_t id, OnReply then) {
 }
 
 // Returns the fields of ADD or UPDATE for these URLs, or ends the call.
-std::optional<Value::Map> fields_for(Exchange& exchange, const Value& status, std::uint64_t id,
-                                     const std::vector<Text>& given) {
+std::optional<NativeRequest> fields_for(Exchange& exchange, const ValueView& status,
+                                        std::uint64_t id, const std::vector<Text>& given) {
     const auto refuse = [&](const RpcStatus& reason) {
         exchange.finish(reason);
         return std::nullopt;
@@ -108,53 +108,52 @@ std::optional<Value::Map> fields_for(Exchange& exchange, const Value& status, st
                                 std::string("all peer URLs of this cluster must begin with ") +
                                     (tls ? "https://" : "http://") +
                                     "; to change that, restart all members with the other scheme"));
-    for (const Value& member : status["members"].list())
+    for (const ValueView& member : status["members"].list())
         for (const Text& used : texts_of(peer_urls_of(member, tls)))
             if (member["node"].number() != id &&
                 std::ranges::count(*urls, used.value, &Url::text) > 0)
                 return refuse(etcd_error(Code::failed_precondition, "Peer URLs already exists"));
-    return Value::Map{
+    return NativeRequest{
         {"node", id}, {"peer", urls->front().address.text()}, {"peer_urls", list_of(*urls)}};
 }
 
-std::uint64_t unused_id(const Value& status) {
+std::uint64_t unused_id(const ValueView& status) {
     std::uint64_t highest = status["highest_removed"].number();
-    for (const Value& member : status["members"].list())
+    for (const ValueView& member : status["members"].list())
         highest = std::max(highest, member["node"].number());
     return highest + 1;
 }
 
 // The leader answers UNSUPPORTED if the new voters would have no quorum.
-void reply_with_members(Exchange& exchange, const Value& reply) {
+void reply_with_members(Exchange& exchange, const ValueView& reply) {
     if (failed_with(reply, "UNSUPPORTED"))
         return exchange.finish(etcd_error(Code::unavailable, "unhealthy cluster"));
     if (!succeeded(reply)) return exchange.finish(status_of(reply));
     exchange.reply(list_in(exchange, reply));
 }
 
-bool is_last_voter(const Value& status, std::uint64_t id) {
-    return std::ranges::all_of(status["members"].list(), [&](const Value& member) {
+bool is_last_voter(const ValueView& status, std::uint64_t id) {
+    return std::ranges::all_of(status["members"].list(), [&](const ValueView& member) {
         return (member["kind"].text() == "voter") == (member["node"].number() == id);
     });
 }
 
 // A member announces its name once it has caught up.
-bool has_caught_up(const Value& status, std::uint64_t id) {
+bool has_caught_up(const ValueView& status, std::uint64_t id) {
     return !member_in(status, id)["name"].empty() &&
            std::ranges::none_of(status["unreachable"].list(),
-                                [&](const Value& peer) { return peer["node"].number() == id; });
+                                [&](const ValueView& peer) { return peer["node"].number() == id; });
 }
 
 }  // namespace
 
-const Value& member_in(const Value& reply, std::uint64_t id) {
-    static const Value kNoMember;
-    for (const Value& member : reply["members"].list())
+const ValueView& member_in(const ValueView& reply, std::uint64_t id) {
+    for (const ValueView& member : reply["members"].list())
         if (member["node"].number() == id) return member;
-    return kNoMember;
+    return ValueView::none();
 }
 
-std::string peer_urls_of(const Value& member, bool tls) {
+std::string peer_urls_of(const ValueView& member, bool tls) {
     const Result<Endpoint> endpoint = parse_endpoint(member["peer"].text());
     if (!endpoint) return std::string(member["peer"].text());
     const Url used{tls, *endpoint};
@@ -163,18 +162,19 @@ std::string peer_urls_of(const Value& member, bool tls) {
 }
 
 void serve_member_list(Exchange& exchange, const Empty&) {
-    with_members(exchange,
-                 [&exchange](const Value& status) { exchange.reply(list_in(exchange, status)); });
+    with_members(exchange, [&exchange](const ValueView& status) {
+        exchange.reply(list_in(exchange, status));
+    });
 }
 
 void serve_member_add(Exchange& exchange, const MemberAddRequest& request) {
-    before_change(exchange, [&exchange, request](const Value& status) {
+    before_change(exchange, [&exchange, request](const ValueView& status) {
         const std::uint64_t id = unused_id(status);
-        std::optional<Value::Map> add = fields_for(exchange, status, id, request.peer_urls);
+        std::optional<NativeRequest> add = fields_for(exchange, status, id, request.peer_urls);
         if (!add) return;
-        add->emplace_back("op", "ADD");
-        add->emplace_back("learner", request.is_learner);
-        exchange.ask(std::move(*add), [&exchange, id](const Value& reply) {
+        add->add("op", "ADD");
+        add->add("learner", request.is_learner);
+        exchange.ask(std::move(*add), [&exchange, id](const ValueView& reply) {
             exchange.reply(MemberAddResponse{exchange.header(),
                                              member_of(exchange, member_in(reply, id)),
                                              list_in(exchange, reply).members});
@@ -183,7 +183,7 @@ void serve_member_add(Exchange& exchange, const MemberAddRequest& request) {
 }
 
 void serve_member_remove(Exchange& exchange, const MemberRequest& request) {
-    before_change_of(exchange, request.id, [&exchange, id = request.id](const Value& status) {
+    before_change_of(exchange, request.id, [&exchange, id = request.id](const ValueView& status) {
         if (is_last_voter(status, id))
             return exchange.finish(
                 etcd_error(Code::failed_precondition,
@@ -194,22 +194,22 @@ void serve_member_remove(Exchange& exchange, const MemberRequest& request) {
 }
 
 void serve_member_update(Exchange& exchange, const MemberRequest& request) {
-    before_change_of(exchange, request.id, [&exchange, request](const Value& status) {
+    before_change_of(exchange, request.id, [&exchange, request](const ValueView& status) {
         auto update = fields_for(exchange, status, request.id, request.peer_urls);
         if (!update) return;
-        update->emplace_back("op", "UPDATE");
+        update->add("op", "UPDATE");
         exchange.try_to(std::move(*update),
                         std::bind_front(reply_with_members, std::ref(exchange)));
     });
 }
 
 void serve_member_promote(Exchange& exchange, const MemberRequest& request) {
-    before_change_of(exchange, request.id, [&exchange, id = request.id](const Value& status) {
+    before_change_of(exchange, request.id, [&exchange, id = request.id](const ValueView& status) {
         if (!stays_learner(member_in(status, id)))
             return exchange.finish(
                 etcd_error(Code::failed_precondition, "can only promote a learner member"));
         if (!has_caught_up(status, id)) return exchange.finish(learner_not_ready());
-        exchange.try_to({{"op", "PROMOTE"}, {"node", id}}, [&exchange](const Value& reply) {
+        exchange.try_to({{"op", "PROMOTE"}, {"node", id}}, [&exchange](const ValueView& reply) {
             if (is_throttled(reply)) return exchange.finish(learner_not_ready());
             reply_with_members(exchange, reply);
         });

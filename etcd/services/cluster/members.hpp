@@ -27,10 +27,10 @@ struct MemberRequest {
 };
 
 // Returns the member from a native reply that lists the members, or an empty value.
-const Value& member_in(const Value& reply, std::uint64_t id);
+const ValueView& member_in(const ValueView& reply, std::uint64_t id);
 // Returns the member's stored peer URLs if they still describe its endpoint, and otherwise the URL
 // of that endpoint.
-std::string peer_urls_of(const Value& member, bool tls);
+std::string peer_urls_of(const ValueView& member, bool tls);
 
 void serve_member_list(Exchange& exchange, const Empty& request);
 void serve_member_add(Exchange& exchange, const MemberAddRequest& request);
