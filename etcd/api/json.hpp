@@ -27,7 +27,7 @@ bool is_name_of(std::string_view given, std::string_view field);
 template <class T>
 bool is_default(const T& value) {
     if constexpr (std::is_same_v<T, Text>) return value.value.empty();
-    if constexpr (kIsList<T> || std::is_same_v<T, Bytes>) return value.empty();
+    if constexpr (kIsList<T> || kIsBytes<T>) return value.empty();
     if constexpr (kIsOptional<T>) return !value;
     if constexpr (std::is_scalar_v<T>) return value == T();
     return false;
@@ -46,7 +46,7 @@ void write(std::string& out, const T& value) {
         write(out, *value);
     } else if constexpr (std::is_same_v<T, Text>) {
         out += json::quoted(value.value);
-    } else if constexpr (std::is_same_v<T, Bytes>) {
+    } else if constexpr (kIsBytes<T>) {
         out += '"' + to_base64(value) + '"';
     } else if constexpr (std::is_enum_v<T>) {
         out += json::quoted(std::string(names_of(value).at(static_cast<std::size_t>(value))));

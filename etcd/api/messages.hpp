@@ -45,12 +45,14 @@ struct HeaderResponse {
 
 // ---- keys
 
-struct KeyValue {
-    Bytes key = {};
+// `String` is Bytes, or a view in a message that is only encoded.
+template <class String>
+struct BasicKeyValue {
+    String key = {};
     std::int64_t create_revision = 0;
     std::int64_t mod_revision = 0;
     std::int64_t version = 0;
-    Bytes value = {};
+    String value = {};
     std::int64_t lease = 0;
     static void fields(auto& self, auto&& use) {
         use(1, "key", self.key);
@@ -61,6 +63,7 @@ struct KeyValue {
         use(6, "lease", self.lease);
     }
 };
+using KeyValue = BasicKeyValue<Bytes>;
 enum class SortOrder : std::int32_t { none, ascend, descend };
 constexpr auto names_of(SortOrder) {
     return std::to_array<std::string_view>({"NONE", "ASCEND", "DESCEND"});
@@ -283,17 +286,20 @@ enum class EventType : std::int32_t { put, erase };
 constexpr auto names_of(EventType) {
     return std::to_array<std::string_view>({"PUT", "DELETE"});
 }
-struct Event {
+template <class String>
+struct BasicEvent {
     EventType type = {};
-    KeyValue kv = {};
-    std::optional<KeyValue> prev_kv = {};
+    BasicKeyValue<String> kv = {};
+    std::optional<BasicKeyValue<String>> prev_kv = {};
     static void fields(auto& self, auto&& use) {
         use(1, "type", self.type);
         use(2, "kv", self.kv);
         use(3, "prev_kv", self.prev_kv);
     }
 };
-struct WatchResponse {
+using Event = BasicEvent<Bytes>;
+template <class String>
+struct BasicWatchResponse {
     ResponseHeader header = {};
     std::int64_t watch_id = 0;
     bool created = false;
@@ -301,7 +307,7 @@ struct WatchResponse {
     std::int64_t compact_revision = 0;
     Text cancel_reason = {};
     bool fragment = false;
-    std::vector<Event> events = {};
+    std::vector<BasicEvent<String>> events = {};
     static void fields(auto& self, auto&& use) {
         use(1, "header", self.header);
         use(2, "watch_id", self.watch_id);
@@ -313,6 +319,7 @@ struct WatchResponse {
         use(11, "events", self.events);
     }
 };
+using WatchResponse = BasicWatchResponse<Bytes>;
 
 // ---- leases
 

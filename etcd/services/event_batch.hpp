@@ -16,13 +16,15 @@ public:
           fragments_(fragments),
           memory_(exchange.translator().budget(), Pool::events) {}
 
-    // Takes a native event.
+    // Takes the native event that is being handled.
     void add(const ValueView& native) {
         const std::string_view key = native["key"].text();
         const bool put = native["event"].text() == "set";
-        events_.push_back({put ? EventType::put : EventType::erase, key_value_of(key, native),
-                           previous_in(key, native)});
-        memory_.add(size_of(events_.back()));
+        events_.push_back(
+            {{put ? EventType::put : EventType::erase, key_value_of<std::string_view>(key, native),
+              previous_in<std::string_view>(key, native)},
+             exchange_.translator().native().current_reply()});
+        memory_.add(size_of(events_.back().event));
         if (!native["more"].is_true()) complete_ = events_.size();
     }
     std::uint64_t bytes() const { return memory_.bytes(); }
@@ -30,10 +32,12 @@ public:
 
     // Sends the events of all complete revisions.
     void flush() {
-        WatchResponse response{.watch_id = watch_id_};
+        Response response{.watch_id = watch_id_};
+        response.events.reserve(complete_);
+        const auto end = events_.begin() + static_cast<std::ptrdiff_t>(std::exchange(complete_, 0));
         std::uint64_t bytes = 0;
-        for (; complete_ > 0; --complete_, events_.pop_front()) {
-            const std::uint64_t size = size_of(events_.front());
+        for (auto held = events_.begin(); held != end; ++held) {
+            const std::uint64_t size = size_of(held->event);
             if (fragments_ && bytes > 0 &&
                 bytes + size > exchange_.translator().options().request_bytes_max) {
                 send(response, /*fragment=*/true);
@@ -41,17 +45,24 @@ public:
             }
             bytes += size;
             memory_.set(memory_.bytes() - size);
-            response.events.push_back(std::move(events_.front()));
+            response.events.push_back(held->event);
         }
         if (!response.events.empty()) send(response, /*fragment=*/false);
+        events_.erase(events_.begin(), end);
     }
 
 private:
-    static std::uint64_t size_of(const Event& event) {
+    using Response = BasicWatchResponse<std::string_view>;
+    struct Held {
+        BasicEvent<std::string_view> event;
+        SharedBytes message;  // The event's keys and values are views into these bytes.
+    };
+
+    static std::uint64_t size_of(const BasicEvent<std::string_view>& event) {
         return bytes_of(event.kv) + (event.prev_kv ? bytes_of(*event.prev_kv) : 0);
     }
     // Some clients resume after the header's revision, so it must not be beyond the events.
-    void send(WatchResponse& response, bool fragment) {
+    void send(Response& response, bool fragment) {
         response.fragment = fragment;
         response.header =
             exchange_.header(static_cast<std::uint64_t>(response.events.back().kv.mod_revision));
@@ -62,7 +73,7 @@ private:
     Exchange& exchange_;
     const std::int64_t watch_id_;
     const bool fragments_;
-    std::deque<Event> events_;
+    std::deque<Held> events_;
     std::size_t complete_ = 0;  // This many of the first events belong to complete revisions.
     Charge memory_;
 };

@@ -35,12 +35,13 @@ inline void add_keys(FieldWriter request, std::string_view key, std::string_view
 }
 
 // Converts the fields of a GET reply, of a set event, or of a `previous` map.
-inline KeyValue key_value_of(std::string_view key, const ValueView& fields) {
-    return {Bytes(key),
+template <class String = Bytes>
+BasicKeyValue<String> key_value_of(std::string_view key, const ValueView& fields) {
+    return {String(key),
             signed_in(fields["created"]),
             signed_in(fields["revision"]),
             signed_in(fields["version"]),
-            Bytes(fields["value"].text()),
+            String(fields["value"].text()),
             signed_in(fields["lease"])};
 }
 // Converts an item of a SCAN reply.
@@ -49,14 +50,17 @@ inline KeyValue key_value_of(const ValueView& item) {
     return {Bytes(item[kKey].text()),  signed_in(item[kCreated]),  signed_in(item[kRevision]),
             signed_in(item[kVersion]), Bytes(item[kValue].text()), signed_in(item[kLease])};
 }
-inline std::optional<KeyValue> previous_in(std::string_view key, const ValueView& reply) {
-    if (reply["previous"].empty()) return std::nullopt;
-    return key_value_of(key, reply["previous"]);
+template <class String = Bytes>
+std::optional<BasicKeyValue<String>> previous_in(std::string_view key, const ValueView& reply) {
+    const ValueView& previous = reply["previous"];
+    if (previous.empty()) return std::nullopt;
+    return key_value_of<String>(key, previous);
 }
 
 // Returns the approximate memory of the key.
-inline std::uint64_t bytes_of(const KeyValue& key) {
-    return sizeof key + key.key.size() + key.value.size();
+template <class String>
+std::uint64_t bytes_of(const BasicKeyValue<String>& key) {
+    return sizeof(KeyValue) + key.key.size() + key.value.size();
 }
 
 }  // namespace raftbus::etcd
