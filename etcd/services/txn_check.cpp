@@ -64,7 +64,11 @@ private:
     Writes check(const std::vector<RequestOp>& branch, std::size_t depth) {
         Writes all;
         for (auto op = branch.begin(); op != branch.end() && !fault_; ++op) {
-            const Writes own = check(*op, depth);
+            Writes own = check(*op, depth);
+            if (op == branch.begin()) {
+                all = std::move(own);
+                continue;
+            }
             if (all.conflict_with(own))
                 note(etcd_error(Code::invalid_argument, "duplicate key given in txn request"));
             all.add(own);
