@@ -130,9 +130,9 @@ private:
     bool selected(As<DeleteRange>) const { return op_ == kInfo<Delete>.name && has_span(); }
 
     template <class T, class Variant>
-    void keep(const T& operation, Variant& result) {
+    void keep(T&& operation, Variant& result) {
         version_ = min_version(operation);
-        result.template emplace<T>(operation);
+        result.template emplace<T>(std::forward<T>(operation));
     }
 
     // An operation without fields needs no function of its own.

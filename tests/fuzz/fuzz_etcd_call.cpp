@@ -32,8 +32,8 @@ public:
             const Value request = unpack(requests_.front()).value();
             const bool is_status = request["op"].text() == "STATUS";
             served = served || !is_status;
-            translator.on_reply(
-                pack(Value::Map{{"ok", is_status}, {"id", request["id"]}, {"error", "NO_LEADER"}}));
+            translator.on_reply(SharedBytes::own(pack(
+                Value::Map{{"ok", is_status}, {"id", request["id"]}, {"error", "NO_LEADER"}})));
         }
     }
 
