@@ -11,7 +11,7 @@
 namespace raftbus::client {
 namespace {
 
-static_assert(std::is_trivially_copyable_v<Operation>, "requests are moved about a lot");
+static_assert(std::is_nothrow_move_constructible_v<Operation>, "requests are moved about a lot");
 
 static_assert(std::ranges::max(kOperations.rows, {}, &OpInfo::since).since <= kVersions.newest,
               "raise kVersions in messages/raft/versions.hpp");

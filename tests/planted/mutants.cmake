@@ -323,7 +323,7 @@ mutate(watch_misses_long_deletion actors/state_machine/watches/watch_registry.cp
 mutate(pin_covers_all_keys storage/kv/history/pinned_keys.hpp
     AFTER [[for (const Pin& pin : pins_) if (]] REPLACE [[pin.keys.contains(keys)]] BY true)
 mutate(retried_lock_withdrawn etcd/services/locks.cpp
-    AFTER [[{"key", Blob{key_}}, {]] REPLACE [["if_revision"]] BY [["ignored_field"]])
+    AFTER [[{"key", Binary{key_}}, {]] REPLACE [["if_revision"]] BY [["ignored_field"]])
 
 # ---- limits
 
