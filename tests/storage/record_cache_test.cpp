@@ -63,14 +63,53 @@ TEST(RecordCache, AnswersAfterAFlushAndIsEmptiedByASnapshot) {
     replica.run(testing::set("key", "first"));
     replica.flush();
     EXPECT_EQ(replica->get("key")->value.view(), "first");
+    EXPECT_EQ(replica->lookups().blocking(), 0U) << "the flushed table has answered";
+    for (std::size_t i = 0; i < FlushedTables::kTablesMax; ++i) {
+        replica.run(testing::set("other", "value"));
+        replica.flush();
+    }
+    EXPECT_EQ(replica->get("key")->value.view(), "first");
     replica.run(testing::set("key", "second"));
     replica.flush();
     EXPECT_EQ(replica->get("key")->value.view(), "second");
     EXPECT_EQ(replica->record_cache().meter().misses(), 1U);
 
-    for (int i = 0; i < 3; ++i) other.run(testing::set("key", "installed"));
+    for (int i = 0; i < 20; ++i) other.run(testing::set("key", "installed"));
     replica.install_from(other);
     EXPECT_EQ(replica->get("key")->value.view(), "installed");
+}
+
+std::shared_ptr<KvTable> table_with(std::initializer_list<const char*> keys, const char* value) {
+    auto table = std::make_shared<KvTable>();
+    for (const char* const key : keys) table->set(key, value, 1);
+    return table;
+}
+
+TEST(FlushedTables, TheNewestTableThatMentionsAKeyDecides) {
+    FlushedTables::Retired retired;
+    FlushedTables tables(retired);
+    tables.add(table_with({"kept", "replaced", "erased", "range/1", "range/2"}, "old"), 100);
+    const auto newer = table_with({"replaced"}, "new");
+    newer->erase("erased");
+    newer->erase_through("range/", "range/2");
+    tables.add(newer, 100);
+    EXPECT_EQ(tables.find("kept").value()->value(), "old");
+    EXPECT_EQ(tables.find("replaced").value()->value(), "new");
+    EXPECT_EQ(tables.find("erased").value(), nullptr);
+    EXPECT_EQ(tables.find("range/1").value(), nullptr);
+    EXPECT_FALSE(tables.find("unknown"));
+
+    tables.shrink_to(tables.bytes() - 1);
+    EXPECT_FALSE(tables.find("kept"));
+    EXPECT_EQ(tables.bytes(), newer->bytes());
+    EXPECT_EQ(retired.size(), 1U);
+}
+
+TEST(FlushedTables, KeysThatAreAllOverwrittenNeedOneTable) {
+    FlushedTables::Retired retired;
+    FlushedTables tables(retired);
+    for (int flush = 0; flush < 5; ++flush) tables.add(table_with({"a", "b"}, "value"), 2);
+    EXPECT_EQ(retired.size(), 4U);
 }
 
 }  // namespace record_cache_test
