@@ -14,6 +14,7 @@ import os
 import pathlib
 import re
 import shutil
+import statistics
 import subprocess
 import tempfile
 import time
@@ -21,6 +22,7 @@ from collections.abc import Callable, Iterator
 
 TXN_BYTES = 1_000_000
 TXN_KEYS = 5_000
+EMPTY_STARTS = 11
 
 
 class Bench:
@@ -69,7 +71,7 @@ class Bench:
 
     @staticmethod
     def report(what: str, began: float) -> None:
-        print(f"{what:<44}{time.monotonic() - began:8.1f} s", flush=True)
+        print(f"{what:<50}{time.monotonic() - began:8.1f} s", flush=True)
 
     def timed(self, what: str, work: Callable[[], object]) -> None:
         began = time.monotonic()
@@ -89,14 +91,41 @@ class Bench:
     def save(self, what: str) -> None:
         words = ["etcdctl", "--endpoints", self.client, "snapshot", "save", str(self.directory / "saved.db")]
         self.timed(what, lambda: subprocess.run(words, check=True, capture_output=True))
-        print(f"{'  size of the snapshot':<44}{(self.directory / 'saved.db').stat().st_size / 1e6:8.0f} MB")
+        print(f"{'  size of the snapshot':<50}{(self.directory / 'saved.db').stat().st_size / 1e6:8.0f} MB")
 
     def restore(self) -> None:
         shutil.rmtree(self.data)
         words = ["etcdutl", "snapshot", "restore", str(self.directory / "saved.db"), *self.member]
         self.timed("etcdutl snapshot restore", lambda: subprocess.run(words, check=True, capture_output=True))
 
+    def is_healthy(self) -> bool:
+        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.options.port, timeout=60)) as link:
+            try:
+                link.request("GET", "/health")
+                return link.getresponse().status == 200
+            except OSError:
+                return False
+
+    def seconds_until_healthy(self, command: list[str]) -> float:
+        began = time.monotonic()
+        with subprocess.Popen([*command, *self.flags], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as server:
+            while not self.is_healthy():
+                if server.poll() is not None:
+                    raise SystemExit(f"{command[0]} has exited with {server.returncode}")
+                time.sleep(0.005)
+            seconds = time.monotonic() - began
+            server.terminate()
+        shutil.rmtree(self.data)
+        return seconds
+
+    def compare_empty_starts(self) -> None:
+        """etcd first waits for a random part of its election timeout, so one start says little."""
+        for name, command in ("etcd", ["etcd"]), ("raftbus", [self.options.program, "etcd"]):
+            median = statistics.median(self.seconds_until_healthy(command) for _ in range(EMPTY_STARTS))
+            print(f"{f'median time until an empty {name} is healthy':<50}{median:8.2f} s", flush=True)
+
     def run(self) -> None:
+        self.compare_empty_starts()
         with self.serving([*self.etcd, "--unsafe-no-fsync"], "start of an empty etcd"):
             self.fill()
             keys = self.count_keys()
@@ -116,7 +145,7 @@ class Bench:
 
 def report_peak(server: subprocess.Popen[bytes]) -> None:
     kibibytes = re.findall(r"VmHWM:\s*(\d+)", pathlib.Path(f"/proc/{server.pid}/status").read_text())[0]
-    print(f"{'  peak memory of raftbus so far':<44}{int(kibibytes) / 1024:8.0f} MiB")
+    print(f"{'  peak memory of raftbus so far':<50}{int(kibibytes) / 1024:8.0f} MiB")
 
 
 def main() -> None:
