@@ -274,7 +274,7 @@ std::string database_with_deletion() {
     const std::string revision = std::string(7, '\0') + "\5_" + std::string(8, '\0');
     etcd::database::BoltWriter writer;
     writer.begin_bucket("key");
-    writer.add(revision + "t", testing::proto_field(1, "gone"));
+    writer.add(revision + "t", etcd_samples::proto_field(1, "gone"));
     writer.begin_bucket("members");
     writer.add("7", R"({"id":7,"peerURLs":["http://127.0.0.1:1"],"name":"m","isLearner":true})");
     writer.begin_bucket("meta");
@@ -288,21 +288,21 @@ Inputs etcd_databases() {
         keys.push_back({std::to_string(i), 2, 2 + i, i, std::string(i % 2 ? 5 : 5'000, '\0'), 3});
     const etcd::database::AuthRecords auth{
         true, {{"root", "hash", {"a", "root"}}}, {{"a", {{2, "k", "l"}}}}};
-    return {starts_of_pages(testing::etcd_database(1, {})),
-            starts_of_pages(testing::etcd_database(9, keys, {{3, 60}, {-1, 5, 2}}, auth)),
+    return {starts_of_pages(etcd_samples::etcd_database(1, {})),
+            starts_of_pages(etcd_samples::etcd_database(9, keys, {{3, 60}, {-1, 5, 2}}, auth)),
             starts_of_pages(database_with_deletion())};
 }
 
 // ---- etcd_wal
 
 Inputs etcd_wals() {
-    using testing::proto_field;
+    using etcd_samples::proto_field;
     const std::string header = proto_field(100, proto_field(1, 5));
     const std::string put = proto_field(4, proto_field(1, "key")) + header;
     const auto entry = [](std::uint64_t type, const std::string& data) {
         return '\2' + proto_field(1, type) + proto_field(3, 11) + proto_field(4, data);
     };
-    return {'\0' + testing::WalWriter().entry(10, put).entry(11, put).entry(11, "").bytes,
+    return {'\0' + etcd_samples::WalWriter().entry(10, put).entry(11, put).entry(11, "").bytes,
             entry(0, put),
             entry(0, proto_field(8, proto_field(2, 3)) + header),
             entry(0, proto_field(9, proto_field(1, 3)) + header),

@@ -12,8 +12,8 @@ namespace {
 void check_etcd_wal(std::uint8_t type, const std::string& bytes) {
     const etcd::database::Summary summary{
         .consistent_index = 10, .leases = {{3, 60}}, .members = {{7}}};
-    const testing::MemoryFile file(type == 0 ? bytes
-                                             : testing::WalWriter().record(type, bytes).bytes);
+    const etcd_samples::MemoryFile file(
+        type == 0 ? bytes : etcd_samples::WalWriter().record(type, bytes).bytes);
     etcd::database::WalReader reader(summary);
     try {
         reader.read(file, /*last=*/true);

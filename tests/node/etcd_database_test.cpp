@@ -15,10 +15,10 @@
 namespace raftbus::etcd::database {
 namespace etcd_database_test {
 
-using raftbus::testing::etcd_database;
-using raftbus::testing::MemoryFile;
-using raftbus::testing::proto_field;
-using raftbus::testing::WalWriter;
+using raftbus::etcd_samples::etcd_database;
+using raftbus::etcd_samples::MemoryFile;
+using raftbus::etcd_samples::proto_field;
+using raftbus::etcd_samples::WalWriter;
 using Entries = std::map<std::string, std::string>;
 
 constexpr std::size_t kPage = BoltWriter::kPageBytes;

@@ -11,7 +11,7 @@
 #include "etcd/database/file.hpp"
 #include "messages/crc32c.hpp"
 
-namespace raftbus::testing {
+namespace raftbus::etcd_samples {
 
 class MemoryFile final : public etcd::database::File {
 public:
@@ -74,4 +74,4 @@ private:
     std::uint32_t crc_ = 0;
 };
 
-}  // namespace raftbus::testing
+}  // namespace raftbus::etcd_samples
