@@ -102,7 +102,10 @@ void RunSorter::sort_entries() {
         const int order = key_at(left).compare(key_at(right));
         return order != 0 ? order < 0 : left > right;
     });
-    offsets_.erase(std::ranges::unique(offsets_, {}, key_at).begin(), offsets_.end());
+    const auto same_key = [&](std::size_t left, std::size_t right) {
+        return key_at(left) == key_at(right);
+    };
+    offsets_.erase(std::unique(offsets_.begin(), offsets_.end(), same_key), offsets_.end());
 }
 
 void RunSorter::write_run() {
