@@ -2,6 +2,9 @@
 #include "node/drop_in/flag_values.hpp"
 
 #include <fmt/format.h>
+#include <unistd.h>
+
+#include <algorithm>
 
 #include "node/drop_in/yaml_file.hpp"
 #include "toolkit/display.hpp"
@@ -20,6 +23,25 @@ std::string advice_on_flag(std::string_view unknown) {
 std::string variable_of(std::string name) {
     for (char& c : name) c = c == '-' ? '_' : static_cast<char>(std::toupper(c));
     return "ETCD_" + name;
+}
+
+// Returns a warning for each variable that looks like a misspelt one of etcd's. Kubernetes and
+// container images add other variables with the prefix, such as ETCD_VERSION.
+std::vector<std::string> warnings_of_misspelt_variables() {
+    constexpr std::size_t kMistakesMax = 2;
+    std::vector<std::string> known, warnings;
+    for (const Flag& flag : kFlags) known.push_back(variable_of(std::string(flag.name)));
+    for (char** entry = ::environ; *entry != nullptr; ++entry) {
+        const std::string_view assignment = *entry;
+        const std::string_view name = assignment.substr(0, assignment.find('='));
+        if (!name.starts_with("ETCD_") || std::ranges::count(known, name) > 0) continue;
+        const std::string meant = nearest(name, known);
+        if (!meant.empty() && edit_distance(name, meant) <= kMistakesMax)
+            warnings.push_back(
+                fmt::format("the variable {} is unknown and has no effect; did you mean {}?",
+                            in_quotes(name), meant));
+    }
+    return warnings;
 }
 
 // The keys of the two sections on TLS have shorter names than their flags.
@@ -99,9 +121,8 @@ void FlagValues::read_arguments(const std::vector<std::string>& arguments) {
     }
 }
 
-// Other variables with the prefix are ignored, because Kubernetes and container images add some,
-// such as ETCD_VERSION.
 void FlagValues::read_variables(const Environment& environment) {
+    warnings_ = warnings_of_misspelt_variables();
     for (const Flag& flag : kFlags) {
         if (flag.name == "help" || flag.name == "version") continue;
         for (const char* prefix : {"", "experimental-"}) {

@@ -58,8 +58,11 @@ class Sources(WithMembers):
     def test_variables_count_unless_a_flag_contradicts_them(self):
         member = self.member()
         member.environment = {"ETCD_ADVERTISE_CLIENT_URLS": member.spare_url, "ETCD_VERSION": "3.5.0",
-                              "ETCD_PORT": "tcp://127.0.0.1:1", "ETCD_CERT_FILE": "", "RAFTBUS_SCAN_ITEMS_MAX": "77"}
+                              "ETCD_PORT": "tcp://127.0.0.1:1", "ETCD_CERT_FILE": "", "RAFTBUS_SCAN_ITEMS_MAX": "77",
+                              "ETCD_TRUSTED_CAFILE": "ca.pem"}
         self.start(member)
+        member.logs("did you mean ETCD_TRUSTED_CA_FILE?")
+        self.assertNotIn("ETCD_PORT", member.log.read_text())
         self.assertEqual(member.members()[member.peer_url]["clientURLs"], [member.spare_url])
         self.assertRegex(member.tool("config"), r"scan-items-max +77 ")
         member.stop()
