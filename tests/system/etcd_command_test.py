@@ -223,6 +223,9 @@ class Ports(WithMembers):
         member.tool("set", "by", "socket")
         self.assertEqual(member.value("by", "--user", "root:secret"), "socket")
         self.assertIn("n1", member.tool("top"))
+        by_name = subprocess.run([PROGRAM, "get", "by", "-e", "data"], cwd=member.data.parent,
+                                 capture_output=True, text=True, timeout=60, check=True)
+        self.assertEqual(by_name.stdout.strip(), "socket")
         member.tool("backup", self.directory / "backup")
         self.assertEqual(json.loads(member.tool("get", "by", "-o", "json"))["value"], "socket")
         member.stop()

@@ -50,10 +50,13 @@ Result<std::string> without_scheme(const std::string& item) {
     return address;
 }
 
+// A name without a slash may also be a host's, so that directory must have sockets.
 bool names_directory(const std::string& item) {
+    if (item.empty() || item.find("://") != std::string::npos) return false;
+    std::filesystem::path directory = item;
+    if (item.find('/') == std::string::npos) directory /= kSocketDirectory;
     std::error_code error;
-    return item.find('/') != std::string::npos && item.find("://") == std::string::npos &&
-           std::filesystem::is_directory(item, error);
+    return std::filesystem::is_directory(directory, error);
 }
 
 Result<std::string> socket_of_directory(const std::string& data) {
