@@ -2,28 +2,36 @@
 // protobuf: encodes and decodes the structs of messages.hpp as protocol buffers, with protozero.
 #pragma once
 
+#include <protozero/buffer_string.hpp>
 #include <protozero/pbf_reader.hpp>
-#include <protozero/pbf_writer.hpp>
+#include <protozero/varint.hpp>
 
 #include "etcd/api/decoding.hpp"
 #include "etcd/api/messages.hpp"
 
 namespace raftbus::etcd::protobuf {
 
-// Takes the place of a writer, and counts the bytes that it would write. With the sizes known,
+// A message is written twice: to a SizeCounter, and then to an Appender. With the sizes known,
 // encoding allocates once, and moves no bytes to insert a length.
 struct SizeCounter {
-    void add_uint64(std::uint32_t number, std::uint64_t value) {
-        constexpr int kWireTypeBits = 3;
-        bytes += static_cast<std::size_t>(protozero::length_of_varint(number << kWireTypeBits) +
-                                          protozero::length_of_varint(value));
+    void varint(std::uint64_t value) {
+        size += static_cast<std::size_t>(protozero::length_of_varint(value));
     }
-    void add_bytes(std::uint32_t number, const char* /*content*/, std::size_t size) {
-        add_uint64(number, size);
-        bytes += size;
-    }
-    std::size_t bytes = 0;
+    void bytes(std::string_view content) { size += content.size(); }
+    std::size_t size = 0;
 };
+struct Appender {
+    void varint(std::uint64_t value) { protozero::add_varint_to_buffer(&out, value); }
+    void bytes(std::string_view content) { out += content; }
+    std::string& out;
+};
+
+// Writes a field's key, and then its number or its length.
+template <class Out>
+void write_head(Out& out, std::uint32_t field, protozero::pbf_wire_type type, std::uint64_t value) {
+    out.varint(protozero::tag_and_type(field, type));
+    out.varint(value);
+}
 
 template <class Out, class Message>
 void write_fields(Out& out, const Message& message);
@@ -32,12 +40,13 @@ template <class Message>
 std::size_t encoded_size(const Message& message) {
     SizeCounter counter;
     write_fields(counter, message);
-    return counter.bytes;
+    return counter.size;
 }
 
 // A field with its default value is left out, unless it is `present` in a list or an optional.
 template <class Out, class T>
 void write_field(Out& out, std::uint32_t number, const T& value, bool present = false) {
+    using protozero::pbf_wire_type;
     if constexpr (kIsList<T>) {
         for (const auto& one : value) write_field(out, number, one, true);
     } else if constexpr (kIsOptional<T>) {
@@ -45,16 +54,20 @@ void write_field(Out& out, std::uint32_t number, const T& value, bool present = 
     } else if constexpr (std::is_same_v<T, Text>) {
         write_field(out, number, value.value, present);
     } else if constexpr (kIsBytes<T>) {
-        if (present || !value.empty()) out.add_bytes(number, value.data(), value.size());
+        if (!present && value.empty()) return;
+        write_head(out, number, pbf_wire_type::length_delimited, value.size());
+        out.bytes(value);
     } else if constexpr (std::is_scalar_v<T>) {
-        if (present || value != T()) out.add_uint64(number, static_cast<std::uint64_t>(value));
-    } else if (const std::size_t size = encoded_size(value); size == 0) {
-        if (present) out.add_bytes(number, "", 0);
-    } else if constexpr (std::is_same_v<Out, SizeCounter>) {
-        out.add_bytes(number, nullptr, size);
+        if (!present && value == T()) return;
+        write_head(out, number, pbf_wire_type::varint, static_cast<std::uint64_t>(value));
     } else {
-        protozero::pbf_writer inner(out, number, size);
-        write_fields(inner, value);
+        const std::size_t size = encoded_size(value);
+        if (!present && size == 0) return;
+        write_head(out, number, pbf_wire_type::length_delimited, size);
+        if constexpr (std::is_same_v<Out, SizeCounter>)
+            out.size += size;
+        else
+            write_fields(out, value);
     }
 }
 
@@ -69,7 +82,7 @@ template <class Message>
 std::string encode(const Message& message) {
     std::string bytes;
     bytes.reserve(encoded_size(message));
-    protozero::pbf_writer out(bytes);
+    Appender out{bytes};
     write_fields(out, message);
     return bytes;
 }
