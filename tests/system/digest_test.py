@@ -91,12 +91,16 @@ class TheLeaderDiffers(unittest.TestCase):
             self.assertTrue(cluster.ask(wrong, "ELECT")["ok"])
             eventually(lambda: cluster.wait_until_ready() == wrong, "it leads again")
             with cluster.client(wrong) as client:
-                write_many(client, 50)
+                # The leader fails the last writes if it notices its divergence before it has applied them.
+                keys = [b"later%d" % number for number in range(50)]
+                replies = client.ask_all([("SET", dict(key=key, value=b"v")) for key in keys])
+            acknowledged = [key for key, reply in zip(keys, replies) if reply["ok"]]
+            self.assertTrue(acknowledged, replies)
             eventually(lambda: diverged(cluster, wrong), "the leader knows that it differs")
             leader = eventually(lambda: (cluster.wait_until_ready() != wrong) and cluster.leader(),
                                 "another one leads")
             with cluster.client(leader) as client:
-                self.assertTrue(client.done("GET", key=b"k0000049")["found"])
+                self.assertTrue(all(client.done("GET", key=key)["found"] for key in acknowledged))
 
 
 if __name__ == "__main__":
