@@ -3,6 +3,7 @@
 
 import contextlib
 import hashlib
+import json
 import os
 import shutil
 import socket
@@ -45,8 +46,8 @@ class Members(WithMembers):
         self.assertEqual(second.wait().value("k"), "v")
         self.assertTrue(first.members()[second.peer_url]["isLearner"])
         with JsonClient(first.url.removeprefix("http://")) as client:
-            eventually(lambda: "members" in client.ask("cluster/member/promote", ID=int(second_id, 16)),
-                       "the learner is in sync")
+            request = json.dumps({"ID": int(second_id, 16)})
+            eventually(lambda: client.raw("/v3/cluster/member/promote", request)[0] == 200, "the learner is in sync")
         self.assertIn("can only promote a learner member", first.ctl("member", "promote", second_id, fails=True))
 
         second.peer_url = second.spare_url.replace("http", "https")
