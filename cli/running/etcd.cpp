@@ -31,7 +31,7 @@ Verb etcd_verb() {
     return {
         .name = "etcd",
         .group = "Running",
-        .synopsis = "[FLAG…]",
+        .synopsis = "[FLAG...]",
         .summary = "run one node in the place of etcd, with etcd's flags",
         .details =
             "Accepts etcd's flags, ETCD_* variables and --config-file; raftbus etcd --help lists "
