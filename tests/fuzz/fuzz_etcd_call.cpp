@@ -27,9 +27,11 @@ public:
             const client::Decoded decoded =
                 decode_request(requests_.front(), client::Limits{.key_versions = true});
             const auto* failure = std::get_if<client::Failure>(&decoded.outcome);
-            CHECK(!failure || failure->code == client::ErrorCode::too_large,
-                  "the translator sends only well-formed requests");
             const Value request = unpack(requests_.front()).value();
+            // The gateway, not the translator, judges the names of users and roles.
+            CHECK(!failure || failure->code == client::ErrorCode::too_large ||
+                      request["op"].text() == "CHANGE-KEY",
+                  "the translator sends only well-formed requests");
             const bool is_status = request["op"].text() == "STATUS";
             served = served || !is_status;
             translator.on_reply(SharedBytes::own(pack(
