@@ -92,7 +92,8 @@ TEST_F(Forged, Leader_AProposalThatCannotBeReadIsRefused) {
     append_command(body, transaction);
     EXPECT_TRUE(refused(body, 1));
     std::string steps;
-    append_transaction(steps, {.then = std::vector(1025, TransactionStep{StepKind::get, "k"})});
+    const std::size_t too_many = find_tunable("txn-parts-max")->most + 1;
+    append_transaction(steps, {.then = std::vector(too_many, TransactionStep{StepKind::get, "k"})});
     transaction.value = steps;
     append_command(body = "", transaction);
     EXPECT_TRUE(refused(body, 1)) << "more steps than a gateway takes";
