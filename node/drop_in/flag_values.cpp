@@ -28,7 +28,7 @@ std::string variable_of(std::string name) {
 // Returns a warning for each variable that looks like a misspelt one of etcd's. Kubernetes and
 // container images add other variables with the prefix, such as ETCD_VERSION.
 std::vector<std::string> warnings_of_misspelt_variables() {
-    constexpr std::size_t kMistakesMax = 2;
+    constexpr std::size_t kBytesPerMistake = 8;
     std::vector<std::string> known, warnings;
     for (const Flag& flag : kFlags) known.push_back(variable_of(std::string(flag.name)));
     for (char** entry = ::environ; *entry != nullptr; ++entry) {
@@ -36,7 +36,7 @@ std::vector<std::string> warnings_of_misspelt_variables() {
         const std::string_view name = assignment.substr(0, assignment.find('='));
         if (!name.starts_with("ETCD_") || std::ranges::count(known, name) > 0) continue;
         const std::string meant = nearest(name, known);
-        if (!meant.empty() && edit_distance(name, meant) <= kMistakesMax)
+        if (!meant.empty() && edit_distance(name, meant) <= name.size() / kBytesPerMistake)
             warnings.push_back(
                 fmt::format("the variable {} is unknown and has no effect; did you mean {}?",
                             in_quotes(name), meant));
