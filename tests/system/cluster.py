@@ -295,6 +295,18 @@ class Cluster:
         with contextlib.suppress(AssertionError):
             eventually(arrived, "all nodes have entries", seconds=3)
 
+    def empty_caches(self):
+        """Restarts the running nodes, which keep flushed keys in memory. The leader stays the same."""
+        leader = self.wait_until_ready()
+        running = [number for number, node in self.nodes.items() if node.runs()]
+        for number in running:
+            self.node(number).kill()
+        for number in running:
+            self.start(number)
+        self.wait_until_ready()
+        eventually(lambda: self.ask(leader, "ELECT")["ok"] and self.wait_until_ready() == leader, "it leads again")
+        self.wait_until_equal()
+
     def wait_until_equal(self, seconds=PATIENCE):
         """All running nodes have applied all that is committed, and hold the same state."""
         def equal():

@@ -57,6 +57,7 @@ class Rot(unittest.TestCase):
         cluster.wait_until_equal()
         for number in cluster.numbers():
             self.assertTrue(cluster.ask(number, "SNAPSHOT")["ok"])
+        cluster.empty_caches()
 
     def errors(self, cluster, at, read):
         with cluster.client(at) as client:

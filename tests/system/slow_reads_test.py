@@ -12,6 +12,7 @@ from cluster import Cluster, eventually
 
 KEYS = 3_000
 COLD = 1_050  # RocksDB 9 caches the first and the last block of a new table, so this key is in neither.
+FLUSHED_TABLES_MAX = 8  # A node keeps the keys of this many flushes in memory.
 PATIENT = {"timeout_ms": 60_000}
 
 
@@ -42,6 +43,9 @@ class SlowReads(unittest.TestCase):
         self.addCleanup(self.waiting.close)
         self.all_done(("SET", {"key": key(n), "value": value(n)}) for n in range(KEYS))
         self.client.done("SNAPSHOT")  # The flush moves the keys from memory into a table.
+        for _ in range(FLUSHED_TABLES_MAX):
+            self.client.done("SET", key=b"filler", value=b"")
+            self.client.done("SNAPSHOT")
 
     def all_done(self, requests):
         replies = self.client.ask_all(requests)

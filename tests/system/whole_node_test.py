@@ -75,6 +75,7 @@ class WholeNode(unittest.TestCase):
         nodes = list(self.cluster.nodes.values())
         for node in nodes:
             self.done(node, "SNAPSHOT")  # The flush moves the keys from memory to disk.
+        self.cluster.empty_caches()
         enough = threading.Event()
 
         def repeat(step):
