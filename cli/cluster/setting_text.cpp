@@ -26,6 +26,7 @@ std::string setting_duration_text(std::uint64_t ms) {
 std::string setting_count_text(std::string_view name, std::uint64_t count) {
     constexpr std::pair<std::string_view, std::string_view> kNouns[] = {{"revision", "revisions"},
                                                                         {"item", "items"},
+                                                                        {"part", "parts"},
                                                                         {"request", "requests"},
                                                                         {"watch", "watches"}};
     for (const auto& [one, many] : kNouns)
