@@ -217,7 +217,7 @@ healthy() {
 @test "RAFTBUS_PORT of a running cluster is remembered, and another one is refused" {
     healthy
     run -0 env -u RAFTBUS_PORT "$top/launch/cluster.sh" status
-    RAFTBUS_PORT=$((RAFTBUS_PORT + 1000)) run -1 cluster status
+    RAFTBUS_PORT=$((RAFTBUS_PORT - 1000)) run -1 cluster status
     says "RAFTBUS_PORT"
 }
 
