@@ -40,7 +40,7 @@ public:
     // Only root may list the users, so this request also authorizes the call.
     void start() {
         exchange_.ask({{"op", "KEYS"}}, [self = shared_from_this()](const ValueView&) {
-            self->choose_revision(self->exchange_.translator().view().leaderless_for().has_value());
+            self->choose_revision(self->is_leaderless());
         });
     }
 
@@ -53,6 +53,7 @@ private:
     static constexpr std::uint64_t kLeaseBytes = 32;  // The memory of one lease.
     static constexpr std::int64_t kTtlOfEndedLease = 1;
     static constexpr Duration kBudgetPoll = std::chrono::milliseconds(20);
+    static constexpr Duration kLeaderPoll = std::chrono::milliseconds(100);
     // The node keeps a revision for 30 seconds after a scan.
     static constexpr Duration kPinEvery = std::chrono::seconds(10);
     static constexpr Duration kStallMax = std::chrono::minutes(10);
@@ -69,16 +70,34 @@ private:
                 {"with_version", true}};
     }
 
+    bool is_leaderless() const {
+        return exchange_.translator().view().leaderless_for().has_value();
+    }
+
     // Without a leader, the node's own revision is chosen.
     void choose_revision(bool local) {
         NativeRequest request = pinning_scan();
         if (local) request.add("consistency", "local");
+        awaits_quorum_ = !local;
         exchange_.try_to(std::move(request), [self = shared_from_this(),
                                               local](const ValueView& reply) {
+            if (!local && !std::exchange(self->awaits_quorum_, false)) return;
             if (succeeded(reply)) return self->on_revision(reply["at"].number());
             const bool no_quorum = failed_with(reply, "NO_LEADER") || failed_with(reply, "TIMEOUT");
             if (no_quorum && !local) return self->choose_revision(/*local=*/true);
             self->exchange_.finish(status_of(reply));
+        });
+        if (!local) watch_leader();
+    }
+
+    // A node may notice only now that it has lost its quorum. The linearizable scan would then use
+    // up the whole deadline of the call.
+    void watch_leader() {
+        exchange_.run_after(kLeaderPoll, [weak = weak_from_this()] {
+            const auto self = weak.lock();
+            if (!self || !self->awaits_quorum_) return;
+            if (self->is_leaderless()) return self->choose_revision(/*local=*/true);
+            self->watch_leader();
         });
     }
 
@@ -254,6 +273,7 @@ private:
     std::uint64_t page_keys_ = kFirstPageKeys;          // The limit of the next page.
     std::uint64_t last_lease_ = 0;                      // The pass has written this lease.
 
+    bool awaits_quorum_ = false;  // The linearizable scan that chooses the revision is under way.
     std::optional<database::BoltLayout> layout_;  // It is set when the first pass has ended.
     std::uint64_t remaining_bytes_ = 0;           // The unsent bytes of the file, without its hash.
     database::Sha256 hash_;

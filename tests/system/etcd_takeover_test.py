@@ -281,8 +281,7 @@ class WithoutQuorum(Switching):
         self.make_data()
         for member in self.members.all[1:]:
             self.members.stop(member)
-        eventually(lambda: not self.members.read("endpoint", "status")[0]["Status"].get("leader"),
-                   "the member knows that it has no leader")
+        eventually(lambda: not self.members.healthy(self.first), "the member has lost its leader")
         self.ctl("snapshot", "save", self.snapshot)
         self.members.stop(self.first)
         self.members.restore(self.snapshot)
