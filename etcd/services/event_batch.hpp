@@ -24,7 +24,7 @@ public:
             {{put ? EventType::put : EventType::erase, key_value_of<std::string_view>(key, native),
               previous_in<std::string_view>(key, native)},
              exchange_.translator().native().current_reply()});
-        memory_.add(size_of(events_.back().event));
+        memory_.add(memory_of(events_.back()));
         if (!native["more"].is_true()) complete_ = events_.size();
     }
     std::uint64_t bytes() const { return memory_.bytes(); }
@@ -44,7 +44,7 @@ public:
                 bytes = 0;
             }
             bytes += size;
-            memory_.set(memory_.bytes() - size);
+            memory_.set(memory_.bytes() - memory_of(*held));
             response.events.push_back(held->event);
         }
         if (!response.events.empty()) send(response, /*fragment=*/false);
@@ -61,6 +61,10 @@ private:
     static std::uint64_t size_of(const BasicEvent<std::string_view>& event) {
         return bytes_of(event.kv) + (event.prev_kv ? bytes_of(*event.prev_kv) : 0);
     }
+    static std::uint64_t memory_of(const Held& held) {
+        return std::max<std::uint64_t>(size_of(held.event), held.message.size());
+    }
+
     // Some clients resume after the header's revision, so it must not be beyond the events.
     void send(Response& response, bool fragment) {
         response.fragment = fragment;
