@@ -40,6 +40,13 @@ inline WorkerLayout default_layout() {
             {"storage", {ActorName::storage}}};
 }
 
+// A user's machine may take any time, and must not delay heartbeats.
+inline WorkerLayout layout_for_machine() {
+    return {{"main", {ActorName::election, ActorName::replicator, ActorName::gateway}},
+            {"storage", {ActorName::storage}},
+            {"machine", {ActorName::state_machine}}};
+}
+
 // How connections between nodes are kept. The defaults detect a silent peer within 1.25 s, and
 // connect again 0.1 s after the network has healed.
 struct LinkOptions {
@@ -128,6 +135,9 @@ struct NodeConfig {
     std::size_t trace_connections_max = SIZE_MAX;
     Duration stop_election_limit = 2s;  // for handing leadership over
     Duration stop_gateway_limit = 1s;   // for answering clients
+    // After a failure of the state machine, the other threads run for this long. The peers thereby
+    // learn that the failing entry is committed, and stop at the same entry.
+    Duration state_failure_delay{};
 
     std::optional<std::uint64_t> seed;       // of all random numbers; nullopt: drawn
     std::optional<std::uint64_t> life;       // of this process, from 1; nullopt: drawn

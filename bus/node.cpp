@@ -143,13 +143,20 @@ void Node::log_recent(std::size_t lines_max) const {
 }
 
 void Node::fail(const Failure& failure) {
-    if (shared_.failed.exchange(true, std::memory_order_acq_rel)) return;
+    // Setting `failed` silences the node, and only the thread that sets it ends the node.
+    const auto silence_first = [this] { return !shared_.failed.exchange(true); };
+    const Duration delay =
+        failure.actor == ActorName::state_machine ? shared_.config.state_failure_delay : Duration();
+    const bool delays = delay > Duration();
+    if (delays ? shared_.failed.load() : !silence_first()) return;
     const std::string text =
         fmt::format("fatal: node {} {}{}: {}", shared_.config.id.value, to_string(failure.actor),
                     failure.state.empty() ? "" : " (" + failure.state + ")", failure.what);
     shared_.log.write(LogLevel::error, failure.actor, text);
     log_recent(kLinesOfFailure);
     shared_.log.flush();
+    std::this_thread::sleep_for(delay);
+    if (delays && !silence_first()) return;
     if (!shared_.config.on_fatal) std::_Exit(kFatalStatus);
     shared_.config.on_fatal(text);
     end_workers();

@@ -8,6 +8,9 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <clocale>
+#include <filesystem>
+#include <iostream>
 #include <string_view>
 #include <thread>
 
@@ -160,14 +163,16 @@ Terminal process_terminal() {
     return terminal;
 }
 
-Runner::Runner(std::ostream& out, std::ostream& err, Environment environment, Terminal terminal)
+Runner::Runner(std::ostream& out, std::ostream& err, Environment environment, Terminal terminal,
+               const MachineType* machine)
     : raw_out_(out),
       escaping_out_(out),
       escaping_err_(err),
       out_(terminal.out ? escaping_out_ : out),
       err_(terminal.err ? escaping_err_ : err),
       environment_(std::move(environment)),
-      terminal_(terminal) {}
+      terminal_(terminal),
+      machine_(machine) {}
 
 void Runner::enter_shell(const Options& options) {
     in_shell_ = true;
@@ -253,7 +258,7 @@ Exit Runner::run_verb(const Verb& verb, const std::vector<std::string>& argument
     check_words(verb, options);
     if (verb.speaks_to_cluster) resolve_common(options);
     Output output = output_for(options);
-    if (output.format == Format::raw && verb.name != "get") {
+    if (output.format == Format::raw && !verb.has_raw_output) {
         throw Failure(Exit::refused, fmt::format("{} has no raw output", verb.name),
                       "use text, json or table");
     }
@@ -321,6 +326,18 @@ Client& Runner::client_for(const Options& options) {
             return *client;
     }
     return *clients_.emplace_back(std::make_unique<Client>(*endpoints, timeout, key));
+}
+
+int run_program(int argc, char** argv, const MachineType* machine) {
+    if (!occupy_standard_streams()) return static_cast<int>(Exit::refused);
+    std::setlocale(LC_CTYPE, "");  // without it the line editor drops every non-ASCII byte
+    std::ios::sync_with_stdio(false);
+    Runner runner(std::cout, std::cerr, environment_variable, process_terminal(), machine);
+    std::vector<std::string> arguments(argv + std::min(argc, 1), argv + argc);
+    // Launchers of etcd take the path of one program, which can be a link to this one.
+    if (argc > 0 && std::filesystem::path(argv[0]).filename() == "etcd")
+        arguments.insert(arguments.begin(), "etcd");
+    return static_cast<int>(runner.run(arguments));
 }
 
 }  // namespace raftbus::cli

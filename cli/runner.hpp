@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "cli/verb.hpp"
+#include "storage/machine/machine_type.hpp"
 #include "toolkit/terminal/escaping_stream.hpp"
 
 namespace raftbus::cli {
@@ -29,7 +30,9 @@ Terminal process_terminal();
 
 class Runner {
 public:
-    Runner(std::ostream& out, std::ostream& err, Environment environment, Terminal terminal);
+    // `machine` is the user's machine of this program, or null. It must outlive the runner.
+    Runner(std::ostream& out, std::ostream& err, Environment environment, Terminal terminal,
+           const MachineType* machine = nullptr);
 
     // Runs one command. Prints errors on `err`.
     Exit run(const std::vector<std::string>& arguments);
@@ -40,6 +43,7 @@ public:
 
     const Environment& environment() const { return environment_; }
     const Terminal& terminal() const { return terminal_; }
+    const MachineType* machine() const { return machine_; }
 
 private:
     [[noreturn]] void throw_unwritten();
@@ -56,10 +60,14 @@ private:
     std::ostream& err_;
     Environment environment_;
     Terminal terminal_;
+    const MachineType* machine_;
     bool in_shell_ = false;
     Options shell_options_;
     std::vector<std::unique_ptr<Client>>
         clients_;  // one per set of endpoints and timeout that was used
 };
+
+// The whole of main(), for raftbus and for programs with a user's machine. Returns the exit code.
+int run_program(int argc, char** argv, const MachineType* machine);
 
 }  // namespace raftbus::cli

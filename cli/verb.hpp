@@ -47,6 +47,7 @@ struct Verb {
     Words words = Words::none;
     bool speaks_to_cluster = true;  // takes --endpoints and the other common options
     bool in_shell = true;
+    bool has_raw_output = false;
     bool has_own_syntax = false;  // It gets all its arguments unparsed, as Options::words.
     bool (*offline)(const Options&) = nullptr;  // true: this time it needs no client
     Exit (*run)(Session&) = nullptr;
@@ -96,6 +97,8 @@ Verb get_verb();
 Verb ttl_verb();
 Verb delete_verb();
 Verb no_op_verb();
+Verb apply_verb();
+Verb query_verb();
 Verb txn_verb();
 Verb scan_verb();
 Verb count_verb();

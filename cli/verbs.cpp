@@ -19,20 +19,20 @@ std::vector<Verb> with_trace_option(std::vector<Verb> verbs) {
 
 const std::vector<Verb>& all_verbs() {
     static const std::vector<Verb> verbs = with_trace_option(
-        {set_verb(),      get_verb(),     delete_verb(),    txn_verb(),       scan_verb(),
-         count_verb(),    exists_verb(),  increment_verb(), append_verb(),    ttl_verb(),
-         lease_verb(),    history_verb(), diff_verb(),      undo_verb(),      no_op_verb(),
-         status_verb(),   members_verb(), log_verb(),       heartbeat_verb(), elect_verb(),
-         snapshot_verb(), keys_verb(),    audit_verb(),     lock_verb(),      watch_verb(),
-         trace_verb(),    replay_verb(),  top_verb(),       page_verb(),      log_level_verb(),
-         debug_verb(),    shell_verb(),   menu_verb(),      node_verb(),      etcd_verb(),
-         demo_verb(),     config_verb(),  quota_verb(),     check_verb(),     repair_verb(),
-         recover_verb(),  backup_verb(),  restore_verb(),   export_verb(),    import_verb(),
-         mirror_verb(),   bench_verb(),
+        {set_verb(),       get_verb(),       delete_verb(),    txn_verb(),     scan_verb(),
+         count_verb(),     exists_verb(),    increment_verb(), append_verb(),  ttl_verb(),
+         lease_verb(),     history_verb(),   diff_verb(),      undo_verb(),    no_op_verb(),
+         apply_verb(),     query_verb(),     status_verb(),    members_verb(), log_verb(),
+         heartbeat_verb(), elect_verb(),     snapshot_verb(),  keys_verb(),    audit_verb(),
+         lock_verb(),      watch_verb(),     trace_verb(),     replay_verb(),  top_verb(),
+         page_verb(),      log_level_verb(), debug_verb(),     shell_verb(),   menu_verb(),
+         node_verb(),      etcd_verb(),      demo_verb(),      config_verb(),  quota_verb(),
+         check_verb(),     repair_verb(),    recover_verb(),   backup_verb(),  restore_verb(),
+         export_verb(),    import_verb(),    mirror_verb(),    bench_verb(),
 #ifdef RAFTBUS_SIM
          sim_verb(),
 #endif
-         help_verb(),     cheat_verb(),   completion_verb()});
+         help_verb(),      cheat_verb(),     completion_verb()});
     return verbs;
 }
 
@@ -74,7 +74,7 @@ const std::vector<OptionSpec>& common_options() {
          .from_surroundings = true},
         {.name = "output",
          .value = "FORMAT",
-         .help = "output format: text, json or table; get also supports raw",
+         .help = "output format: text, json or table; get, apply and query also support raw",
          .letter = 'o',
          .choices = "text|json|table|raw",
          .from_surroundings = true},

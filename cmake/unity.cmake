@@ -16,7 +16,7 @@ endif()
 # raftbus_unit(target name source...): compiles these sources of the current folder as the unit
 # <name>.cpp. The unit names them by relative paths, so that ccache finds it in any checkout.
 function(raftbus_unit target name)
-    file(RELATIVE_PATH folder ${CMAKE_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR})
+    file(RELATIVE_PATH folder ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR})
     list(TRANSFORM ARGN REPLACE ".+" "#include \"${folder}/\\0\"\n" OUTPUT_VARIABLE lines)
     string(JOIN "" lines ${lines})
     file(CONFIGURE OUTPUT ${name}.cpp CONTENT "${lines}")

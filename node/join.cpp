@@ -7,6 +7,7 @@
 
 #include "clients/cpp/core/endpoints.hpp"
 #include "clients/cpp/core/user_files.hpp"
+#include "messages/peers/machine_cluster.hpp"
 #include "messages/raft/membership.hpp"
 #include "os/this_process.hpp"
 #include "toolkit/client/client.hpp"
@@ -83,6 +84,12 @@ private:
         formed_ = status["cluster"].text() != cluster;
         if (!status["ok"].is_true() || cluster.empty())
             fail(Exit::refused, "that is not a raftbus node", "give the client address of a node");
+        if (machine_of_cluster(cluster) != settings_.machine_name())
+            fail(Exit::refused,
+                 fmt::format("it runs {}, but this program has {}",
+                             machine_text(machine_of_cluster(cluster)),
+                             machine_text(settings_.machine_name())),
+                 "join with the cluster's own program");
         if (settings_.cluster && *settings_.cluster != cluster)
             fail(Exit::refused, fmt::format("it belongs to cluster \"{}\"", cluster),
                  "correct or omit --cluster");

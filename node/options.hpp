@@ -112,6 +112,11 @@ struct NodeSettings {
     bool allow_faults = false;
     std::vector<Ambiguity> ambiguities;  // of all sources and values
     std::vector<DerivedOption> derived;
+
+    // Returns an empty string if the program has no user's machine.
+    std::string_view machine_name() const {
+        return state.machine ? state.machine->name : std::string_view();
+    }
 };
 
 // Their help texts name the defaults.

@@ -13,6 +13,7 @@
 #include "bus/node.hpp"
 #include "bus/open_files.hpp"
 #include "clients/cpp/core/endpoints.hpp"
+#include "messages/peers/machine_cluster.hpp"
 #include "node/discovery.hpp"
 #include "node/drop_in/member_process.hpp"
 #include "node/etcd_port.hpp"
@@ -127,11 +128,24 @@ std::optional<Identity> known_identity(Disk& disk, const NodeSettings& settings,
     return std::nullopt;
 }
 
+// `whose` names what belongs to that cluster.
+void expect_own_machine(const NodeSettings& settings, const std::string& cluster,
+                        const std::string& whose, const std::string& option) {
+    if (machine_of_cluster(cluster) == settings.machine_name()) return;
+    throw Failure(Exit::refused,
+                  fmt::format("{} belongs to a cluster with {}, but this program has {}", whose,
+                              machine_text(machine_of_cluster(cluster)),
+                              machine_text(settings.machine_name())),
+                  "run that cluster's own program, or correct " + option);
+}
+
 // What the directory already says, or what the first start writes there.
 Identity identity_for(Disk& disk, const NodeSettings& settings,
                       const std::optional<KeyOptions>& keys, spdlog::logger& log) {
     bool set_up_again = false;
     const std::optional<Identity> known = known_identity(disk, settings, log, set_up_again);
+    if (settings.cluster) expect_own_machine(settings, *settings.cluster, "the name", "--cluster");
+    if (known) expect_own_machine(settings, known->cluster, settings.data, "--data");
     if (!known && settings.expect_existing && !set_up_again)
         throw Failure(
             Exit::refused,
@@ -151,9 +165,10 @@ Identity identity_for(Disk& disk, const NodeSettings& settings,
                             "join a running cluster with --join tcp://127.0.0.1:7238",
                             settings.data, settings.id.value));
         }
-        Identity fresh{settings.cluster.value_or(keys ? keys->file.cluster
-                                                      : derived_cluster(settings.members)),
-                       settings.id, settings.members};
+        const std::string name = settings.cluster.value_or(
+            keys ? keys->file.cluster : derived_cluster(settings.members));
+        Identity fresh{cluster_with_machine(settings.machine_name(), name), settings.id,
+                       settings.members};
         fresh.disk = draw_id();
         expect_saved(save_identity(disk, fresh), settings.data);
         return fresh;
@@ -395,6 +410,7 @@ Parts open_parts(const NodeSettings& settings, Inspector& inspector, spdlog::log
     parts.gateway.cluster = parts.identity.cluster;
     parts.gateway.version = RAFTBUS_VERSION;
     parts.gateway.versions = parts.raft.versions;
+    if (settings.state.machine) parts.gateway.machine_version = settings.state.machine->version;
     parts.gateway.client = reachable(settings.client, parts.address.at);
     parts.gateway.trace = reachable(settings.trace, parts.address.at);
     parts.gateway.etcd = EtcdPort::url(settings, parts.address.at);
@@ -429,6 +445,10 @@ NodeConfig config_for(const NodeSettings& settings, const Parts& parts,
     config.client_port.connections_per_address_max = settings.connections_per_address_max;
     config.client_port.handshakes_per_second = settings.handshakes_per_second;
     config.threads = settings.threads;
+    if (settings.state.machine) {
+        config.layout = layout_for_machine();
+        config.state_failure_delay = std::max<Duration>(1s, 3 * settings.raft.heartbeat);
+    }
     const ClientFiles files = files_for_clients(settings, parts.identity.members.size(), *log);
     config.client_port.connections_max = files.connections;
     config.client_port.accepted_max = files.accepted;

@@ -146,13 +146,13 @@ public:
     }
     const DataRecorder& data() const { return data_; }
 
-    void give(const Turn& turn) {
+    void give(const Turn& turn, const MachineType* machine) {
         script.playing = true;
         script.now = turn.now;
         script.cause = {};
         script.sent.clear();
         if (const auto* made = std::get_if<Made>(&turn.given)) {
-            actors.emplace(turn.actor, data_.make_again(world(turn.actor), *made));
+            actors.emplace(turn.actor, data_.make_again(world(turn.actor), *made, machine));
             return;
         }
         if (!actors.contains(turn.actor)) throw wire::Malformed{"a turn of another actor"};
@@ -198,7 +198,8 @@ void Played::give_to(Actor& actor, const Turn& turn) {
         actor.start();
 }
 
-Replay::Replay(bool refines, Watch watch) : Played(std::move(watch)), refines_(refines) {}
+Replay::Replay(bool refines, Watch watch, const MachineType* machine)
+    : Played(std::move(watch)), refines_(refines), machine_(machine) {}
 
 Replay::~Replay() = default;
 
@@ -232,6 +233,8 @@ std::optional<ReplayFault> Replay::play(std::string_view steps, End end) try {
     return ReplayFault{ReplayFault::unreadable, malformed.what};
 } catch (const NotRaft& broken) {
     return ReplayFault{ReplayFault::not_raft, broken.what()};
+} catch (const MachineFailed& failed) {
+    return ReplayFault{ReplayFault::crashes, failed.cause};
 } catch (const std::logic_error& failed) {
     return ReplayFault{ReplayFault::crashes, failed.what()};
 }
@@ -280,7 +283,7 @@ void Replay::take_turn(std::string_view recorded, bool may_be_cut) {
     script.rest = recorded;
     script.may_be_cut = may_be_cut;
     try {
-        node_->give(last_turn());
+        node_->give(last_turn(), machine_);
     } catch (const DiskFailed& failed) {
         disk_failure_ = failed.what();
         return;

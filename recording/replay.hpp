@@ -12,6 +12,7 @@
 
 #include "actors/actor.hpp"
 #include "recording/steps.hpp"
+#include "storage/machine/machine_type.hpp"
 
 namespace raftbus::recording {
 
@@ -70,7 +71,8 @@ private:
 class Replay final : public Played {
 public:
     // `refines`: a one-piece node judges each turn of election and replicator.
-    explicit Replay(bool refines, Watch watch = {});
+    // `machine` is the user's machine of this program, or null.
+    explicit Replay(bool refines, Watch watch = {}, const MachineType* machine = nullptr);
     ~Replay() override;
 
     enum class End : std::uint8_t { after_a_turn, anywhere };
@@ -96,6 +98,7 @@ private:
     void take_turn(std::string_view recorded, bool may_be_cut);
 
     const bool refines_;
+    const MachineType* const machine_;
     std::unique_ptr<Node> node_;
     std::unique_ptr<OnePieceNode> one_piece_;  // null until the node was seen settled
     std::string disk_failure_;

@@ -439,7 +439,7 @@ void Cluster::stepped(SimNode& node, ActorName actor) {
             [[fallthrough]];
         case ActorName::election:
         case ActorName::replicator:
-            demand(rules_.on_step(node.id(), node.election(), node.replicator(), now()));
+            check_raft_step(node);
             if (actor != ActorName::replicator) return;
             demand(reply_rules_.on_step(node.id(), node.replicator()));
             if (!options_.by_hand) demand(node_rules_.check_clock(node, node.clock().at(now())));
@@ -459,6 +459,13 @@ void Cluster::stepped(SimNode& node, ActorName actor) {
         case ActorName::bus:
             return;
     }
+}
+
+void Cluster::check_raft_step(SimNode& node) {
+    std::size_t next = rules_.committed().size();
+    demand(rules_.on_step(node.id(), node.election(), node.replicator(), now()));
+    for (; on_commit && next < rules_.committed().size(); ++next)
+        on_commit(rules_.committed()[next].batch);
 }
 
 void Cluster::on_starting(SimNode& node) {

@@ -173,6 +173,8 @@ public:
     void report(const std::string& event) const;
     // Every message that is handed to an actor, before it takes it.
     std::function<void(const Delivery&)> on_delivery;
+    // Gets each batch once, when a leader has committed it and before any node applies it.
+    std::function<void(const Batch&)> on_commit;
 
 private:
     // World
@@ -208,6 +210,7 @@ private:
     void hear_streams(NodeId node, const StreamReplies& replies);
     void tell_actors(NodeId node, const AnyMessage& message,
                      std::initializer_list<ActorName> actors);
+    void check_raft_step(SimNode& node);
     void demand(Broken broken);
 
     ClusterOptions options_;

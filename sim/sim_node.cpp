@@ -46,15 +46,17 @@ struct SimNode::Slot {
 
 // Everything that ends with the process.
 struct SimNode::Process {
-    Process(NodeId node, bool replays_data, Observer* observer)
-        : data([&](recording::Part part) { return new_tape(node, part, replays_data, observer); }) {
+    Process(NodeId node, bool replays_data, Observer* observer, const MachineType* type)
+        : machine(type),
+          data([&](recording::Part part) { return new_tape(node, part, replays_data, observer); }) {
     }
     // Null if nothing is recorded.
     recording::Tape* new_tape(NodeId node, recording::Part part, bool refines, Observer* observer) {
         if (!refines && !(observer && observer->records())) return nullptr;
-        return &refinements.emplace_back(node, part, refines, observer);
+        return &refinements.emplace_back(node, part, refines, observer, machine);
     }
 
+    const MachineType* const machine;
     CheckedTrail audit{"audit"}, archive{"archive"};
     std::deque<Refinement> refinements;
     recording::DataRecorder data;
@@ -225,7 +227,8 @@ void SimNode::open_process() {
         return;
     }
     const bool replays_data = options_.refines && !options_.raft_only;
-    auto process = std::make_unique<Process>(id_, replays_data, world_.observer());
+    auto process =
+        std::make_unique<Process>(id_, replays_data, world_.observer(), options_.state.machine);
     process->log = std::move(*opened);
     process->owner = identity->node;
     process->raft = draw_raft_options();

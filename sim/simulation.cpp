@@ -120,6 +120,9 @@ void Simulation::advance(Duration time) {
 void Simulation::attempt(const std::function<void()>& action) {
     try {
         action();
+    } catch (const MachineMistake& mistake) {
+        result_.in_machine = true;
+        this->end(Ending::wrong, mistake.what());
     } catch (const RuleBroken& broken) {
         this->end(Ending::wrong, broken.what());
     } catch (const std::exception& error) {
@@ -347,6 +350,7 @@ const RunResult& Simulation::result() {
     result_.answered = workload_.answered();
     result_.refused = workload_.refused();
     result_.unknown = workload_.unknown();
+    result_.machine_commands = workload_.machine_commands();
     result_.terms_led = cluster_.rules().terms_led();
     result_.committed = 0;  // a tick may cover a gap of very many indexes, and is one entry
     for (const Committed& c : cluster_.rules().committed())

@@ -34,6 +34,9 @@ struct RunResult {
     std::size_t terms_led = 0;
     std::uint64_t committed = 0;
     std::size_t lives = 0;  // starts of processes
+    std::size_t machine_commands = 0;
+
+    bool in_machine = false;  // The cause of the failure is a mistake of the user's machine.
     bool failed() const { return ending != Ending::passed; }
 };
 

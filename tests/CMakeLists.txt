@@ -26,3 +26,12 @@ endif()
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT RAFTBUS_SANITIZE)
     add_subdirectory(planted EXCLUDE_FROM_ALL)  # they take many runs, which are slow in any other build
 endif()
+
+# The program with a user's machine that tests/system runs.
+if(RAFTBUS_MACHINE)
+    add_executable(raftbus_test_machine EXCLUDE_FROM_ALL testing/counter_program.cpp)
+    target_link_libraries(raftbus_test_machine PRIVATE raftbus::machine)
+    set_target_properties(raftbus_test_machine PROPERTIES
+        OUTPUT_NAME raftbus-test-machine RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
+    target_compile_options(raftbus_test_machine PRIVATE -O2)  # bench/machine.py measures it.
+endif()

@@ -339,9 +339,11 @@ void Gateway::set_limits() {
         return catch_up_.done() ? in_force : std::max(in_force, find_tunable(name)->most);
     };
     limits_ = {limit("key-bytes-max", options_.key_bytes_max),
-               limit("value-bytes-max", options_.value_bytes_max), options_.leases,
+               limit("value-bytes-max", options_.value_bytes_max),
+               options_.leases,
                limit("key-versions", options_.key_versions) != 0,
-               limit("txn-parts-max", options_.txn_parts_max)};
+               limit("txn-parts-max", options_.txn_parts_max),
+               options_.machine_version != 0};
 }
 
 void Gateway::caught_up() {

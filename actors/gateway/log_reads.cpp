@@ -50,7 +50,8 @@ client::LogEntry entry_of(const Command& command) {
     const CommandInfo info = info_of(command.kind);
     client::LogEntry entry{.kind = info.name};
     if (info.has(CommandInfo::kHasKey)) entry.key = command.key;
-    if (command.kind == CommandKind::set) entry.value = command.value;
+    if (command.kind == CommandKind::set || command.kind == CommandKind::apply)
+        entry.value = command.value;
     if (command.kind != CommandKind::transaction) return entry;
     const Transaction transaction = read_transaction(command.value).value();
     if (!transaction.alone) return {.kind = entry.kind, .steps = logged_steps(transaction)};

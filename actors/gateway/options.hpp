@@ -67,6 +67,7 @@ struct GatewayOptions {
     // Only the cluster's settings change these two values.
     std::uint64_t key_versions = 0;
     std::uint64_t txn_parts_max = client::kTxnPartsMax;
+    std::uint32_t machine_version = 0;  // Of the program's machine; 0 if the program has none.
     // After a start, requests wait until the node knows the cluster's version and settings. False
     // only for a gateway whose replicator is played by hand.
     bool catches_up = true;

@@ -55,6 +55,18 @@ client::Failure revision_too_large(const RevisionTooLarge& large) {
                 "with the field 'offset'"};
 }
 
+std::optional<client::Failure> failure_of_query(const MachineAnswer& answer) {
+    if (answer.threw)
+        return client::Failure{ErrorCode::bad_request,
+                               "the machine threw an exception in query(): " +
+                                   client::printable(answer.value.view(), answer.value.size())};
+    if (answer.bytes <= answer.bytes_max) return std::nullopt;
+    return client::Failure{ErrorCode::too_large,
+                           "the machine's reply has " + std::to_string(answer.bytes) +
+                               " bytes; the limit is " + std::to_string(answer.bytes_max) +
+                               ": ask for a smaller part of the state"};
+}
+
 // Removes the reads, with their queries, for which `removes(key, query)` is true.
 template <class Removes>
 void erase_reads(std::vector<RequestKey>& reads, std::vector<Query>& queries, Removes removes) {
@@ -399,12 +411,19 @@ void GatewayReads::give(RequestKey key, const StateRead& state, const Answer& an
         give_leases(key, *leases);
     else if (const auto* quotas = std::get_if<QuotaAnswer>(&answer))
         replies_.give(key, client::QuotasReply{*quotas});
+    else if (const auto* machine = std::get_if<MachineAnswer>(&answer))
+        give_query(key, {*machine, applied, state.applied});
     else if (const auto* reach = std::get_if<OutOfReach>(&answer))
         replies_.give(key, out_of_reach(*reach));
     else if (const auto* large = std::get_if<RevisionTooLarge>(&answer))
         replies_.give(key, revision_too_large(*large));
     else
         replies_.give(key, state_damaged(std::get<NoAnswer>(answer).what));
+}
+
+void GatewayReads::give_query(RequestKey key, const client::QueryReply& reply) {
+    if (const auto failure = failure_of_query(reply.answer)) return replies_.give(key, *failure);
+    replies_.give(key, reply);
 }
 
 void GatewayReads::give_leases(RequestKey key, const LeaseAnswer& answer) {

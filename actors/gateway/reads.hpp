@@ -50,6 +50,7 @@ public:
     void on_timer(TimerId id);
 
     // Answers LEASES, or a RENEW.
+    void give_query(RequestKey key, const client::QueryReply& reply);
     void give_leases(RequestKey key, const LeaseAnswer& answer);
 
     // A read's deadline has passed. Returns the failure, with which the caller answers. `local`: it

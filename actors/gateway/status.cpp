@@ -141,6 +141,7 @@ void GatewayStatus::answer(const Asked& asked) {
         .options = options_.common_options,
         .epoch = asked.replicator->epoch,
         .highest_removed = asked.replicator->highest_removed,
+        .machine_supports = options_.machine_version,
     };
     if (asked.for_bus) tell_bus(asked, status);
     for (const RequestKey key : asked.keys) {
@@ -160,7 +161,7 @@ client::StatusReply GatewayStatus::shown_to(auth::Caller caller, client::StatusR
     if (sees_all) return status;
     status.keys = 0;
     status.values = {};
-    status.counts.leases = status.counts.history_bytes = 0;
+    status.counts.leases = status.counts.history_bytes = status.counts.machine.commands = 0;
     return without_digests(std::move(status));
 }
 

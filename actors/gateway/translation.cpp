@@ -7,6 +7,7 @@
 
 #include "storage/kv/commands/transaction.hpp"
 #include "storage/kv/key_interval.hpp"
+#include "storage/machine/machine_records.hpp"
 
 namespace raftbus {
 namespace {
@@ -72,6 +73,13 @@ public:
     Command operator()(const client::Configure& setting) {
         const Command command{CommandKind::setting, setting.name};
         return setting.value ? numbered(command, {*setting.value}) : command;
+    }
+    Command operator()(const client::ApplyToMachine& apply) {
+        return {.kind = CommandKind::apply, .value = apply.value};
+    }
+    Command operator()(const client::LoadMachine& piece) {
+        bytes_ = MachinePiece{piece.offset, piece.image_bytes, piece.value}.encode();
+        return {.kind = CommandKind::load, .value = bytes_};
     }
     // Any other write is a transaction of one step.
     template <class T>
@@ -220,6 +228,9 @@ struct QueryMaker {
         return query;
     }
     Query operator()(const client::ListQuotas&) { return QuotaQuery{}; }
+    Query operator()(const client::QueryMachine& query) {
+        return MachineQuery{keys.copy(query.value)};
+    }
     template <class T>
     Query operator()(const T&) {
         static_assert(client::kInfo<T>.kind != client::OpKind::query, "add an overload above");

@@ -173,6 +173,12 @@ inline Failure not_done(const Rejected& rejected) {
                     .message = "revision " + wanted +
                                " is ahead of the newest revision of this cluster, " + limit,
                     .told = LogIndex(refusal.limit)};
+        case Obstacle::reply_too_large:
+            return {.code = ErrorCode::too_large,
+                    .message = "the machine has executed the command, but its reply of " + wanted +
+                               " bytes exceeds the limit of " + limit +
+                               ": do not repeat the command, and use a query to learn its outcome",
+                    .unknown = true};
     }
     return not_executed(ErrorCode::bad_request, "the write cannot be executed");
 }

@@ -47,6 +47,7 @@ GatewayWrites::GatewayWrites(Context& context, const GatewayOptions& options, In
       replies_(replies),
       proposals_(in_flight, options.batch_bytes_max,
                  ProposalNumber(context.random(kProposalsFrom))),
+      announcement_(options.machine_version),
       hold_for_(kHoldMin),
       retry_(context, timers.retry),
       more_(context, timers.more),
@@ -58,6 +59,8 @@ void GatewayWrites::add(RequestKey key, Command command, std::uint64_t expensive
         version_ >= kKnowsPieces)
         command.value_crc = crc32c(command.value);
     if (version_ < kKnowsTraceContext) command.traceparent = {};  // no write fails for its sake
+    // The first command of a new cluster must already see the program's version.
+    if (command.kind == CommandKind::apply) announce_if_due();
     if (expensive_steps == 0 && pacer_.idle()) return propose(key, command, 0);
     const std::string_view route = in_flight_.find(key)->route.view();
     if (pacer_.admits(route, expensive_steps)) return propose(key, command, expensive_steps);
@@ -71,6 +74,14 @@ void GatewayWrites::propose(RequestKey key, const Command& command, std::uint64_
     const BatchNumber batch = proposals_.add(key, command);
     in_flight_.set_batch(key, batch);
     if (expensive_steps > 0) pacer_.proposed(batch, expensive_steps, context_.now());
+}
+
+void GatewayWrites::announce_if_due() {
+    if (!announcement_.needed() || version_ < kKnowsMachines) return;
+    const std::optional<RequestKey> key = announcement_.begin_if_due(in_flight_, context_.now());
+    if (!key) return;
+    const std::uint64_t numbers[] = {context_.self().node.value, announcement_.version()};
+    propose(*key, {.kind = CommandKind::announce, .value = pack_numbers(numbers)}, 0);
 }
 
 void GatewayWrites::release_paced() {
@@ -87,6 +98,7 @@ void GatewayWrites::send_waiting() {
     // If an entry of a later term is applied, the leader was replaced, and its successor is not
     // known yet.
     if (!leader_.leader || leader_.term < applied_term_ || retry_.running()) return;
+    announce_if_due();
     while (proposals_.outstanding_count() < kProposalsOutstandingMax) {
         auto outgoing = proposals_.propose(leader_.term, leader_.leader);
         if (!outgoing) break;
@@ -180,6 +192,8 @@ void GatewayWrites::on_outcomes(const OutcomesReady& ready) {
         const InFlightRequest* request = in_flight_.find(key);
         if (request == nullptr) continue;  // its client was told TIMEOUT
         CHECK(bool(request->batch), "a write is in a batch until its outcome is known");
+        if (request->internal && std::holds_alternative<Written>(*outcome))
+            announcement_.on_written(key);
         if (const auto* result = std::get_if<Transacted>(&*outcome); result && result->deleting) {
             deleting_.push_back({key, result->deleting});
             in_flight_.set_batch(key, BatchNumber());

@@ -14,6 +14,7 @@
 #include "actors/gateway/auth/access.hpp"
 #include "actors/gateway/options.hpp"
 #include "actors/gateway/proposals.hpp"
+#include "actors/gateway/requests/announcement.hpp"
 #include "actors/gateway/requests/in_flight.hpp"
 #include "actors/gateway/requests/replies.hpp"
 #include "actors/gateway/requests/write_pacer.hpp"
@@ -58,6 +59,7 @@ public:
 private:
     void propose(RequestKey key, const Command& command, std::uint64_t expensive_steps);
     void release_paced();
+    void announce_if_due();
     void send(Proposals::Outgoing outgoing);
     void send_huge();
     void repeat();
@@ -91,6 +93,7 @@ private:
     std::function<void(RequestKey, const Renewed&)> renewed_;
     Proposals proposals_;
     WritePacer pacer_;
+    Announcement announcement_;
     LeaderChanged leader_;
     Term applied_term_;        // of the last entry that this node has applied
     Incarnation incarnation_;  // of the cluster
@@ -105,8 +108,9 @@ private:
     std::deque<Proposals::Outgoing> huge_;  // for another node, whose bodies go first
     std::optional<BodyTransfer> body_;      // of the first of them
     Timer body_again_;                      // brings turns, in which lost pieces are repeated
-    RAFTBUS_STATE(proposals_, pacer_, leader_, applied_term_, incarnation_, hold_for_, retry_,
-                  late_, deleting_, given_, more_, version_, huge_, body_, body_again_);
+    RAFTBUS_STATE(proposals_, pacer_, announcement_, leader_, applied_term_, incarnation_,
+                  hold_for_, retry_, late_, deleting_, given_, more_, version_, huge_, body_,
+                  body_again_);
 };
 
 }  // namespace raftbus

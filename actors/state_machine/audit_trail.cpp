@@ -26,7 +26,7 @@ void AuditTrail::add_part_change(const PartChange& change, std::string& lines) {
         append_line(lines, recording_->record_of_command(LogIndex(change.revision)));
 }
 
-void AuditTrail::add_keyring_change(std::uint64_t revision, std::string& lines) {
+void AuditTrail::add_audited_command(std::uint64_t revision, std::string& lines) {
     append_line(lines, recording_->record_of_command(LogIndex(revision)));
 }
 

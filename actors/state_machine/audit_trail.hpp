@@ -32,7 +32,7 @@ private:
     void begin_batch(const Batch& batch, std::string& lines) override;
     void add_change(const Change& change, std::string& lines) override;
     void add_part_change(const PartChange& change, std::string& lines) override;
-    void add_keyring_change(std::uint64_t revision, std::string& lines) override;
+    void add_audited_command(std::uint64_t revision, std::string& lines) override;
     void end_batch(std::string& lines) override;
     Describe describer() const override;
 

@@ -63,9 +63,9 @@ void ChangeTrail::on_part(const PartChange& change) {
     if (next_) next_->on_part(change);
 }
 
-void ChangeTrail::on_keyring_change(std::uint64_t revision) {
-    add_keyring_change(revision, lines_);
-    if (next_) next_->on_keyring_change(revision);
+void ChangeTrail::on_audited_command(std::uint64_t revision) {
+    add_audited_command(revision, lines_);
+    if (next_) next_->on_audited_command(revision);
 }
 
 void ChangeTrail::on_large_deletion(const KeyInterval& keys, std::uint64_t revision) {

@@ -40,7 +40,7 @@ protected:
     virtual void begin_batch(const Batch& batch, std::string& lines) = 0;
     virtual void add_change(const Change& change, std::string& lines) = 0;
     virtual void add_part_change(const PartChange& change, std::string& lines) = 0;
-    virtual void add_keyring_change(std::uint64_t /* revision */, std::string& /* lines */) {}
+    virtual void add_audited_command(std::uint64_t /* revision */, std::string& /* lines */) {}
     virtual void end_batch(std::string& lines) = 0;
     // Returns a function that describes the batch's changes, even after the batch has ended.
     using Describe = std::function<void(const Change& change, std::string& lines)>;
@@ -51,7 +51,7 @@ protected:
 private:
     void on_change(const Change& change) override;
     void on_part(const PartChange& change) override;
-    void on_keyring_change(std::uint64_t revision) override;
+    void on_audited_command(std::uint64_t revision) override;
     bool needs_previous(std::string_view key) override {
         return next_ && next_->needs_previous(key);
     }

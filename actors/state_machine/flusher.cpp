@@ -24,6 +24,9 @@ std::function<void()> Flusher::prepare(bool may_begin) {
         pacer_.resume_later();
         return {};
     }
+    // Saving is a job of its own, so that applying continues while the image is written.
+    if (auto save = state_.begin_save())
+        context_.run_in_background(state_job::kSaveMachine, std::move(save));
     const auto damage = std::make_shared<std::string>();
     phase_ = Writing{damage, context_.now()};
     return [damage, job = std::move(job)] { *damage = damage_in(job); };

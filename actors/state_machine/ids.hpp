@@ -26,7 +26,8 @@ enum Id : JobId {
     kWriteHistory,
     kSearchHistory,
     kReadHistory,
-    kWriteSnapshot
+    kWriteSnapshot,
+    kSaveMachine = kReadJobsEnd
 };
 
 // The jobs of a KeyReader. Each id is one thread, and so one disk read in flight.

@@ -44,6 +44,7 @@ bool Queries::awaits_deletion(const Query& query) const {
         return deleted.overlaps(KeyInterval::of(*plain));
     if (const auto* keys = std::get_if<RangeQuery>(&query))
         return deleted.overlaps(KeyInterval::of(keys->scan));
+    if (std::holds_alternative<MachineQuery>(query)) return false;
     const auto* leases = std::get_if<LeaseQuery>(&query);
     return !leases || leases->form == LeaseForm::list;
 }
@@ -62,6 +63,11 @@ std::optional<Answer> Queries::answer(const Query& query, std::optional<Query>& 
         return history_of(state_, *key, search, work);
     if (const auto* wanted = std::get_if<LeaseQuery>(&query)) return leases(*wanted, work);
     if (const auto* key = std::get_if<TtlQuery>(&query)) return with_ttl(key->key.view(), work);
+    if (const auto* asked = std::get_if<MachineQuery>(&query)) {
+        MachineAnswer answer = state_.parts().machine.query(asked->question.view());
+        work.spend_find(answer.value.size());
+        return answer;
+    }
     CHECK(std::holds_alternative<QuotaQuery>(query), "there are no other queries");
     return QuotaAnswer{state_.parts().quotas.all()};
 }

@@ -28,6 +28,7 @@ std::uint64_t bytes_of(const Answer& answer) {
         return get->item ? bytes_of(*get->item) : 0;
     if (const auto* timed = std::get_if<TtlAnswer>(&answer))
         return timed->get.item ? bytes_of(*timed->get.item) : 0;
+    if (const auto* machine = std::get_if<MachineAnswer>(&answer)) return machine->value.size();
     constexpr std::uint64_t kLeaseBytes = 48;
     if (const auto* leases = std::get_if<LeaseAnswer>(&answer))
         return std::transform_reduce(keys_of(*leases).begin(), keys_of(*leases).end(),

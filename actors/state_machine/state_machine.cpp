@@ -70,10 +70,14 @@ void StateMachine::on_job_done(JobId job) {
     for (KeyReader* reader : {&reads_.key_reader(), &prefetcher_.reader()})
         if (reader->owns(job)) return on_loaded(reader->on_job_done(job));
     using namespace state_job;
-    CHECK(job >= kFlush && job <= kWriteSnapshot, "there are no other jobs");
+    CHECK((job >= kFlush && job <= kWriteSnapshot) || job == kSaveMachine,
+          "there are no other jobs");
     switch (static_cast<Id>(job)) {
         case kFlush:
             on_damage(flusher_.finish(damage_.has_value()));
+            break;
+        case kSaveMachine:
+            state_.end_save();
             break;
         case kWriteHistory:
             on_damage(history_writer_.on_job_done());
@@ -328,7 +332,8 @@ StateReport StateMachine::report() const {
                      parts.quotas.fullest(&Quota::bytes, &Quota::bytes_max),
                      archive_.writer().gaps(),
                      archive_.writer().lag(),
-                     flusher_.times()};
+                     flusher_.times(),
+                     parts.machine.counts()};
     return report;
 }
 

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "messages/peers/converted_cluster.hpp"
+#include "messages/peers/machine_cluster.hpp"
 #include "messages/raft/membership.hpp"
 
 namespace raftbus {
@@ -42,6 +43,12 @@ std::string refusal_reason(const PeerRefusal& r, NodeId self, std::string_view c
                                to_text(r.versions()), to_text(own),
                                next_step(own, "this node", r.versions(), "the peer"));
         case RefusalCause::wrong_cluster:
+            if (machine_of_cluster(r.cluster) != machine_of_cluster(cluster))
+                return who + fmt::format(
+                                 "it runs {}, but this node runs {}; use the same program "
+                                 "on all nodes of a cluster",
+                                 machine_text(machine_of_cluster(r.cluster)),
+                                 machine_text(machine_of_cluster(cluster)));
             if (cluster.starts_with(kConvertedClusterPrefix) ||
                 r.cluster.starts_with(kConvertedClusterPrefix))
                 return who + different_copies(r.cluster, cluster);

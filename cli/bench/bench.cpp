@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <cmath>
+#include <numeric>
 #include <string>
 #include <utility>
 #include <vector>
@@ -106,7 +107,7 @@ Value::Map latencies_json(const Histogram& histogram) {
 
 // "set" or "70 % get, 30 % set"
 std::string mix_text(const bench::LoadOptions& options) {
-    const unsigned total = options.mix[0] + options.mix[1] + options.mix[2];
+    const unsigned total = std::reduce(options.mix.begin(), options.mix.end());
     std::string text;
     for (std::size_t op = 0; op < bench::kOps; ++op) {
         if (options.mix[op] == 0) continue;
@@ -240,6 +241,11 @@ LoadOptions load_options(const Options& options) {
     if (op == "get") load.mix = {0, 1, 0};
     if (op == "scan") load.mix = {0, 0, 1};
     if (op == "mixed") load.mix = {100 - reads, reads, 0};
+    if (op == "apply") load.mix = {0, 0, 0, 1};
+    if ((op == "apply") != options.given("command"))
+        throw Failure(Exit::refused, "--op apply and --command need each other",
+                      "for example: raftbus bench --op apply --command 'add 1'");
+    load.shape.command = options.text("command");
     load.count = options.number("count").value_or(0);
     load.warm_up = milliseconds_of(options, "warm-up", load.count > 0 ? 0s : 1s);
     if (load.count == 0 || options.given("seconds"))
@@ -368,8 +374,11 @@ Verb bench_verb() {
             {
                 {.name = "op",
                  .value = "OP",
-                 .help = "type of request: set, get, mixed or scan (default set)",
-                 .choices = "set|get|mixed|scan"},
+                 .help = "type of request: set, get, mixed, scan or apply (default set)",
+                 .choices = "set|get|mixed|scan|apply"},
+                {.name = "command",
+                 .value = "TEXT",
+                 .help = "the command that --op apply sends to your own state machine"},
                 {.name = "clients", .value = "N", .help = "number of connections (default 1)"},
                 {.name = "in-flight",
                  .value = "N",

@@ -98,6 +98,25 @@ void note_settings(const Output& output, const std::vector<NodeView>& views) {
     }
 }
 
+// A node whose program has a newer version than the one in force shows that an upgrade is under
+// way.
+void note_machine(const Output& output, const std::vector<NodeView>& views) {
+    std::string name, newer;
+    std::uint64_t in_force = 0;
+    for (const NodeView& view : views) {
+        if (!view.status) continue;
+        name = (*view.status)["machine"].text();
+        in_force = std::max(in_force, (*view.status)["machine_version"].number());
+    }
+    for (const NodeView& view : views)
+        if (const std::uint64_t own = view.status ? (*view.status)["machine_supports"].number() : 0;
+            own > in_force)
+            newer += fmt::format("; {} has version {}", node_name(view.node), own);
+    if (in_force > 0)
+        output.note(
+            fmt::format("machine {}: version {} is in force{}", escaped(name), in_force, newer));
+}
+
 std::string_view cause_of_cut(std::string_view cut) {
     if (cut == "disk") return "its disk is short of free space";
     if (cut == "segments") return "the history has reached its maximum number of files";
@@ -170,6 +189,7 @@ void print_status(const Output& output, const std::vector<NodeView>& views) {
         print_narrow_status(output, std::move(records), troubles);
     else
         print_list(output, whole);
+    note_machine(output, views);
     note_settings(output, views);
     note_cut_histories(output, views);
 }

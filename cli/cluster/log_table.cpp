@@ -116,6 +116,7 @@ std::string steps_text(const Value::List& steps) {
 
 std::string entry_text(const Value& entry) {
     std::string text = escaped(entry["kind"].text());
+    if (text == "apply") return text + " " + escaped(entry["value"].text());
     const Value::List& steps = entry["steps"].list();
     const bool is_quota = text == "quota", may_be_empty = text == "set" || text == "append";
     const bool has_key =

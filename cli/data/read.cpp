@@ -220,6 +220,7 @@ Verb get_verb() {
             .words_min = 1,
             .words_max = 1,
             .words = Words::keys,
+            .has_raw_output = true,
             .run = run_get};
 }
 

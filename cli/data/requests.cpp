@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "cli/data/requests.hpp"
 
+#include <iostream>
+
 #include "messages/protocol/protocol.hpp"
 #include "toolkit/client/cluster_facts.hpp"
+#include "toolkit/files.hpp"
 
 namespace raftbus::cli {
 
@@ -29,6 +32,14 @@ void add_view(Value::Map& request, const Options& options) {
 Value write(Session& session, Value::Map request) {
     const Effect effect = session.options.on("no-retry") ? Effect::writes : Effect::writes_once;
     return session.client->ask(std::move(request), effect);
+}
+
+std::string value_from(const std::string& word) {
+    if (word == "-") return read_all(std::cin, kMessageBytesMax);
+    if (!word.starts_with('@')) return word;
+    if (word.starts_with("@@")) return word.substr(1);
+    return read_file(word.substr(1), "the value", kMessageBytesMax,
+                     "a value that begins with @ is a file name; use @@ for a literal @");
 }
 
 std::uint64_t ttl_from(const Setting& setting) {

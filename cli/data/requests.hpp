@@ -12,6 +12,9 @@ extern const OptionSpec kConsistency, kAt, kStart, kEnd, kNoRetry;
 void add_view(Value::Map& request, const Options& options);
 // Sends a write, and retries it unless --no-retry is given. Throws Failure unless it succeeds.
 Value write(Session& session, Value::Map request);
+// "-" reads stdin, "@file" reads a file, and "@@text" is the value "@text".
+std::string value_from(const std::string& word);
+
 // In milliseconds, rounded up; a plain number is seconds. Throws Failure.
 std::uint64_t ttl_from(const Setting& setting);
 // Throws Failure unless the word is a number from 1. `what`: "revision".

@@ -3,13 +3,11 @@
 #include <fmt/format.h>
 
 #include <charconv>
-#include <iostream>
 
 #include "cli/data/requests.hpp"
 #include "cli/verb.hpp"
 #include "messages/protocol/needed_version.hpp"
 #include "toolkit/display.hpp"
-#include "toolkit/files.hpp"
 #include "toolkit/progress.hpp"
 
 namespace raftbus::cli {
@@ -22,15 +20,6 @@ const OptionSpec kIfRevision{
 const OptionSpec kIfValue{
     .name = "if-value", .value = "VALUE", .help = "write only if the key has this value"};
 const OptionSpec kPrevious{.name = "prev", .help = "also print the key's previous value"};
-
-// "-" reads stdin, "@file" reads a file, and "@@text" is the value "@text".
-std::string value_from(const std::string& word) {
-    if (word == "-") return read_all(std::cin, kMessageBytesMax);
-    if (!word.starts_with('@')) return word;
-    if (word.starts_with("@@")) return word.substr(1);
-    return read_file(word.substr(1), "the value", kMessageBytesMax,
-                     "a value that begins with @ is a file name; use @@ for a literal @");
-}
 
 void add_conditions(Value::Map& request, const Options& options) {
     const auto revision = options.number("if-revision");

@@ -3,10 +3,12 @@
 #include <fmt/format.h>
 
 #include "cli/auth/actions.hpp"
+#include "cli/maintenance/machine_restore.hpp"
 #include "cli/maintenance/restore_writer.hpp"
 #include "cli/maintenance/scheduled_backups.hpp"
 #include "cli/maintenance/state_copy.hpp"
 #include "cli/migrate/revision_floor.hpp"
+#include "messages/peers/machine_cluster.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -99,6 +101,7 @@ Exit run_restore(Session& session) {
                       "pass a backup file, for example: raftbus restore monday.rbb");
     const StateCopy copy = StateCopy::unpacked(session, options.words[0]);
     const auto plan = moving::RestorePlan::checked(session, copy.view());
+    moving::check_machine(session, copy);
     keys::revoke_as_in(copy.counts().keyring, session);
     if (!options.on("keep-revisions")) {
         raise_revisions_above(session, copy);
@@ -107,6 +110,9 @@ Exit run_restore(Session& session) {
     if (copy.revision() != copy.head().revision)
         session.output.note(fmt::format("the keys are those of revision {}", copy.revision()));
     for (const std::string& warning : copy.warnings()) session.output.note("warning: " + warning);
+    if (moving::restore_machine(session, copy))
+        session.output.note("restored " +
+                            machine_text(machine_of_cluster(copy.head().cluster_name)));
     print_restored(session.output, moving::write_restore(session, copy.view(), plan), plan,
                    copy.revision());
     renew_scheduled_backups(session);
@@ -155,7 +161,8 @@ Verb restore_verb() {
         .synopsis = "[FILE]",
         .summary = "write the state of a backup into an empty cluster",
         .details =
-            "Restores keys and leases with their remaining time, quotas and settings. Sessions and "
+            "Restores keys and leases with their remaining time, quotas, settings and the state of "
+            "your own machine. Sessions and "
             "credentials are not restored. Before the first write, the command checks the backup, "
             "the archive and the cluster's limits, and fails if anything cannot be restored. Keys "
             "get new revisions above all that the old cluster has used, so fencing tokens never "

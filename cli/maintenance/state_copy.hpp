@@ -28,6 +28,7 @@ public:
     std::uint64_t revision() const { return revision_; }
     const BackupHead& head() const { return head_; }
     const ArchiveCounts& counts() const { return counts_; }
+    KvArchive& stored() const { return *stored_; }
     StateView& view() const { return *view_; }
     // The ways in which view() may differ from what the user expects of a restore.
     const std::vector<std::string>& warnings() const { return warnings_; }

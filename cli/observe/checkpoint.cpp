@@ -5,6 +5,7 @@
 #include <set>
 #include <thread>
 
+#include "messages/peers/machine_cluster.hpp"
 #include "storage/disk/posix_disk.hpp"
 #include "storage/inspection.hpp"
 #include "storage/kv/rocksdb/rocksdb_state.hpp"
@@ -53,9 +54,9 @@ bool copy_undisturbed(const std::string& directory, const std::string& to) try {
 
 }  // namespace
 
-Checkpoint::Checkpoint(const std::string& directory) try {
+Checkpoint::Checkpoint(const std::string& directory, const MachineType* machine) try {
     copy(directory, scratch_.path);
-    if (const Status opened = open(); !opened) throw unusable(opened.error().message);
+    if (const Status opened = open(machine); !opened) throw unusable(opened.error().message);
 } catch (const DiskFailed& failed) {
     throw unusable(failed.what());
 }
@@ -79,15 +80,21 @@ void Checkpoint::copy(const std::string& directory, const std::string& to) try {
     throw unusable(failed.path1().string() + ": " + failed.code().message());
 }
 
-Status Checkpoint::open() {
+Status Checkpoint::open(const MachineType* machine) {
     auto disk = open_posix_disk(scratch_.path, {.direct_appends = false});
     if (!disk) return disk.error();
     disk_ = std::move(*disk);
     const auto identity = load_identity(*disk_);
     if (!identity) return identity.error();
     if (!*identity) return Error{"it has no identity file"};
+    const std::string_view stored = machine_of_cluster((*identity)->cluster);
+    if (stored != (machine ? machine->name : ""))
+        throw Failure(Exit::refused,
+                      "the data directory belongs to a cluster with " + machine_text(stored),
+                      "replay it with that cluster's own program");
     LogOptions of_log;
     KvRocksdbOptions of_state;
+    of_state.layers.machine = machine;
     of_log.values = of_state.values =
         std::make_shared<ValueFiles>(open_posix_value_disk(scratch_.path, disk_.get()),
                                      of_log.segment_bytes, of_state.layers.values.threshold);

@@ -7,14 +7,15 @@
 
 #include "storage/kv/state.hpp"
 #include "storage/log/log.hpp"
+#include "storage/machine/machine_type.hpp"
 #include "toolkit/child.hpp"
 
 namespace raftbus::cli {
 
 class Checkpoint {
 public:
-    // Throws Failure.
-    explicit Checkpoint(const std::string& directory);
+    // `machine` is the user's machine of this program, or null. Throws Failure.
+    Checkpoint(const std::string& directory, const MachineType* machine);
 
     static bool is_in(const std::string& directory);
     // Copies what a replay needs into `to`, an empty directory. Throws Failure.
@@ -23,7 +24,7 @@ public:
     Log& log() const { return *log_; }
 
 private:
-    Status open();
+    Status open(const MachineType* machine);
 
     const ScratchDirectory scratch_{"raftbus-replay"};
     std::unique_ptr<Disk> disk_;

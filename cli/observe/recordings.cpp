@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "cli/runner.hpp"
 #include "messages/protocol/value_codec.hpp"
 #include "messages/text.hpp"
 #include "observe/health/questions.hpp"
@@ -126,7 +127,7 @@ void trace_check(Session& session) {
     const auto all = path.empty() ? recordings_of_nodes(session) : recordings_in(session, path);
     if (all.empty()) throw Failure(Exit::unreachable, "no node returned a recording");
     for (const auto& [whose, recording] : all) {
-        Replay replay(true);
+        Replay replay(true, {}, session.runner.machine());
         if (const auto fault = replay.play(recording.steps, Replay::End::anywhere))
             throw replay_failure(whose, recording, replay, *fault, path);
         std::string text =

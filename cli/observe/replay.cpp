@@ -10,6 +10,7 @@
 
 #include "cli/observe/checkpoint.hpp"
 #include "cli/observe/recordings.hpp"
+#include "cli/runner.hpp"
 #include "observe/trace/draw.hpp"
 #include "observe/trace/filter.hpp"
 #include "recording/data/log_replay.hpp"
@@ -232,7 +233,7 @@ Exit verdict(const Options& options, const Player& player) {
 Exit replay_steps(Session& session, Whose whose, const Recording& recording) {
     const Options& options = session.options;
     Player player(session, whose.node);
-    recording::Replay replay(false, player.watch());
+    recording::Replay replay(false, player.watch(), session.runner.machine());
     player.played = &replay;
     if (const auto fault = replay.play(recording.steps, recording::Replay::End::anywhere))
         throw replay_failure(whose, recording, replay, *fault, options.words[0]);
@@ -268,7 +269,7 @@ Exit replay_log(Session& session, NodeId node, const Recording& recording) {
     const recording::AppliedPast past = recording::applied_past_in(recording.steps);
     std::optional<ScratchDirectory> for_gdb;  // it has to find the same, though the node may flush
     if (options.on("gdb")) Checkpoint::copy(directory, for_gdb.emplace("raftbus-data").path);
-    const Checkpoint checkpoint(for_gdb ? for_gdb->path : directory);
+    const Checkpoint checkpoint(for_gdb ? for_gdb->path : directory, session.runner.machine());
     const LogIndex flushed = checkpoint.state().applied().index,
                    last = checkpoint.log().last().index;
     if (past.last() <= flushed)

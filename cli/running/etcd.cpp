@@ -9,6 +9,9 @@ namespace raftbus::cli {
 namespace {
 
 Exit run_etcd(Session& session) {
+    if (session.runner.machine())
+        throw Failure(Exit::refused, "a program with its own machine cannot take etcd's place",
+                      "use the command node, whose option --etcd serves etcd's API for the keys");
     const Environment& environment = session.runner.environment();
     const drop_in::FlagValues flags(session.options.words, environment);
     if (flags.on("help") || flags.on("version")) {

@@ -4,6 +4,7 @@
 
 #include "cli/runner.hpp"
 #include "cli/verb.hpp"
+#include "messages/peers/machine_cluster.hpp"
 #include "node/config/preflight.hpp"
 #include "node/config/printing.hpp"
 #include "node/config/sources.hpp"
@@ -30,7 +31,10 @@ Exit run_node(Session& session) {
         session.output.out << printed_config(options);
         return Exit::done;
     }
-    const NodeSettings settings = node_settings(options);
+    NodeSettings settings = node_settings(options);
+    settings.state.machine = session.runner.machine();
+    if (settings.cluster)
+        settings.cluster = cluster_with_machine(settings.machine_name(), *settings.cluster);
     refuse_on_first_start(settings.ambiguities, settings.data);
     return run_configured_node(options, settings, read_options);
 }

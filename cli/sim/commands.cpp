@@ -64,6 +64,12 @@ std::string text_of(const Command& command) {
             return fmt::format("limit {}", escaped(command.key));
         case CommandKind::compact:
             return "compact";
+        case CommandKind::apply:
+            return "apply " + escaped(command.value);
+        case CommandKind::announce:
+            return "announce";
+        case CommandKind::load:
+            return "load";
         case CommandKind::no_op:
             break;
     }

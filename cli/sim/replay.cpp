@@ -19,7 +19,8 @@ std::string exactly(Duration time) {
 }  // namespace
 
 std::string replay_command(const sim::RunOptions& run) {
-    std::string command = fmt::format("raftbus sim --seed {}", run.seed);
+    std::string command =
+        fmt::format("{} sim --seed {}", run.machine ? run.machine->program : "raftbus", run.seed);
     if (run.nodes) command += fmt::format(" --nodes {}", *run.nodes);
     if (run.clients) command += fmt::format(" --clients {}", *run.clients);
     if (run.duration != sim::RunOptions().duration)

@@ -179,7 +179,7 @@ private:
                                                seconds_text(report.result.at), report.result.what),
                                    Colour::red)
                 << '\n';
-        if (!settings_.trace)
+        if (!settings_.trace && !report.result.in_machine)
             words() << "The last messages before it:\n" << last_messages(report.result.at);
         words() << "To replay it: " << replay_command(settings_.run) << '\n' << std::flush;
     }

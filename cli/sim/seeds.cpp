@@ -150,6 +150,7 @@ private:
         totals_.steps += report.result.steps;
         totals_.messages += report.result.messages;
         totals_.answered += report.result.answered;
+        machine_commands_ += report.result.machine_commands;
         totals_.committed += report.result.committed;
         totals_.took += report.took;
         if (!report.result.failed()) return;
@@ -192,7 +193,7 @@ private:
 
     void print_summary() {
         const SeedTotals& t = totals_;
-        const std::string text = fmt::format(
+        std::string text = fmt::format(
             "{}\n"
             "  seeds       {} of {} ({} to {})\n"
             "  steps       {}, {} messages\n"
@@ -202,6 +203,8 @@ private:
             grouped(t.played), grouped(t.planned), settings_.seeds->first, settings_.seeds->last,
             grouped(t.steps), grouped(t.messages), grouped(t.answered), grouped(t.committed),
             seconds_text(t.took), t.wall_s, speed_text(t.took, t.wall_s));
+        if (settings_.run.machine)
+            text += fmt::format("\n  machine     {} commands checked", grouped(machine_commands_));
         print_record(output_,
                      {{"first", settings_.seeds->first},
                       {"last", settings_.seeds->last},
@@ -226,6 +229,7 @@ private:
     Clock::time_point next_progress_ = start_ + (barred_ ? Clock::duration(kBarEvery) : kLineEvery);
     SeedTotals totals_;
     std::map<sim::Ending, std::uint64_t> by_verdict_;
+    std::uint64_t machine_commands_ = 0;
     Value::List failures_;
     Exit worst_ = Exit::done;
 };

@@ -13,6 +13,7 @@
 #include "cli/sim/seeds.hpp"
 #include "cli/sim/settings.hpp"
 #include "os/text_file.hpp"
+#include "sim/machine/machine_check.hpp"
 #include "toolkit/interrupt.hpp"
 
 namespace raftbus::cli {
@@ -103,9 +104,25 @@ std::string meanings_of_faults() {
     return text;
 }
 
+// Without commands, every seed would pass and prove nothing.
+void expect_random_commands(const MachineType& type) try {
+    constexpr int kDraws = 1'000;
+    sim::MachineCheck machine(type, 1);
+    for (int i = 0; i < kDraws; ++i)
+        if (!machine.draw_command().empty()) return;
+    throw Failure(Exit::refused,
+                  fmt::format("the machine {} has no commands to simulate", in_quotes(type.name)),
+                  "override Machine::random_command() (docs/start/tutorials/machine.md)");
+} catch (const sim::MachineMistake& mistake) {
+    throw Failure(Exit::sim_wrong, mistake.what());
+}
+
 Exit run_sim(Session& session) {
     const bool watched = session.output.out_terminal && session.output.format == Format::text;
-    const SimSettings settings = sim_settings(session.options, draw_seed, watched);
+    SimSettings settings = sim_settings(session.options, draw_seed, watched);
+    settings.run.machine = session.runner.machine();
+    if (settings.run.machine && !settings.interactive)
+        expect_random_commands(*settings.run.machine);
     if (settings.interactive) return run_console(session, settings);
     return settings.seeds ? play_seeds(session, settings) : play_seed(session, settings);
 }

@@ -85,6 +85,8 @@ std::string summary_text(const Output& output, const SimReport& report) {
     text += line("operations",
                  fmt::format("{} answered, {} refused, {} unknown", grouped(result.answered),
                              grouped(result.refused), grouped(result.unknown)));
+    if (report.asked.machine)
+        text += line("machine", counted(result.machine_commands, "command") + " checked");
     text += line("leaders", "in " + counted(result.terms_led, "term"));
     text += line("restarts", grouped(restarts_of(report)));
     text += line("committed", grouped(result.committed) + " entries");

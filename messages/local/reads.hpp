@@ -115,8 +115,13 @@ struct TtlQuery {
     SharedBytes key;
     RAFTBUS_FIELDS(TtlQuery, key);
 };
-using Query =
-    std::variant<GetQuery, ScanQuery, RangeQuery, HistoryQuery, LeaseQuery, QuotaQuery, TtlQuery>;
+// A question to the user's machine.
+struct MachineQuery {
+    SharedBytes question;
+    RAFTBUS_FIELDS(MachineQuery, question);
+};
+using Query = std::variant<GetQuery, ScanQuery, RangeQuery, HistoryQuery, LeaseQuery, QuotaQuery,
+                           TtlQuery, MachineQuery>;
 
 struct GetAnswer {
     std::optional<Item> item;  // its key is left empty; nullopt: not found
@@ -206,6 +211,14 @@ struct QuotaAnswer {
     RAFTBUS_FIELDS(QuotaAnswer, quotas);
 };
 
+struct MachineAnswer {
+    SharedBytes value = {};
+    bool rejected = false;
+    bool threw = false;  // `value` is the message of the exception.
+    // Unless these numbers are 0, the reply has exceeded the limit and was dropped.
+    std::uint64_t bytes = 0, bytes_max = 0;
+    RAFTBUS_FIELDS(MachineAnswer, value, rejected, threw, bytes, bytes_max);
+};
 // The state is damaged, there or elsewhere, so it answers nothing.
 struct NoAnswer {
     std::string what = {};  // is damaged; empty: this node's log says it
@@ -225,9 +238,9 @@ struct Unfinished {
     RangeQuery rest;
     RAFTBUS_FIELDS(Unfinished, rest);
 };
-using Answer =
-    std::variant<GetAnswer, ScanAnswer, NoAnswer, LaterAnswer, AskAgain, CountAnswer, HistoryAnswer,
-                 OutOfReach, LeaseAnswer, QuotaAnswer, RevisionTooLarge, Unfinished, TtlAnswer>;
+using Answer = std::variant<GetAnswer, ScanAnswer, NoAnswer, LaterAnswer, AskAgain, CountAnswer,
+                            HistoryAnswer, OutOfReach, LeaseAnswer, QuotaAnswer, RevisionTooLarge,
+                            Unfinished, TtlAnswer, MachineAnswer>;
 
 // gateway -> state machine: answer these queries once `at` is applied.
 struct ReadState {

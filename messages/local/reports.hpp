@@ -99,6 +99,15 @@ struct ReplicatorReport {
                    version, storage_full, cluster, incarnation, kept_out, leader_commit, followers,
                    end, leader_age, promised, epoch, highest_removed);
 };
+// All numbers are 0 if the program has no user's machine.
+struct MachineCounts {
+    std::uint64_t version = 0;   // The version in force.
+    std::uint64_t commands = 0;  // Since the cluster was formed.
+    std::uint64_t image_bytes = 0, journal_bytes = 0;
+    std::uint64_t saves = 0;  // Since the node started or installed a snapshot.
+    RAFTBUS_FIELDS(MachineCounts, version, commands, image_bytes, journal_bytes, saves);
+};
+
 struct StateCounts {
     std::uint64_t sessions = 0;
     std::uint64_t expiring = 0;  // keys
@@ -115,10 +124,11 @@ struct StateCounts {
     std::uint64_t archive_gaps = 0;  // The gaps that have begun since the node started.
     std::uint64_t archive_lag = 0;   // The applied entries that are not written yet.
     TimeBuckets flush_times = {};    // How long the flushes of the state took to write.
+    MachineCounts machine = {};
     RAFTBUS_FIELDS(StateCounts, sessions, expiring, flushed, snapshot_bytes, snapshot_received,
                    leases, history_first, history_bytes, history_cut, background_lookups,
                    blocking_lookups, quota_keys_used, quota_bytes_used, archive_gaps, archive_lag,
-                   flush_times);
+                   flush_times, machine);
 };
 // state machine -> gateway: the report.
 struct StateReport {

@@ -45,6 +45,11 @@ struct LeasesReply {
 struct QuotasReply {
     const QuotaAnswer& answer;
 };
+struct QueryReply {
+    const MachineAnswer& answer;
+    std::optional<LogIndex> applied;  // It is set for local reads only.
+    LogIndex at;
+};
 struct HeartbeatReply {
     NodeId leader;
     Term term;
@@ -130,6 +135,7 @@ struct StatusReply {
     std::vector<CommonOption> options = {};
     WallTime epoch = {};  // As in the configuration.
     NodeId highest_removed = {};
+    std::uint64_t machine_supports = 0;  // The version of the program's machine; 0 without one.
 };
 
 // A watch has begun: every change after the revision will be reported.

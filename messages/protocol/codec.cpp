@@ -382,6 +382,31 @@ private:
         return {};
     }
 
+    // ---- the user's machine
+
+    ApplyToMachine read(As<ApplyToMachine>) { return {value_for_machine()}; }
+    QueryMachine read(As<QueryMachine>) {
+        if (fields_.has(Field::at)) bad("a machine has no history, so QUERY takes no field 'at'");
+        return {value_for_machine(), consistency()};
+    }
+    LoadMachine read(As<LoadMachine>) {
+        const LoadMachine piece{value_for_machine(), number(Field::offset),
+                                fields_.number(Field::image_bytes)};
+        if (piece.image_bytes >= kIndexEnd) bad("field 'image_bytes' must be below 2^53");
+        return piece;
+    }
+
+    std::string_view value_for_machine() {
+        if (!limits_.machine)
+            fields_.fail(ErrorCode::unsupported,
+                         std::string(op_) +
+                             " needs a user's state machine, but this node stores only keys: run "
+                             "the nodes with your own program (docs/start/tutorials/machine.md)");
+        if (fields_.has(Field::if_revision) || fields_.has(Field::if_value))
+            bad(std::string(op_) + " takes no condition: the machine decides whether it succeeds");
+        return value();
+    }
+
     // ---- administration
 
     Keys read(As<Keys>) { return {fields_.text(Field::name).value_or("")}; }

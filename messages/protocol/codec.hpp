@@ -20,6 +20,7 @@ struct Limits {
     bool leases = false;        // the cluster runs with leader leases
     bool key_versions = false;  // The cluster's setting key-versions is on.
     std::uint64_t txn_parts_max = kTxnPartsMax;
+    bool machine = false;  // The program has a user's machine.
 };
 
 struct Decoded {

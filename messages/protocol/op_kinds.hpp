@@ -34,6 +34,7 @@ inline View view_of(const Operation& operation) {
     if (const auto* count = std::get_if<Count>(&operation)) return view(count->scan);
     if (const auto* history = std::get_if<History>(&operation)) return view(history->get);
     if (const auto* list = std::get_if<ListLeases>(&operation)) return {list->consistency, {}};
+    if (const auto* query = std::get_if<QueryMachine>(&operation)) return {query->consistency, {}};
     return {};
 }
 

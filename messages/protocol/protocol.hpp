@@ -42,7 +42,7 @@ RAFTBUS_REQUEST_FIELDS(op, id, timeout_ms, trace, session, seq, key, value, if_r
                        max_revision, only, after, keys_max, bytes_max, no_end, left_ms, owner,
                        skip_only, with_ttl, keep_ttl, with_version, keep_value, existing, whole,
                        lease_id, all_ids, with_progress, revision, compare, is, to, sort, new_term,
-                       schedule, epoch, peer_urls, client_urls, password_hash, access);
+                       schedule, epoch, peer_urls, client_urls, password_hash, access, image_bytes);
 #undef RAFTBUS_REQUEST_FIELDS
 
 enum class Consistency : std::uint8_t { linearizable, lease, local };
@@ -372,6 +372,28 @@ struct Audit {
     std::optional<std::uint64_t> offset = {};  // the number of records of `from` to skip
 };
 
+// ---- the user's machine
+
+// Permissions, traces and load statistics treat the machine like this key.
+inline constexpr std::string_view kMachineKey = "machine";
+
+struct ApplyToMachine {
+    static constexpr std::string_view key = kMachineKey;
+    std::string_view value;  // The command.
+};
+struct QueryMachine {
+    static constexpr std::string_view key = kMachineKey;
+    std::string_view value;  // The question.
+    Consistency consistency = Consistency::linearizable;
+};
+// One piece of a restore (storage/machine/machine_records.hpp).
+struct LoadMachine {
+    static constexpr std::string_view key = kMachineKey;
+    std::string_view value;
+    std::uint64_t offset = 0;
+    std::optional<std::uint64_t> image_bytes;  // It is set in the last piece.
+};
+
 // ---- the table of operations
 
 // Selects the part of the gateway that executes an operation.
@@ -480,6 +502,9 @@ inline constexpr OpTable kOperations = [] {
         Row<ListQuotas>{{"QUOTAS", query, operator_, at_apply, read, 0, kAllKeys}},
         Row<Configure>{{"CONFIG", write, operator_, at_apply, in_session, kKnowsLeases}},
         Row<Compact>{{"COMPACT", write, operator_, at_apply, in_session, kKnowsKeyVersions}},
+        Row<ApplyToMachine>{{"APPLY", write, app, at_apply, in_session, kKnowsMachines, kLong}},
+        Row<QueryMachine>{{"QUERY", query, watcher, at_apply, read}},
+        Row<LoadMachine>{{"LOAD", write, operator_, at_apply, in_session, kKnowsMachines}},
     };
 }();
 using Operation = decltype(kOperations)::Variant;

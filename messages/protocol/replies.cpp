@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "messages/protocol/replies.hpp"
 
+#include "messages/peers/machine_cluster.hpp"
 #include "messages/protocol/map_writer.hpp"
 #include "messages/protocol/parcel.hpp"
 
@@ -93,6 +94,12 @@ void append_reply(std::string& out, const ReplyHead& head, const StatusReply& re
     if (!reply.options.empty()) map.field("options", reply.options);
     if (!reply.page.empty()) map.field("page", reply.page);
     if (!reply.user.empty()) map.field("user", reply.user);
+    if (reply.machine_supports) {
+        map.field("machine", machine_of_cluster(reply.cluster_name));
+        map.field("machine_version", reply.counts.machine.version);
+        map.field("machine_supports", reply.machine_supports);
+        map.field("machine_commands", reply.counts.machine.commands);
+    }
     if (reply.diverged) map.field("diverged", *reply.diverged);
     if (!reply.damaged.empty()) map.field("damaged", reply.damaged);
 }

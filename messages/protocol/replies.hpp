@@ -68,6 +68,7 @@ public:
     void resized(std::uint64_t revision, std::uint64_t size);
     void granted(std::uint64_t lease, std::uint64_t ttl_ms, bool with_session);
     void limited(std::uint64_t revision, const Quota& quota);
+    void machine_replied(std::uint64_t revision, std::string_view value, bool rejected);
     Transacted finish() { return {SharedBytes::own(std::move(bytes_))}; }
 
 private:
@@ -92,6 +93,7 @@ void append_reply(std::string& out, const ReplyHead& head, const CountReply& rep
 void append_reply(std::string& out, const ReplyHead& head, const HistoryReply& reply);
 void append_reply(std::string& out, const ReplyHead& head, const LeasesReply& reply);
 void append_reply(std::string& out, const ReplyHead& head, const QuotasReply& reply);
+void append_reply(std::string& out, const ReplyHead& head, const QueryReply& reply);
 void append_reply(std::string& out, const ReplyHead& head, const StatusReply& reply);
 void append_reply(std::string& out, const ReplyHead& head, const HeartbeatReply& reply);
 void append_reply(std::string& out, const ReplyHead& head, const LogReply& reply);

@@ -123,6 +123,12 @@ void TxnReplyWriter::limited(std::uint64_t revision, const Quota& quota) {
         .field("bytes", quota.bytes);
 }
 
+void TxnReplyWriter::machine_replied(std::uint64_t revision, std::string_view value,
+                                     bool rejected) {
+    MapWriter map(bytes_);
+    map.field("revision", revision).field("value", Binary{value}).field("rejected", rejected);
+}
+
 // ---- reads
 
 // The most frequent reply. Inlined, its short fields are copied without calls.
@@ -170,6 +176,13 @@ void append_reply(std::string& out, const ReplyHead& head, const LeasesReply& re
 
 void append_reply(std::string& out, const ReplyHead& head, const QuotasReply& reply) {
     MapWriter(out, head).field("quotas", reply.answer.quotas);
+}
+
+void append_reply(std::string& out, const ReplyHead& head, const QueryReply& reply) {
+    MapWriter map(out, head);
+    map.field("value", Binary{reply.answer.value.view()}).field("rejected", reply.answer.rejected);
+    map.field("at", reply.at);
+    if (reply.applied) map.field("applied", *reply.applied);
 }
 
 // ---- changes

@@ -74,6 +74,8 @@ inline constexpr std::uint32_t kKnowsLargeTransactions = 12;
 // From this version on, the keyring may have users with passwords, and commands state whether a
 // client without a credential has sent them (messages/auth/accounts.hpp).
 inline constexpr std::uint32_t kKnowsAccounts = 12;
+// From this version on, the state may have a user's machine (storage/machine/).
+inline constexpr std::uint32_t kKnowsMachines = 12;
 
 // "1", or "1..2".
 inline std::string to_text(const Versions& versions) {

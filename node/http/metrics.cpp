@@ -138,6 +138,20 @@ void add_archive(Exposition& out, const StateCounts& counts, bool enabled) {
     if (enabled) out.sample(counts.archive_lag);
 }
 
+void add_machine(Exposition& out, const MachineCounts& counts) {
+    const auto add = [&](const char* name, const char* help, std::uint64_t value) {
+        out.family(name, help);
+        if (counts.version != 0) out.sample(value);
+    };
+    add("machine_version", "With a user's machine: the version in force.", counts.version);
+    add("machine_commands_total", "With a user's machine: executed commands.", counts.commands);
+    add("machine_saves_total", "With a user's machine: calls of save().", counts.saves);
+    add("machine_image_bytes", "With a user's machine: the size of the last save.",
+        counts.image_bytes);
+    add("machine_journal_bytes", "With a user's machine: the commands stored since that save.",
+        counts.journal_bytes);
+}
+
 void add_backups(Exposition& out, const Observed& observed) {
     const BackupScheduler::Meters none;
     const BackupScheduler::Meters& meters = observed.backups ? observed.backups->meters() : none;
@@ -348,6 +362,7 @@ std::string metrics_text(const Observed& observed, const Vitals* vitals) {
         add_gateway(out, vitals->gateway, status["last"].number());
         add_state(out, vitals->gateway.counts);
         add_archive(out, vitals->gateway.counts, !observed.settings.archive.directory.empty());
+        add_machine(out, vitals->gateway.counts.machine);
         add_peers(out, *vitals);
         add_memory(out, observed, &status);
     } else {

@@ -34,9 +34,10 @@ RAFTBUS_PARTS(GatewayOptions, cluster, version, versions, client, trace, moved, 
               watches_max, watches_per_client_max, watch_bytes_max, watch_id_bytes_max,
               proxied_silence_max, proxied_silence_scarce, watch_leaderless_max, streams, pieces,
               timeout_default, timeout_max, history, collect_rate, catches_up, key_versions, etcd,
-              page, common_options, txn_parts_max);
+              page, common_options, txn_parts_max, machine_version);
 
-RAFTBUS_PARTS(client::Limits, key_bytes_max, value_bytes_max, leases, key_versions, txn_parts_max);
+RAFTBUS_PARTS(client::Limits, key_bytes_max, value_bytes_max, leases, key_versions, txn_parts_max,
+              machine);
 RAFTBUS_PARTS(client::Failure, code, message, current, unknown, first, told, seq, incarnation,
               needs, time, reason);
 RAFTBUS_PARTS(client::LogEntry, index, term, leader, kind, key, value, steps);
@@ -50,11 +51,23 @@ RAFTBUS_PARTS(SessionLimits, sessions_max, numbers_max, outcome_bytes_max, bytes
 RAFTBUS_PARTS(LargeValueOptions, threshold, cache_bytes, index_bytes_max, file_bytes, slack_bytes,
               collect_rate, cache_grows);
 RAFTBUS_PARTS(DeletionLimits, detach_after_keys, overtaking_bytes_max);
-RAFTBUS_PARTS(KvLayersOptions, flush_bytes, replay_bytes, replay_entries, outcome_notes, sessions,
-              values, history, commands, sampled_keys_max, segment_bytes, deletions,
-              record_cache_bytes);
+// The user's machine is code, so the program that replays a recording supplies it.
+template <>
+struct PartsOf<KvLayersOptions> {
+    static constexpr bool kKnown = true;
+    template <class Use>
+    static void visit(KvLayersOptions& v, Use use) {
+        auto& [flush_bytes, replay_bytes, replay_entries, outcome_notes, sessions, values, history,
+               commands, sampled_keys_max, segment_bytes, deletions, record_cache_bytes, machine] =
+            v;
+        use("flush_bytes, replay_bytes, replay_entries, outcome_notes, sessions, values, history, "
+            "commands, sampled_keys_max, segment_bytes, deletions, record_cache_bytes",
+            flush_bytes, replay_bytes, replay_entries, outcome_notes, sessions, values, history,
+            commands, sampled_keys_max, segment_bytes, deletions, record_cache_bytes);
+    }
+};
 RAFTBUS_PARTS(MachineOptions, state, log_end, past_piece_bytes, work_max, answer_bytes_max, audit,
-              archive);
+              archive, machine);
 
 RAFTBUS_PARTS(StoredConfiguration, index, body);
 RAFTBUS_PARTS(KvProgress, applied, digest, clock, configuration, references);

@@ -96,6 +96,8 @@ std::optional<ReplayFault> LogReplay::play(const AppliedPast& past) try {
     return fault;
 } catch (const DiskFailed& failed) {
     return ReplayFault{ReplayFault::unreadable, failed.what()};
+} catch (const MachineFailed& failed) {
+    return ReplayFault{ReplayFault::crashes, failed.cause};
 } catch (const std::logic_error& failed) {
     return ReplayFault{ReplayFault::crashes, failed.what()};
 }

@@ -4,6 +4,7 @@
 #include "actors/gateway/gateway.hpp"
 #include "actors/state_machine/state_machine.hpp"
 #include "actors/storage/storage_actor.hpp"
+#include "messages/peers/machine_cluster.hpp"
 #include "recording/data/witness.hpp"
 
 namespace raftbus::recording {
@@ -88,6 +89,7 @@ std::unique_ptr<Actor> DataRecorder::make_state_machine(Context& world, KvState&
                                                         TrailFiles* archive) {
     options.audit = audit ? audit->name() : "";
     options.archive = archive ? archive->name() : "";
+    options.machine = options.state.machine ? options.state.machine->name : "";
     return recorded(world, made_with(world, packed(options)), [&](Context& context) {
         if (!opening_.empty()) tape(Part::state_machine)->add(std::exchange(opening_, {}));
         return new_state_machine(context, state, options, audit, archive);
@@ -137,14 +139,21 @@ std::unique_ptr<Actor> DataRecorder::make_again(Context& world, const DataPictur
     return outer;
 }
 
-std::unique_ptr<Actor> DataRecorder::make_again(Context& world, const Made& made) {
+std::unique_ptr<Actor> DataRecorder::make_again(Context& world, const Made& made,
+                                                const MachineType* machine) {
     const SharedBytes bytes = SharedBytes::copy(made.options);
     const Part part = part_of(world.self().actor);
     if (part == Part::raft) throw wire::Malformed{"election and replicator begin with a picture"};
     return recorded(world, made, [&](Context& context) -> std::unique_ptr<Actor> {
         if (part == Part::storage) return new_storage(context, nullptr);
         if (part == Part::gateway) return new_gateway(context, unpacked<GatewayOptions>(bytes));
-        const auto options = unpacked<MachineOptions>(bytes);
+        auto options = unpacked<MachineOptions>(bytes);
+        if (!options.machine.empty()) {
+            if (!machine || machine->name != options.machine)
+                throw wire::Malformed{"only the program of " + machine_text(options.machine) +
+                                      " can replay this state machine"};
+            options.state.machine = machine;
+        }
         Tape& from = *tape(part);
         replayed_state_ = std::make_unique<KvLayers>(witnessed_base(from, nullptr), options.state,
                                                      witnessed_files(from, nullptr));

@@ -31,6 +31,7 @@ struct MachineOptions {
     std::uint64_t work_max = kStateWorkMax;
     std::uint64_t answer_bytes_max = kTxnAnswerBytesMax;
     std::string audit, archive;  // the names of those files; make_state_machine() sets them
+    std::string machine;         // The name of the user's machine, which that method also sets.
 };
 
 // Outlives the state and the actors.
@@ -54,7 +55,8 @@ public:
                                               TrailFiles* archive = nullptr);
     std::unique_ptr<Actor> make_gateway(Context& context, const GatewayOptions& options);
     // In a replay, in place of those. Throws wire::Malformed.
-    std::unique_ptr<Actor> make_again(Context& context, const Made& made);
+    std::unique_ptr<Actor> make_again(Context& context, const Made& made,
+                                      const MachineType* machine);
     std::unique_ptr<Actor> make_again(Context& context, const DataPicture& picture);
     // Of storage or gateway, as a DataPicture has it; see picture_of().
     std::string members_of(ActorName actor, bool named = false,

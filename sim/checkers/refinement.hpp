@@ -16,8 +16,13 @@ public:
     static constexpr std::string_view kNotRaft = "not a Raft node: ";
 
     // `judges`: false if only the observer wants the steps. That may be null.
-    Refinement(NodeId node, recording::Part part, bool judges, Observer* observer)
-        : node_(node), part_(part), judges_(judges), observer_(observer) {}
+    Refinement(NodeId node, recording::Part part, bool judges, Observer* observer,
+               const MachineType* machine)
+        : node_(node),
+          part_(part),
+          judges_(judges),
+          observer_(observer),
+          replay_(true, {}, machine) {}
 
     // Call it after each turn. Returns what is wrong.
     std::optional<std::string> judge() {
@@ -45,7 +50,7 @@ private:
     const recording::Part part_;
     const bool judges_;
     Observer* const observer_;
-    recording::Replay replay_{true};
+    recording::Replay replay_;
     std::string steps_;              // that are not judged yet
     std::ptrdiff_t bytes_left_ = 0;  // until the next picture
 };

@@ -66,6 +66,8 @@ Workload::~Workload() {
 void Workload::start() {
     watchers_.start();
     lockers_.start();
+    if (cluster_.options().node.state.machine)
+        machine_.emplace(cluster_, options_.clients, options_.seed / 17, options_.lost).start();
     if (options_.named) named_.start();
     if (options_.store) store_.start();
     if (options_.store && store_.versioned()) {
@@ -218,6 +220,7 @@ void Workload::on_reply(const ClientFrame& frame) {
     if (EtcdPorts::own(frame.route.view())) return etcd_.ports.on_reply(frame);
     if (WatchClients::own(frame.route)) return watchers_.on_reply(frame);
     if (LockClients::own(frame.route)) return lockers_.on_reply(frame);
+    if (MachineClients::own(frame.route)) return machine_->on_reply(frame);
     const std::string_view route = frame.route.view();
     Value reply = unpack_reply(frame.body->view());
     if (KeyClients::own(route)) return named_.on_reply(reply);

@@ -19,6 +19,7 @@
 #include "sim/clients/timed_keys.hpp"
 #include "sim/clients/watch_clients.hpp"
 #include "sim/cluster.hpp"
+#include "sim/machine/machine_clients.hpp"
 
 namespace raftbus::sim {
 
@@ -65,6 +66,7 @@ public:
         store_.stop();
         limits_.stop();
         etcd_.stop();
+        if (machine_) machine_->stop();
         for (EtcdLocker& locker : etcd_lockers_) locker.stop();
     }
     // No operation is under way.
@@ -88,6 +90,7 @@ public:
     const TimedKeys& timed_keys() const { return timed_; }
     const WatchClients& watchers() const { return watchers_; }
     const LockClients& lockers() const { return lockers_; }
+    std::size_t machine_commands() const { return machine_ ? machine_->executed() : 0; }
 
 private:
     struct UnderWay {
@@ -157,6 +160,7 @@ private:
     EtcdClient etcd_{cluster_, options_.seed / 7, options_.fastest_clock};
     std::array<EtcdLocker, 2> etcd_lockers_{{{cluster_, etcd_.ports, options_.seed / 11},
                                              {cluster_, etcd_.ports, options_.seed / 13 + 1}}};
+    std::optional<MachineClients> machine_;  // They exist if the nodes have a user's machine.
     bool stopping_ = false;
     std::uint64_t last_id_ = 0;
     std::size_t answered_ = 0;

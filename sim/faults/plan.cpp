@@ -388,6 +388,8 @@ Plan make_plan(const RunOptions& options) {
     draw_trails(options.seed, plan.node);
     draw_command_limits(options.seed, plan);
     draw_cache(options, plan.node);
+    plan.node.state.machine = options.machine;
+    if (options.machine) plan.node.gateway.machine_version = options.machine->version;
     if (plan.workload.named) plan.node.gateway.keys = auth::Founding{KeyClients::key(0)};
     plan.strikes = draw_strikes(options, plan.faults);
     return plan;

@@ -34,6 +34,7 @@ struct RunOptions {
     bool raft_only = false;          // with `refine`: the data actors are not replayed
     bool step_rules = true;          // false: to learn what the other checks find without them
     std::optional<bool> cold_cache;  // Look-ups miss the state's cache, and go to reader threads.
+    const MachineType* machine = nullptr;  // The user's machine, which outlives the run.
     Observer* observer = nullptr;
     Tamper* tamper = nullptr;
 };

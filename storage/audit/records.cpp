@@ -30,6 +30,10 @@ std::string limit_text(const Command& command) {
     return text;
 }
 
+bool changes_machine(CommandKind kind) {
+    return kind == CommandKind::apply || kind == CommandKind::load;
+}
+
 bool did_nothing(LogIndex index, const OutcomeNotes& notes) {
     return std::ranges::count(notes.between(index, index), OutcomeNote::Kind::nothing,
                               &OutcomeNote::kind) > 0;
@@ -54,6 +58,10 @@ AuditRecord BatchAudit::record_of(const Change& change) const {
 
 AuditRecord BatchAudit::record_of_command(LogIndex index) const {
     const Command& command = command_at(index);
+    if (changes_machine(command.kind))
+        return record_by(command.author, index,
+                         command.kind == CommandKind::load ? "load" : "apply",
+                         SharedBytes::own(std::to_string(command.value.size()) + " bytes"));
     if (command.kind == CommandKind::keys)
         return record_by(command.author, index, "keys",
                          SharedBytes::own(describe(auth::decode_change(command.value).value())));
@@ -77,7 +85,7 @@ void BatchAudit::each_record(const OutcomeNotes& notes, LogIndex from,
         for (; next < end && !commands_.empty(); next = next.next()) {
             const CommandKind kind = command_at(next).kind;
             const bool recorded = kind == CommandKind::keys || kind == CommandKind::quota ||
-                                  kind == CommandKind::setting;
+                                  kind == CommandKind::setting || changes_machine(kind);
             if (recorded && !did_nothing(next, notes)) wanted &= use(record_of_command(next));
         }
     };

@@ -21,7 +21,7 @@ public:
 
     // The next three methods return one record of the batch.
     AuditRecord record_of(const Change& change) const;
-    // The command must change the keyring, a quota or a setting.
+    // The command must change the keyring, a quota, a setting or the user's machine.
     AuditRecord record_of_command(LogIndex index) const;
     // Returns nullopt unless the batch is a configuration. That record is the batch's last one.
     std::optional<AuditRecord> record_of_configuration() const;

@@ -43,11 +43,13 @@ KvLayers::Loaded KvLayers::loaded(KvBase& base, const KvLayersOptions& options,
     loaded.parts.history = KvHistory(
         std::clamp<std::uint64_t>(options.flush_bytes / 3, 1, options.segment_bytes), files);
     loaded.parts.progress = base.progress();
+    loaded.parts.machine = MachineState(options.machine);
     loaded.damage = damage_in([&] {
         loaded.parts.load(std::bind_front(&KvBase::each_note, &base), base);
         base.each_note(ValueRef::kSpace, [&](std::string_view name, std::string_view content) {
             loaded.references.load(name, content, files);
         });
+        loaded.parts.machine.load(std::bind_front(&KvBase::each_note, &base));
     });
     if (files && !loaded.damage.empty()) loaded.references.keep(files->pin_all());
     loaded.parts.read_configuration();
@@ -214,6 +216,7 @@ void KvLayers::freeze() {
     frozen_->expiries = parts_.expiries.take_changes();
     parts_.sessions.freeze();
     frozen_->metadata.push_back(parts_.leases.freeze());
+    frozen_->metadata.push_back(parts_.machine.freeze());
     parts_.history.freeze(table_, parts_.progress.applied.index);
     parts_.note_whole(table_);
     parts_.outcome_notes.note_changes(table_);
@@ -232,6 +235,7 @@ void KvLayers::freeze() {
 bool KvLayers::end_flush() {
     CHECK(flushing_, "a flush was begun");
     flushing_ = false;
+    end_save();
     parts_.history.end_write(*std::exchange(frozen_->history, nullptr));
     if (!frozen_->written) return false;
     CHECK(frozen_->progress.applied.index >= flushed_.index, "a flush never goes back");

@@ -97,12 +97,15 @@ struct KvLayersOptions {
     // The caches of records and of large values share what the parts in memory and the base's
     // filters leave of these bytes.
     std::uint64_t record_cache_bytes = 0;
+    // The user's machine, which must outlive the state and its jobs; null if the program has none.
+    const MachineType* machine = nullptr;
 };
 
 class KvLayers : public KvState, private CommandTarget {
 public:
-    // Errors: throws DiskFailed. CHECKs that no limit is 0. `files` are those of the open log that
-    // holds the batches which will be applied; null: all values are stored like small ones.
+    // Errors: throws DiskFailed or MachineFailed. CHECKs that no limit is 0. `files` are those of
+    // the open log that holds the batches which will be applied; null: all values are stored like
+    // small ones.
     KvLayers(std::shared_ptr<KvBase> base, const KvLayersOptions& options,
              std::shared_ptr<ValueFiles> files = nullptr);
 
@@ -143,6 +146,8 @@ public:
     bool flush_frees_space() const override;
     // The job keeps the base and the frozen table alive, not this object.
     std::function<void()> begin_flush_some(Work& work) override;
+    std::function<void()> begin_save() override { return parts_.machine.begin_save(); }
+    void end_save() override { parts_.machine.end_save(); }
     bool end_flush() override;
     std::function<void()> leftovers() override;
     std::function<void()> begin_recount() override { return counter_.begin_job(); }

@@ -29,6 +29,7 @@
 //   'z' + …          -> the sample that counts the keys (storage/kv/key_count/key_sample.hpp); or a
 //                       deletion
 //   '{'              -> the compaction floor (varint); absent before the first COMPACT
+//   '|' + …          -> the user's machine (storage/machine/machine_records.hpp); or a deletion
 //   '}'              -> the counts of recent range deletions
 //   (storage/kv/deletion/deleted_counts.hpp)
 //   '~'              -> which segments form the history (storage/kv/history/history.hpp); or a

@@ -127,8 +127,13 @@ public:
     // Reads and batches may proceed while the job runs. An empty function means that `work` ran
     // out: call again in a later turn. Entries that are applied meanwhile go into the next flush.
     virtual std::function<void()> begin_flush_some(Work& work) = 0;
-    // Call it after the job has returned. False means that the disk was full and nothing was
-    // written; the next flush then writes the same changes.
+    // Returns a job that saves the user's machine for the flush that has just begun, or an empty
+    // function. Nothing may be applied while parts().machine is saving. That ends with end_save()
+    // if this job runs before the flush's job, and otherwise with end_flush().
+    virtual std::function<void()> begin_save() = 0;
+    virtual void end_save() = 0;
+    // Call it after the flush's job has returned. False means that the disk was full and nothing
+    // was written; the next flush then writes the same changes.
     virtual bool end_flush() = 0;
     // Returns a job that frees the memory left by a flush or an installation, or an empty function
     // if nothing is left. The job takes tens of milliseconds and may run at any time.

@@ -4,6 +4,7 @@ raftbus_test(sim_test
         linearizability_random_test.cpp
         linearizability_test.cpp
         lock_clients_test.cpp
+        machine_sim_test.cpp
         network_test.cpp
         one_piece_node_test.cpp
         timed_keys_test.cpp

@@ -34,7 +34,8 @@ public:
         if (const auto* leases = std::get_if<LeaseQuery>(&query)) return leases->leases.size() != 1;
         return !std::holds_alternative<GetQuery>(query) &&
                !std::holds_alternative<TtlQuery>(query) &&
-               !std::holds_alternative<QuotaQuery>(query);
+               !std::holds_alternative<QuotaQuery>(query) &&
+               !std::holds_alternative<MachineQuery>(query);
     }
 
     // Adds a read behind those of its connection, or before them if it has had a turn already.

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <memory>
+#include <numeric>
 #include <utility>
 #include <zmq.hpp>
 
@@ -144,7 +145,7 @@ private:
     }
 
     Op draw_op() {
-        const unsigned total = options_.mix[0] + options_.mix[1] + options_.mix[2];
+        const unsigned total = std::reduce(options_.mix.begin(), options_.mix.end());
         auto drawn = random_.below(total);
         std::size_t op = 0;
         while (drawn >= options_.mix[op]) drawn -= options_.mix[op++];

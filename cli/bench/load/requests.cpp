@@ -32,7 +32,7 @@ std::string make_value(std::uint64_t bytes) {
 }  // namespace
 
 std::string_view to_string(Op op) {
-    constexpr std::array<std::string_view, kOps> names{"set", "get", "scan"};
+    constexpr std::array<std::string_view, kOps> names{"set", "get", "scan", "apply"};
     return names[static_cast<std::size_t>(op)];
 }
 
@@ -54,12 +54,18 @@ std::uint64_t zipfian_key(double uniform, std::uint64_t keys) {
 
 Requests::Requests(const RequestShape& shape)
     : templates_{make_template(Op::set, shape), make_template(Op::get, shape),
-                 make_template(Op::scan, shape)} {}
+                 make_template(Op::scan, shape), make_template(Op::apply, shape)} {}
 
 Requests::Template Requests::make_template(Op op, const RequestShape& shape) {
     std::string value;
-    constexpr std::array<const char*, kOps> names{"SET", "GET", "SCAN"};
+    constexpr std::array<const char*, kOps> names{"SET", "GET", "SCAN", "APPLY"};
     Value::Map fields{{"op", names[static_cast<std::size_t>(op)]}, {"id", kAnyNumber}};
+    if (op == Op::apply) {
+        fields.emplace_back("value", Blob{shape.command});
+        Template made{.body = pack(std::move(fields))};
+        made.number_at = made.body.find(kAnyNumberBytes);
+        return made;
+    }
     if (op == Op::scan) {
         fields.emplace_back("end", Blob{shape.prefix + ":"});  // after the digits
         fields.emplace_back("limit", shape.scan_limit);
@@ -87,6 +93,7 @@ std::string_view Requests::make(Op op, std::uint32_t number, std::uint64_t key) 
     char* const body = of.body.data();
     for (std::size_t i = 0; i < 4; ++i)
         body[of.number_at + i] = static_cast<char>(number >> (24 - 8 * i));
+    if (of.key_at == 0) return of.body;
     for (std::size_t i = kKeyDigits; i-- > 0; key /= 10)
         body[of.key_at + i] = static_cast<char>('0' + key % 10);
     for (std::size_t at = 0; at < of.varying_bytes; at += sizeof salt_) {

@@ -13,8 +13,8 @@
 
 namespace raftbus::bench {
 
-enum class Op : std::uint8_t { set, get, scan };
-inline constexpr std::size_t kOps = 3;
+enum class Op : std::uint8_t { set, get, scan, apply };
+inline constexpr std::size_t kOps = 4;
 std::string_view to_string(Op op);
 
 struct RequestShape {
@@ -24,6 +24,7 @@ struct RequestShape {
     std::string consistency;         // of reads; empty: left out
     std::string prefix = "key";      // of all keys
     bool random_values = false;      // Otherwise, values differ only in their first 8 bytes.
+    std::string command;             // Every APPLY sends this command to the user's machine.
 };
 
 inline constexpr std::size_t kKeyDigits = 13;  // a key is the prefix, and its number
@@ -46,7 +47,7 @@ private:
     struct Template {
         std::string body;
         std::size_t number_at = 0;      // 4 bytes, big-endian
-        std::size_t key_at = 0;         // kKeyDigits digits
+        std::size_t key_at = 0;         // kKeyDigits digits; 0 if the request has no key
         std::size_t value_at = 0;       // The offset of the value.
         std::size_t varying_bytes = 0;  // How many of its bytes differ from request to request.
     };

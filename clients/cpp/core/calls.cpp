@@ -23,11 +23,11 @@ Request::Kind kind_of(const Value* op) {
         return op != nullptr && std::ranges::find(names, op->text()) != names.end();
     };
     if (among({"SET", "DELETE", "TXN", "NO-OP", "NOOP", "INCREMENT", "APPEND", "LEASE", "REVOKE",
-               "QUOTA", "CONFIG", "COMPACT"}))
+               "QUOTA", "CONFIG", "COMPACT", "APPLY", "LOAD"}))
         return Request::Kind::write;
     // A renewal is repeated like a read; one that has failed may have lengthened its lease.
     if (among({"GET", "SCAN", "COUNT", "HISTORY", "RENEW", "LEASES", "QUOTAS", "STATUS",
-               "HEARTBEAT", "LOG", "MEMBERS", "KEYS", "AUDIT"}))
+               "HEARTBEAT", "LOG", "MEMBERS", "KEYS", "AUDIT", "QUERY"}))
         return Request::Kind::read;
     if (among({"SESSION", "SNAPSHOT", "ADD", "REMOVE", "PROMOTE", "DEMOTE", "UPDATE"}))
         return Request::Kind::repeatable;

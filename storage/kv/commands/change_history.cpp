@@ -78,6 +78,9 @@ public:
             case CommandKind::quota:
             case CommandKind::setting:
             case CommandKind::compact:
+            case CommandKind::apply:
+            case CommandKind::announce:
+            case CommandKind::load:
                 return;
         }
     }

@@ -89,7 +89,8 @@ class ChangeSink {
 public:
     virtual void on_change(const Change& change) = 0;
     virtual void on_part(const PartChange&) {}
-    virtual void on_keyring_change(std::uint64_t /* revision */) {}
+    // The command of this revision has changed the keyring or the user's machine.
+    virtual void on_audited_command(std::uint64_t /* revision */) {}
     // Returns true if the next change of the key must come with the value that it replaces.
     virtual bool needs_previous(std::string_view /* key */) { return false; }
 

@@ -8,6 +8,7 @@
 #include "messages/protocol/protocol.hpp"
 #include "storage/kv/commands/packer.hpp"
 #include "storage/kv/numbers.hpp"
+#include "storage/machine/machine_records.hpp"
 
 namespace raftbus {
 namespace {
@@ -129,6 +130,17 @@ const char* complaint(const Command& command, bool key, bool value) {
             return check_numbers(command, key, value, [](auto& all) { return all.size() == 2; });
         case CommandKind::setting:
             return check_numbers(command, key, value, [](auto& all) { return all.size() <= 1; });
+        case CommandKind::announce:
+            return check_numbers(command, key, value, [](const auto& all) {
+                return all.size() == 2 && std::ranges::max(all) <= UINT32_MAX;
+            });
+        case CommandKind::load:
+            if (!MachinePiece::decode(command.value)) return "a load without a piece";
+            [[fallthrough]];
+        case CommandKind::apply:
+            if (!value) return "a machine's command without a value";
+            return key || conditions || command.ttl_ms ? "a machine's command with fields"
+                                                       : nullptr;
     }
     return "of a kind that this version does not know";
 }

@@ -33,6 +33,10 @@ enum class CommandKind : std::uint8_t {
     setting = 11,  // of the name `key`: its value, or none
     // Since kKnowsKeyVersions.
     compact = 12,  // raises the compaction floor to its one number
+    // Since kKnowsMachines (storage/machine/machine_commands.hpp).
+    apply = 13,     // Its value is a command for the user's machine.
+    announce = 14,  // Its two numbers are a node, and the version of that node's machine.
+    load = 15,      // Its value is a MachinePiece.
 };
 
 // The properties of one kind of command.
@@ -63,6 +67,9 @@ struct CommandInfo {
             return {"setting", kHasKey | kHasValue | kDigestsValue, kKnowsLeases};
         case CommandKind::compact:
             return {"compact", kHasValue | kDigestsValue, kKnowsKeyVersions};
+        case CommandKind::apply: return {"apply", kHasValue | kDigestsValue, kKnowsMachines};
+        case CommandKind::announce: return {"announce", kHasValue | kDigestsValue, kKnowsMachines};
+        case CommandKind::load: return {"load", kHasValue | kDigestsValue, kKnowsMachines};
             // clang-format on
     }
     return {};

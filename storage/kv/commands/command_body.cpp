@@ -72,6 +72,9 @@ bool may_use_last_room(const Command& command) {
         case CommandKind::set:
         case CommandKind::no_op:
         case CommandKind::lease:
+        case CommandKind::apply:
+        case CommandKind::announce:
+        case CommandKind::load:
             break;
     }
     return false;

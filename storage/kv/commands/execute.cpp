@@ -13,6 +13,7 @@
 #include "storage/kv/commands/store_commands.hpp"
 #include "storage/kv/commands/transaction_execution.hpp"
 #include "storage/kv/deletion/long_deletion.hpp"
+#include "storage/machine/machine_commands.hpp"
 
 namespace raftbus {
 namespace {
@@ -61,6 +62,8 @@ bool holds(const Command& command, const std::optional<KvFound>& found) {
 // The oldest cluster version that executes the command. In an older one the command has no effect.
 std::uint32_t version_for(const Command& command, const Transaction& transaction) {
     if (command.kind == CommandKind::transaction) return transaction.min_version();
+    if (command.kind == CommandKind::apply || command.kind == CommandKind::load)
+        return kKnowsMachines;
     return info_of(command.kind).since ? version_for_numbers(command) : 0;
 }
 
@@ -363,6 +366,10 @@ private:
             case CommandKind::keys:
                 work.spend(parts_.keyring.holders().size() * Work::kCommand);
                 return change_keys(command, index);
+            case CommandKind::apply:
+            case CommandKind::announce:
+            case CommandKind::load:
+                return execute_on_machine(command, keys_);
         }
         CHECK(false, "a command of no known kind");
         return {};
@@ -432,7 +439,7 @@ private:
             rejection = {.message = done.error().message};
         digest(crc32c(parts_.keyring.encode()));
         if (parts_.keyring.changed() == occasion.index)
-            keys_.tell_keyring_change();
+            keys_.tell_audited_command();
         else
             parts_.outcome_notes.add_nothing(index);
         if (rejection) return Rejected{SharedBytes::copy(rejection->message), rejection->reason};
@@ -504,6 +511,7 @@ bool BatchExecution::go_on(const Batch& batch, std::vector<CommandOutcome>* outc
     if (batch.header.kind == BatchKind::config) {
         progress.configuration = {batch.header.first, batch.body};
         parts_.read_configuration();
+        parts_.machine.follow(progress.configuration);
         const Incarnation& now = parts_.incarnation;
         if (now.since == batch.header.first && now.cause != Incarnation::Cause::formed)
             executor_->begin_incarnation(batch.header.first.value);

@@ -105,8 +105,8 @@ public:
               std::string_view name = {}) const {
         if (changes_) changes_->on_part({kind, revision_, numbers, name});
     }
-    void tell_keyring_change() const {
-        if (changes_) changes_->on_keyring_change(revision_);
+    void tell_audited_command() const {
+        if (changes_) changes_->on_audited_command(revision_);
     }
     void tell_large_deletion(const KeyInterval& keys) const {
         if (changes_ && changed_at_ != revision_) changes_->on_large_deletion(keys, revision_);

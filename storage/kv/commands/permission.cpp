@@ -45,6 +45,11 @@ auth::Needs& add_needs(const Command& command, const Transaction& transaction, a
             return needs.role(auth::Role::operator_);
         case CommandKind::transaction:
             return add_needs(transaction, needs.role(auth::Role::app));
+        case CommandKind::apply:
+            return needs.role(auth::Role::app).write(client::kMachineKey);
+        case CommandKind::load:
+            return needs.role(auth::Role::operator_).write(client::kMachineKey);
+        case CommandKind::announce:
         case CommandKind::keys:
             break;
     }

@@ -47,6 +47,9 @@ public:
             case CommandKind::session:
             case CommandKind::transaction:
             case CommandKind::keys:
+            case CommandKind::apply:
+            case CommandKind::announce:
+            case CommandKind::load:
                 break;
         }
         CHECK(false, "the command is not about a lease, a quota or a setting");

@@ -12,6 +12,9 @@ void Conflicts::add(const Command& command) {
         case CommandKind::revoke:
         case CommandKind::keys:
         case CommandKind::compact:
+        case CommandKind::apply:
+        case CommandKind::announce:
+        case CommandKind::load:
             return;
         case CommandKind::set:
             add_write(command.key, command.value.size());

@@ -85,6 +85,7 @@ Version8Refusal in_version_8(const Obstructed& refusal) {
         case Obstacle::lease_exists:
         case Obstacle::compacted:
         case Obstacle::future_revision:
+        case Obstacle::reply_too_large:
             break;
     }
     CHECK(false, "version 8 has no such obstacle");

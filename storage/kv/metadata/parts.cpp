@@ -41,7 +41,8 @@ void KvParts::read_configuration() {
 
 std::uint64_t KvParts::unflushed_bytes() const {
     constexpr std::uint64_t kChangeBytes = 128;
-    return (expiries.changed() + sessions.changed() + leases.changed()) * kChangeBytes;
+    return (expiries.changed() + sessions.changed() + leases.changed()) * kChangeBytes +
+           machine.unflushed_bytes();
 }
 
 std::optional<WallTime> KvParts::due() const {

@@ -21,6 +21,7 @@
 #include "storage/kv/metadata/leases.hpp"
 #include "storage/kv/metadata/quotas.hpp"
 #include "storage/kv/metadata/sessions.hpp"
+#include "storage/machine/machine_state.hpp"
 
 namespace raftbus {
 
@@ -65,6 +66,7 @@ struct KvParts {
     LogIndex floor;                      // No revision below this one can be read or watched.
 
     KvHistory history;
+    MachineState machine;  // load() leaves it alone, because only its own program can load it.
     DeletionLimits deletion_limits;
     bool detaches = false;                   // A deletion may leave its batch.
     std::shared_ptr<LongDeletion> deletion;  // The deletion that has done so; null if none is left.

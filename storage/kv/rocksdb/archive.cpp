@@ -173,20 +173,24 @@ public:
     Status load_parts(KvParts& parts, bool with_history) override {
         parts.progress = progress_;
         parts.read_configuration();
-        const std::unique_ptr<rocksdb::Iterator> at(db_->NewIterator(iterator_options()));
-        const std::string damage = damage_in([&] {
-            const auto each_note = [&](char space, const KvParts::UseNote& use) {
-                if (space == Expiries::kSpace || space == OutcomeNotes::kSpace) return;
-                const bool history = space == KvHistory::kSpace || space == KvHistory::kOldSpace;
-                if (history && !with_history) return;
-                const std::string begin(1, space);
-                for (at->Seek(begin); at->Valid() && at->key().starts_with(begin); at->Next())
-                    use(view(at->key()), view(at->value()));
-                if (!at->status().ok()) throw StateDamaged(at->status().ToString());
-            };
-            parts.load(each_note, *this);
-        });
+        const auto each_wanted_note = [&](char space, const KvParts::UseNote& use) {
+            if (space == Expiries::kSpace || space == OutcomeNotes::kSpace) return;
+            const bool history = space == KvHistory::kSpace || space == KvHistory::kOldSpace;
+            if (history && !with_history) return;
+            if (const Status read = each_note(space, use); !read)
+                throw StateDamaged(read.error().message);
+        };
+        const std::string damage = damage_in([&] { parts.load(each_wanted_note, *this); });
         if (!damage.empty()) return Error{kv::damaged(directory_, damage)};
+        return Done{};
+    }
+
+    Status each_note(char space, const KvParts::UseNote& use) override {
+        const std::unique_ptr<rocksdb::Iterator> at(db_->NewIterator(iterator_options()));
+        const std::string begin(1, space);
+        for (at->Seek(begin); at->Valid() && at->key().starts_with(begin); at->Next())
+            use(view(at->key()), view(at->value()));
+        if (!at->status().ok()) return Error{at->status().ToString()};
         return Done{};
     }
 

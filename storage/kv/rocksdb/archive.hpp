@@ -47,6 +47,8 @@ public:
     // it is wanted, the history.
     virtual Status load_parts(KvParts& parts, bool with_history) = 0;
 
+    // Calls `use` for each note whose name begins with `space`, in the order of their names.
+    virtual Status each_note(char space, const KvParts::UseNote& use) = 0;
     // Visits the keys with that prefix, in order, until `use` returns false. The views are valid
     // until it returns.
     using Use = std::function<bool(std::string_view key, const KvFound& found)>;

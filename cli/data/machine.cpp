@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: MPL-2.0
+// apply, query: the commands and questions of a user's state machine.
+#include <fmt/ranges.h>
+
+#include "cli/data/requests.hpp"
+#include "cli/verb.hpp"
+#include "toolkit/display.hpp"
+
+namespace raftbus::cli {
+namespace {
+
+Value::Map machine_request(const char* op, const Options& options) {
+    const std::vector<std::string>& words = options.words;
+    const std::string bytes =
+        words.size() == 1 ? value_from(words[0]) : fmt::to_string(fmt::join(words, " "));
+    return {{"op", op}, {"value", Blob{bytes}}};
+}
+
+Exit print_machine_reply(const Session& session, const Value& reply) {
+    const Output& output = session.output;
+    const bool rejected = reply["rejected"].is_true();
+    const std::string_view value = reply["value"].text();
+    if (rejected && output.format != Format::json) {
+        output.note("rejected: " + escaped(value));
+    } else if (output.format == Format::raw) {
+        output.out << value;
+    } else if (!session.options.on("trace")) {
+        Value::Map record = std::get<Value::Map>(reply.data);
+        std::erase_if(record, [](const auto& field) { return field.first == "id"; });
+        print_record(output, record, with_control_escapes(value, "\n\t"));
+    }
+    return rejected ? Exit::answered_no : Exit::done;
+}
+
+Exit run_apply(Session& session) {
+    return print_machine_reply(session, write(session, machine_request("APPLY", session.options)));
+}
+
+Exit run_query(Session& session) {
+    Value::Map request = machine_request("QUERY", session.options);
+    add_view(request, session.options);
+    return print_machine_reply(session, session.client->ask(std::move(request)));
+}
+
+}  // namespace
+
+Verb apply_verb() {
+    return {.name = "apply",
+            .group = "Data",
+            .synopsis = "COMMAND...",
+            .summary = "send a command to your own state machine",
+            .details =
+                "The nodes must run a program with a state machine "
+                "(docs/start/tutorials/machine.md). Several words are joined with spaces. A single "
+                "word is interpreted as in raftbus set: - reads stdin and @FILE reads a file. "
+                "Retries use a session, so the command is applied at most once.\n"
+                "Exit codes: 1 the machine rejected the command, 4 not executed (safe to retry), 5 "
+                "timed out (the command may or may not have been applied).",
+            .options = {kNoRetry},
+            .examples = {{{"raftbus apply transfer ada bob 5", "print the machine's reply"},
+                          {"raftbus apply @command.bin -o raw", "send and receive any bytes"},
+                          {"raftbus apply open ada 100 --trace", "show the command's path"}}},
+            .words_min = 1,
+            .words_max = SIZE_MAX,
+            .has_raw_output = true,
+            .run = run_apply};
+}
+
+Verb query_verb() {
+    return {.name = "query",
+            .group = "Data",
+            .synopsis = "[QUESTION...]",
+            .summary = "ask your own state machine a question",
+            .details =
+                "QUESTION is interpreted as in raftbus apply. The answer reflects every "
+                "command that was applied before the query began.\n"
+                "Exit code 1: the machine rejected the question.",
+            .options = {kConsistency},
+            .examples = {{{"raftbus query balance ada", "print the machine's answer"},
+                          {"raftbus query balance ada -o json", "also print the log index"},
+                          {"raftbus query balance ada --consistency local",
+                           "accept an answer that may be stale"}}},
+            .words_max = SIZE_MAX,
+            .has_raw_output = true,
+            .run = run_query};
+}
+
+}  // namespace raftbus::cli

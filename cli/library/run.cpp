@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: MPL-2.0
+// run: the entry point of a program that replicates a user's machine.
+#include <algorithm>
+#include <iostream>
+
+#include "cli/library/fixed_clock.hpp"
+#include "cli/runner.hpp"
+#include "storage/machine/machine.hpp"
+
+namespace raftbus {
+namespace {
+
+bool is_machine_name(std::string_view name) {
+    constexpr std::size_t kBytesMax = 32;
+    return !name.empty() && name.size() <= kBytesMax &&
+           name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") == std::string::npos;
+}
+
+// Reports repeat the program's path in commands that the user may paste into a shell.
+std::string shell_word(const std::string& path) {
+    const auto is_plain = [](unsigned char c) {
+        return std::isalnum(c) != 0 || std::string_view("/._-+").find(char(c)) != std::string::npos;
+    };
+    if (std::ranges::all_of(path, is_plain)) return path;
+    std::string word = "'";
+    for (const char c : path) word += c == '\'' ? std::string("'\\''") : std::string(1, c);
+    return word + "'";
+}
+
+}  // namespace
+
+int run(int argc, char** argv, std::string_view name, unsigned version,
+        std::unique_ptr<Machine> (*make)()) {
+    if (!is_machine_name(name) || version == 0 || make == nullptr) {
+        std::cerr << "raftbus: run() needs a name of 1 to 32 lower-case letters, digits or "
+                     "hyphens, a version from 1, and a machine\n  correct the call in main()\n";
+        return static_cast<int>(cli::Exit::refused);
+    }
+    const MachineType type{.name = std::string(name),
+                           .version = version,
+                           .make = make,
+                           .program = argc > 0 ? shell_word(argv[0]) : std::string(name),
+                           .with_clock = cli::run_with_fixed_clock};
+    return cli::run_program(argc, argv, &type);
+}
+
+}  // namespace raftbus

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "cli/maintenance/machine_restore.hpp"
+
+#include <fmt/format.h>
+
+#include "messages/peers/machine_cluster.hpp"
+#include "storage/machine/machine_records.hpp"
+#include "storage/machine/machine_versions.hpp"
+#include "toolkit/client/cluster_facts.hpp"
+#include "toolkit/display.hpp"
+#include "toolkit/interrupt.hpp"
+#include "toolkit/progress.hpp"
+
+namespace raftbus::cli::moving {
+namespace {
+
+struct StoredMachine {
+    MachineHead head;
+    std::uint64_t image_bytes = 0, journal_bytes = 0;
+};
+
+void each_machine_record(const StateCopy& copy,
+                         const std::function<void(MachineRecord, std::string_view)>& use) {
+    const auto visit = [&](std::string_view name, std::string_view content) {
+        throw_if_interrupted();
+        use(machine_record_kind(name), content);
+    };
+    or_refuse(copy.stored().each_note(kMachineSpace, visit), "use another backup");
+}
+
+StoredMachine stored_machine(const StateCopy& copy) {
+    StoredMachine stored;
+    each_machine_record(copy, [&](MachineRecord kind, std::string_view content) {
+        if (kind == MachineRecord::image) stored.image_bytes += content.size();
+        if (kind == MachineRecord::journal) stored.journal_bytes += content.size();
+        if (kind == MachineRecord::head && !stored.head.read(content))
+            throw Failure(Exit::refused, "the backup's machine is damaged", "use another backup");
+    });
+    return stored;
+}
+
+[[noreturn]] void refuse_machine(const std::string& why, const std::string& next) {
+    throw Failure(Exit::refused, why, "nothing was written; " + next);
+}
+
+void send_piece(Client& client, const MachinePiece& piece) {
+    Value::Map request{
+        {"op", "LOAD"}, {"offset", piece.offset}, {"value", Blob{std::string(piece.bytes)}}};
+    if (piece.image_bytes) request.emplace_back("image_bytes", *piece.image_bytes);
+    const Value reply = client.ask(std::move(request), Effect::writes_once);
+    if (reply["rejected"].is_true())
+        throw Failure(Exit::refused,
+                      "the nodes cannot load the backup's machine: " +
+                          with_control_escapes(reply["value"].text()),
+                      "the cluster's machine is unchanged; remove the cause, and restore again");
+}
+
+}  // namespace
+
+void check_machine(Session& session, const StateCopy& copy) {
+    const std::string_view name = machine_of_cluster(copy.head().cluster_name);
+    const Value status = session.client->ask({{"op", "STATUS"}});
+    if (name != status["machine"].text())
+        refuse_machine(fmt::format("the backup has {}, but the cluster has {}",
+                                   with_control_escapes(machine_text(name)),
+                                   with_control_escapes(machine_text(status["machine"].text()))),
+                       "restore it into a cluster that runs the same program");
+    if (name.empty()) return;
+    if (copy.revision() != copy.head().revision || session.options.given("archive"))
+        refuse_machine(
+            fmt::format("the backup has its machine only as of revision {}, because "
+                        "neither a history nor an archive records a machine",
+                        copy.head().revision),
+            fmt::format("restore with --at {}, and without --archive", copy.head().revision));
+    const std::uint64_t version = stored_machine(copy).head.versions.in_force();
+    if (version > status["machine_version"].number())
+        refuse_machine(fmt::format("the backup has version {} of the machine, but the cluster uses "
+                                   "version {}",
+                                   version, status["machine_version"].number()),
+                       "start all nodes with the newer program");
+    if (status["machine_commands"].number() > 0 && !session.options.on("force"))
+        refuse_machine("the cluster's machine has already executed commands",
+                       "restore into a new cluster, or replace the machine's state with --force");
+}
+
+bool restore_machine(Session& session, const StateCopy& copy) {
+    constexpr std::uint64_t kPieceBytes = 512 << 10;
+    // The reply to the last piece follows load(), which may be slow.
+    constexpr std::chrono::microseconds kLoadPatience = std::chrono::minutes(10);
+    const StoredMachine stored = stored_machine(copy);
+    if (stored.head.commands == 0) return false;
+    Client& given = *session.client;
+    const std::uint64_t piece_bytes =
+        std::min(ClusterFacts::lowest(given, "value-bytes-max").value_or(kPieceBytes), kPieceBytes);
+    Client client(given.endpoints(), std::max(given.timeout(), kLoadPatience), given.key());
+    Progress progress(session.output);
+    std::uint64_t offset = 0;
+    each_machine_record(copy, [&](MachineRecord kind, std::string_view content) {
+        if (kind != MachineRecord::image && kind != MachineRecord::journal) return;
+        while (!content.empty()) {
+            const std::string_view bytes = content.substr(0, piece_bytes);
+            send_piece(client, {offset, std::nullopt, bytes});
+            content.remove_prefix(bytes.size());
+            offset += bytes.size();
+            progress.bytes("restoring", offset, stored.image_bytes + stored.journal_bytes);
+        }
+    });
+    send_piece(client, {offset, stored.image_bytes, {}});
+    return true;
+}
+
+}  // namespace raftbus::cli::moving

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: MPL-2.0
+// machine_records: the stored form of a user's machine, and the pieces in which a restore sends it.
+//
+// A stored machine is an image, which save() has written, and a journal of the later commands. Its
+// records are in the state's files (storage/kv/records.hpp):
+//   '|h'          -> the head: the number of commands, and the versions (MachineVersions)
+//   '|i' + number -> a chunk of the image; every state with commands has an image, possibly empty
+//   '|j' + number -> a chunk of the journal. Each command has its index, time, version and size as
+//                    varints, and then its bytes; a command may continue in the next chunk
+//   '|r' + number -> a piece of a restore that is not complete yet
+// The numbers have 8 bytes, are big-endian, and count from 0.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "storage/kv/numbers.hpp"
+
+namespace raftbus {
+
+inline constexpr char kMachineSpace = '|';
+enum class MachineRecord : char { head = 'h', image = 'i', journal = 'j', restore = 'r' };
+
+inline std::string machine_record_name(MachineRecord kind) {
+    return {kMachineSpace, static_cast<char>(kind)};
+}
+inline std::string machine_record_name(MachineRecord kind, std::uint64_t number) {
+    std::string name = machine_record_name(kind);
+    append_big_endian(name, number);
+    return name;
+}
+inline MachineRecord machine_record_kind(std::string_view name) {
+    return static_cast<MachineRecord>(name.size() > 1 ? name[1] : '\0');
+}
+
+// A restore sends the image and then the journal as one sequence of bytes. The value of each of its
+// commands is one piece of that sequence.
+struct MachinePiece {
+    std::uint64_t offset = 0;  // 0 begins a new restore.
+    // It is set in the last piece only: this many bytes of the sequence are the image.
+    std::optional<std::uint64_t> image_bytes;
+    std::string_view bytes;
+
+    std::string encode() const {
+        std::string value;
+        append_varint(value, offset);
+        append_varint(value, image_bytes ? *image_bytes + 1 : 0);
+        append_sized(value, bytes);
+        return value;
+    }
+    static std::optional<MachinePiece> decode(std::string_view value) {
+        VarintReader in(value);
+        MachinePiece piece{.offset = in.number()};
+        if (const std::uint64_t image_end = in.number()) piece.image_bytes = image_end - 1;
+        piece.bytes = in.sized();
+        return in.ok() && in.done() ? std::optional(piece) : std::nullopt;
+    }
+};
+
+}  // namespace raftbus

@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: MPL-2.0
+// machine_versions: decides which version of a user's machine is in force.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "messages/raft/membership.hpp"
+#include "storage/kv/numbers.hpp"
+
+namespace raftbus {
+
+// Each node announces its program's version in the log after a start. The version in force is
+// replicated state. It never decreases, and it rises only when every member has announced at least
+// that version. A new cluster takes the first version that is announced.
+class MachineVersions {
+public:
+    std::uint32_t in_force() const { return std::max(in_force_, 1U); }
+
+    void announce(NodeId node, std::uint32_t version) {
+        announced_[node] = version;
+        if (in_force_ == 0) in_force_ = version;
+    }
+    // Call it after each announcement, and with each new configuration.
+    void follow(const Configuration& configuration) {
+        std::erase_if(announced_,
+                      [&](const auto& one) { return configuration.was_removed(one.first); });
+        std::uint32_t common = UINT32_MAX;
+        for (const Member& member : configuration.everybody()) {
+            const auto found = announced_.find(member.node);
+            common = std::min(common, found == announced_.end() ? 0 : found->second);
+        }
+        in_force_ = std::max(in_force_, common);
+    }
+
+    void append_to(std::string& out) const {
+        append_varint(out, in_force_);
+        append_varint(out, announced_.size());
+        for (const auto& [node, version] : announced_) {
+            append_varint(out, node.value);
+            append_varint(out, version);
+        }
+    }
+    // The caller checks in.ok().
+    void read(VarintReader& in) {
+        const auto number = [&] { return static_cast<std::uint32_t>(in.number()); };
+        in_force_ = number();
+        for (std::uint64_t left = in.number(); left > 0 && in.ok(); --left) {
+            const NodeId node(number());
+            announced_[node] = number();
+        }
+    }
+
+private:
+    std::uint32_t in_force_ = 0;  // 0: no node has announced a version yet.
+    std::map<NodeId, std::uint32_t> announced_;
+};
+
+// The record '|h' of a stored machine.
+struct MachineHead {
+    std::uint64_t commands = 0;  // A restore counts as one command.
+    MachineVersions versions;
+
+    std::string encode() const {
+        std::string content;
+        append_varint(content, commands);
+        versions.append_to(content);
+        return content;
+    }
+    // Returns false if the content is damaged.
+    bool read(std::string_view content) {
+        VarintReader in(content);
+        commands = in.number();
+        versions.read(in);
+        return in.ok();
+    }
+};
+
+}  // namespace raftbus

@@ -1,0 +1,210 @@
+// SPDX-License-Identifier: MPL-2.0
+// The user's machine inside the state: its commands, its stored form, its versions and its restore.
+#include <gmock/gmock.h>
+
+#include "tests/testing/counter_machine.hpp"
+#include "tests/testing/replica.hpp"
+
+namespace raftbus {
+namespace machine_state_test {
+
+using testing::Flaw;
+using ::testing::HasSubstr;
+using testing::Replica;
+using ::testing::ThrowsMessage;
+
+MachineType counter(Flaw flaw = Flaw::none, std::uint32_t version = 1) {
+    return {.name = "counter",
+            .version = version,
+            .make = [flaw] { return std::make_unique<testing::CounterMachine>(flaw); },
+            .chunk_bytes = 7};
+}
+
+Value reply_in(const CommandOutcome& outcome) {
+    return unpack(std::get<Transacted>(outcome).reply.view()).value();
+}
+
+struct Node : Replica {
+    explicit Node(const MachineType& type) : Replica({.machine = &type}) {}
+
+    std::string command(std::string_view bytes) {
+        return std::string(reply_in(run({CommandKind::apply, {}, bytes}))["value"].text());
+    }
+    std::string ask(std::string_view question) {
+        return std::string((*this)->parts().machine.query(question).value.view());
+    }
+    Value load(const MachinePiece& piece) {
+        return reply_in(run({CommandKind::load, {}, piece.encode()}));
+    }
+    void announce(std::uint64_t node, std::uint64_t version) {
+        run({CommandKind::announce, {}, pack_numbers({{node, version}})});
+    }
+    void set_members(std::initializer_list<std::uint32_t> nodes) {
+        std::vector<Member> members;
+        for (const std::uint32_t node : nodes)
+            members.push_back({NodeId(node), true, "tcp://127.0.0.1:" + std::to_string(node), ""});
+        Configuration configuration = configuration_of(members);
+        configuration.version = kVersions.newest;
+        Batch batch = testing::no_op_batch(next(), Term(1));
+        batch.header.kind = BatchKind::config;
+        batch.body = SharedBytes::own(encode_configuration(configuration));
+        apply(batch);
+    }
+    std::string stored(MachineRecord wanted) {
+        std::string bytes;
+        base().each_note(kMachineSpace, [&](std::string_view name, std::string_view content) {
+            if (machine_record_kind(name) == wanted) bytes += content;
+        });
+        return bytes;
+    }
+    MachineCounts counts() { return (*this)->parts().machine.counts(); }
+};
+
+TEST(MachineState, ARetriedCommandGetsItsFirstReply) {
+    const MachineType type = counter();
+    Node node(type);
+    const std::uint64_t session =
+        std::get<Written>(node.run({.kind = CommandKind::session, .ttl_ms = 60'000})).revision;
+    const Command add{.kind = CommandKind::apply, .value = "add 5", .session = session, .seq = 1};
+    const Value first = reply_in(node.run(add));
+    node.restart();
+    EXPECT_EQ(reply_in(node.run(add)), first);
+    EXPECT_EQ(node.ask("total"), "5");
+}
+
+TEST(MachineState, ARunningARestartedAndAnInstalledMachineAgree) {
+    const MachineType type = counter();
+    Node running(type), restarted(type);
+    std::mt19937_64 random(1);  // NOLINT(cert-msc32-c,cert-msc51-cpp)
+    for (int step = 0; step < 600; ++step) {
+        const std::string command = testing::CounterMachine().random_command(random);
+        ASSERT_EQ(restarted.command(command), running.command(command)) << step;
+        if (random() % 3 == 0) restarted.flush();
+        if (random() % 5 != 0) continue;
+        Node installed(type);
+        installed.install_from(restarted);
+        restarted.restart();
+        for (const char* question : {"total", "additions", "ballast"}) {
+            ASSERT_EQ(restarted.ask(question), running.ask(question)) << step;
+            ASSERT_EQ(installed.ask(question), running.ask(question)) << step;
+        }
+    }
+    EXPECT_EQ(restarted->digest(), running->digest());
+}
+
+TEST(MachineState, ItIsSavedAgainOnlyWhenItsJournalIsAsLargeAsTheLastSave) {
+    const MachineType type = counter();
+    Node node(type);
+    node.command("grow 10000");
+    node.flush();
+    const std::uint64_t image_bytes = node.counts().image_bytes;
+    ASSERT_GT(image_bytes, 10'000U);
+    std::uint64_t journal_bytes = 0;
+    while (node.counts().saves == 1) {
+        journal_bytes = node.stored(MachineRecord::journal).size();
+        ASSERT_LT(journal_bytes, image_bytes);
+        node.command("add 1");
+        node.flush();
+    }
+    EXPECT_GT(journal_bytes, image_bytes - 20);
+    EXPECT_EQ(node.stored(MachineRecord::journal), "");
+    node.flush();
+    EXPECT_EQ(node.counts().saves, 2U);
+}
+
+TEST(MachineState, AnExceptionNamesItsEntryAndACorrectedProgramContinues) {
+    MachineType type = counter(Flaw::throws);
+    Node node(type);
+    node.command("add 2");
+    node.flush();
+    const Batch boom = node.next_batch({{CommandKind::apply, {}, "boom"}});
+    EXPECT_THAT(
+        [&] { node.apply(boom); },
+        ThrowsMessage<MachineFailed>(HasSubstr(
+            "apply() at entry " + std::to_string(boom.header.first.value) + ": it went boom")));
+    const MachineType corrected = counter();
+    KvLayers state({std::shared_ptr<void>(), &node.base()}, {.machine = &corrected});
+    state.apply(boom, nullptr);
+    EXPECT_EQ(state.parts().machine.query("total").value.view(), "2");
+}
+
+TEST(MachineState, RepliesAndSavesHaveLimits) {
+    MachineType type = counter();
+    type.reply_bytes_max = 8;
+    type.saved_bytes_max = 100;
+    Node node(type);
+    EXPECT_EQ(node.command("reply 8"), "rrrrrrrr");
+    EXPECT_EQ(node.run({CommandKind::apply, {}, "reply 9"}),
+              CommandOutcome(Obstructed{Obstacle::reply_too_large, 8, 9}));
+    EXPECT_EQ(node->parts().machine.query("reply 9"), (MachineAnswer{.bytes = 9, .bytes_max = 8}));
+    EXPECT_TRUE(node->parts().machine.query("throw").threw);
+    node.command("grow 100");
+    EXPECT_THAT([&] { node.flush(); },
+                ThrowsMessage<MachineFailed>(HasSubstr("limit of 100 bytes")));
+}
+
+TEST(MachineState, AVersionIsInForceOnceAllMembersHaveAnnouncedIt) {
+    const MachineType type = counter(Flaw::none, 3);
+    Node node(type);
+    node.set_members({1, 2, 3});
+    node.announce(1, 1);
+    node.announce(2, 2);
+    node.announce(1, 3);
+    EXPECT_EQ(node.command("version"), "1");
+    node.restart();
+    node.announce(3, 3);
+    EXPECT_EQ(node.command("version"), "2");
+    node.announce(1, 1);
+    EXPECT_EQ(node.command("version"), "2");
+    node.announce(1, 3);
+    node.set_members({1, 3});
+    EXPECT_EQ(node.command("version"), "3");
+
+    const MachineType older = counter(Flaw::none, 2);
+    Node late(older);
+    EXPECT_THAT([&] { late.install_from(node); },
+                ThrowsMessage<MachineFailed>(HasSubstr("uses version 3")));
+}
+
+TEST(MachineState, ARestoreSurvivesRestartsAndReplacesTheMachineInOneStep) {
+    const MachineType type = counter();
+    Node source(type), target(type);
+    source.command("grow 200");
+    source.flush();
+    source.command("add 7");
+    source.flush();
+    const std::string image = source.stored(MachineRecord::image);
+    const std::string bytes = image + source.stored(MachineRecord::journal);
+    ASSERT_GT(bytes.size(), image.size());
+    target.command("add 1");
+    target.load({0, std::nullopt, "an abandoned restore"});
+    for (std::uint64_t offset = 0; offset < bytes.size(); offset += 11) {
+        ASSERT_EQ(target.ask("total"), "1");
+        ASSERT_FALSE(target.load({offset, {}, bytes.substr(offset, 11)})["rejected"].is_true());
+        target.restart();
+    }
+    EXPECT_TRUE(target.load({3, std::nullopt, "out of order"})["rejected"].is_true());
+    EXPECT_FALSE(target.load({bytes.size(), image.size(), {}})["rejected"].is_true());
+    target.restart();
+    EXPECT_EQ(target.ask("total"), "7");
+    EXPECT_EQ(target.ask("ballast"), source.ask("ballast"));
+    EXPECT_EQ(target.stored(MachineRecord::restore), "");
+}
+
+TEST(MachineState, BytesThatCannotBeLoadedAreRejected) {
+    const MachineType type = counter();
+    Node node(type);
+    node.command("add 1");
+    EXPECT_THAT(node.load({0, 7, "garbage"})["value"].text(), HasSubstr("it cannot load"));
+    EXPECT_THAT(node.load({0, 5, "1 1 1\x01"})["value"].text(), HasSubstr("ends in a command"));
+    EXPECT_TRUE(node.load({0, 99, "short"})["rejected"].is_true());
+    EXPECT_EQ(node.ask("total"), "1");
+}
+
+TEST(MachineState, WithoutAMachineItsCommandsDoNothing) {
+    Replica replica;
+    EXPECT_EQ(replica.run({CommandKind::apply, {}, "add 1"}), CommandOutcome(ConditionFailed{}));
+}
+
+}  // namespace machine_state_test
+}  // namespace raftbus
