@@ -28,6 +28,7 @@ usage: launch/cluster.sh COMMAND
               with --secure: enable encryption and authentication; raftbus finds the key file
               with --etcd: also serve etcd's v3 API, for etcdctl, Kubernetes and other programs
               with --as-etcd: run `raftbus etcd`, which serves only that API, on the client ports
+              with --machine PROGRAM: run your own program, which has a state machine
   down        stop all nodes; their data is kept
   status      show the nodes and their options; exit with 0 if there is a leader, otherwise 1
   kill I      kill -9 node I, as in a crash
@@ -88,6 +89,8 @@ source "$top/launch/keys.sh"
 source "$top/launch/etcd.sh"
 # shellcheck source=launch/as_etcd.sh
 source "$top/launch/as_etcd.sh"
+# shellcheck source=launch/machine.sh
+source "$top/launch/machine.sh"
 # shellcheck source=launch/processes.sh
 source "$top/launch/processes.sh"
 # shellcheck source=launch/ports.sh
@@ -271,7 +274,7 @@ cmd_wipe() {
     wipe_keys
     wipe_etcd
     wipe_options
-    rm -f "$home/cluster" "$home/as-etcd" "$home/build.log" "$home/lock"
+    rm -f "$home/cluster" "$home/as-etcd" "$home/machine" "$home/build.log" "$home/lock"
     rmdir "$home" 2>/dev/null || true
     echo "wiped: there is no cluster in $home now"
 }
@@ -334,6 +337,7 @@ main() {
     [[ $command =~ ^(logs|status|page)$ ]] || lock "$command"
     load_cluster "$command" "$@"
     find_nodes
+    use_machine
     use_keys
     load_options
     [[ ! $command =~ ^(down|kill|stop)$ ]] || save_adopted_options

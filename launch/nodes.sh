@@ -7,6 +7,9 @@
 
 need_program() {
     [[ ! -f $bin || ! -x $bin ]] || return 0
+    if has_machine && [[ -z ${RAFTBUS_BIN:-} ]]; then
+        fail "there is no program at $bin" "build it again, or name another with up --machine PROGRAM"
+    fi
     [[ -n ${RAFTBUS_BIN:-} ]] || fail "there is no program at $bin" "$(up_advice)   # builds it"
     fail "RAFTBUS_BIN is not the path of a program: $bin" \
         "RAFTBUS_BIN= $(RAFTBUS_BIN='' up_advice "${up_arguments[@]}")   # builds and uses build/raftbus"

@@ -5,12 +5,12 @@
 # Owns: the order of its steps, and the greeting. Must not know: a node's command line.
 
 up_arguments=() # as typed, for advice that repeats the command
-up_size=''      # empty if not given, as is up_config
-up_config=''
+up_size=''      # empty if not given, as are the next two
+up_config='' up_machine=''
 up_secure=false up_etcd=false up_as_etcd=false up_defaults=false
 
 build() {
-    [[ -z ${RAFTBUS_BIN:-} ]] || return 0
+    if [[ -n ${RAFTBUS_BIN:-}$up_machine ]] || has_machine; then return 0; fi
     # shellcheck source=launch/packages.sh
     source "$top/launch/packages.sh"
     install_missing "$top/cmake/packages.txt" || exit 1
@@ -43,7 +43,7 @@ announce_new_cluster() {
     done
 }
 
-# The number of nodes, --secure and --as-etcd are fixed when a cluster is created.
+# The number of nodes, --secure, --as-etcd and the use of --machine are fixed when a cluster is created.
 refuse_other_shape() {
     local why
     if $up_secure && ! is_secure; then
@@ -52,6 +52,8 @@ refuse_other_shape() {
         why="this cluster was created without --as-etcd"
     elif $up_etcd && is_as_etcd; then
         why="this cluster was created with --as-etcd"
+    elif [[ -n $up_machine ]] && ! has_machine; then
+        why="this cluster was created without --machine"
     elif ((${up_size:-$size} != size)); then
         why="this cluster was created with $size nodes"
     else
@@ -83,6 +85,16 @@ read_up_arguments() {
             fi
             [[ -n $up_config ]] || fail_usage "--config needs a file: up --config config.ini"
             ;;
+        --machine | --machine=*)
+            [[ -z $up_machine ]] || fail_usage "--machine is given twice"
+            if [[ $word == *=* ]]; then
+                up_machine=${word#*=}
+            elif [[ ${1:---} != --* ]]; then
+                up_machine=$1
+                shift
+            fi
+            [[ -n $up_machine ]] || fail_usage "--machine needs a program: up --machine build/bank"
+            ;;
         --*) fail_usage "up does not accept '$word': put node options in --config FILE or RAFTBUS_NODE_OPTIONS" ;;
         *)
             [[ -z $up_size ]] || fail_usage "up does not accept '$word'"
@@ -91,8 +103,8 @@ read_up_arguments() {
             ;;
         esac
     done
-    if $up_as_etcd && { $up_secure || $up_etcd; }; then
-        fail_usage "--as-etcd cannot be combined with --secure or --etcd"
+    if $up_as_etcd && { $up_secure || $up_etcd || [[ -n $up_machine ]]; }; then
+        fail_usage "--as-etcd cannot be combined with --secure or --etcd, nor with --machine"
     fi
 }
 
@@ -100,6 +112,7 @@ cmd_up() {
     local i lead stopped=()
     read_up_arguments "$@"
     refuse_nodes_without_cluster
+    [[ -z $up_machine ]] || choose_machine "$up_machine"
     build
     need_program
     if ((size)); then refuse_other_shape; else size=${up_size:-3}; fi
@@ -137,6 +150,7 @@ cmd_up() {
         fail_with_log 1 "no leader within $leader_seconds s"
     fi
     configure_for_etcd "$lead"
+    [[ -z $up_machine ]] || keep_machine
     keep_changes
     greet "$lead"
 }
@@ -172,6 +186,7 @@ greet() {
     printf '\nThe cluster is ready. Try:\n'
     [[ $(endpoints) == 127.0.0.1:7238,127.0.0.1:7248,127.0.0.1:7258 ]] ||
         printf '  export RAFTBUS_ENDPOINTS=%s\n' "$(endpoints)"
+    ! has_machine || printf '  %s\n' "$shown apply COMMAND" "$shown query QUESTION"
     printf '  %s\n' "$shown "{'set greeting hello','get greeting',no-op,status} \
         "$shown log      # the Raft log" \
         "$shown trace    # the actors' messages, until Ctrl-C" \

@@ -131,3 +131,22 @@ WRAPPER
     has_argument 1 --priority
     has_argument 1 debug
 }
+
+@test "up --machine runs a user's program, and remembers it" {
+    local program
+    program=$(dirname "$(realpath "$RAFTBUS_BIN")")/raftbus-test-machine
+    run -2 cluster up --machine "$program"
+    says "cannot be combined with RAFTBUS_BIN"
+    RAFTBUS_BIN='' run -1 cluster up --machine "$RAFTBUS_HOME/missing"
+    says "there is no program at"
+    RAFTBUS_BIN='' run -0 cluster up 1 --machine "$program"
+    says "apply COMMAND"
+    raftbus apply add 5
+    cluster down
+    RAFTBUS_BIN='' cluster up
+    run -0 raftbus query total
+    says 5
+    cluster down
+    cluster wipe
+    [[ ! -e $RAFTBUS_HOME ]]
+}
