@@ -20,6 +20,7 @@ import unittest
 from cluster import ROOT, Cluster
 from long_count_proxy import long_count_proxy
 from lossy_proxy import lossy_proxy
+from machines import with_machine
 from names_test import machines
 from namespaces import WORKSTATION
 from recipes_test import LIMIT, NO_REGISTRY
@@ -85,6 +86,13 @@ class Package:
             cluster.wait_until_ready()
             self.call(*self.command(f"limits_test.{self.SUFFIX}"), SHRINKING_PROXY=proxy,
                       RAFTBUS_ENDPOINTS=cluster.node(1).client)
+
+    def test_a_machine_applies_a_command_once_although_its_reply_is_lost(self):
+        with with_machine(Cluster(1)) as cluster, lossy_proxy(
+                cluster.node(1).client, self.app / "machine.key", expects_parcels=False) as proxy:
+            cluster.wait_until_ready()
+            self.call(*self.command(f"machine_test.{self.SUFFIX}"), RAFTBUS_ENDPOINTS=proxy,
+                      RAFTBUS_KEY=self.app / "machine.key")
 
     def test_vectors(self):
         self.call(*self.command(f"vectors_test.{self.SUFFIX}"),

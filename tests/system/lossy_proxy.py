@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MPL-2.0
 """A proxy in front of a real node that asks for a CURVE key, and loses certain replies:
 
-- the first one to a SET, INCREMENT or APPEND of a key that ends in "/lost-once";
+- the first one to a SET, INCREMENT or APPEND of a key that ends in "/lost-once", and to the first APPLY;
 - all but SESSION_EXPIRED if it ends in "/lost";
 - the third change of every watch.
 
@@ -20,7 +20,7 @@ from cluster import free_ports
 
 
 @contextlib.contextmanager
-def lossy_proxy(node, key_file):
+def lossy_proxy(node, key_file, expects_parcels=True):
     """Writes the key file, and yields the proxy's endpoint."""
     context = zmq.Context()
     context.linger = context.sndhwm = context.rcvhwm = 0
@@ -35,7 +35,7 @@ def lossy_proxy(node, key_file):
     threading.Thread(target=_forward, args=(front, back, parcel_came)).start()
     try:
         yield endpoint
-        assert parcel_came.is_set(), "the node takes parcels, and the client has sent none"
+        assert parcel_came.is_set() or not expects_parcels, "the node takes parcels, and the client has sent none"
     finally:
         context.term()
 
@@ -45,6 +45,7 @@ def _forward(front, back, parcel_came):
 
     def note(client, request):
         key = request["key"] if request["op"] in ("SET", "INCREMENT", "APPEND") else ""
+        key = "machine/lost-once" if request["op"] == "APPLY" else key
         key = key.decode("latin-1") if isinstance(key, bytes) else key
         if key.endswith("/lost") or key.endswith("/lost-once") and key not in keys:
             keys.add(key)

@@ -44,11 +44,11 @@ typedef enum raftbus_code {
     RAFTBUS_UNAUTHORIZED,
     RAFTBUS_SESSION_EXPIRED,
     /* From the library. */
-    RAFTBUS_UNREACHABLE, /* no connection at the deadline; the message says why for each node */
-    RAFTBUS_CLOSED,      /* the client was closed */
-    RAFTBUS_LOCK_HELD,   /* another holder kept the lock for the whole wait */
-    RAFTBUS_LOCK_LOST,   /* the lock may be another's */
-    RAFTBUS_BAD_CALL,    /* wrong settings or arguments */
+    RAFTBUS_UNREACHABLE,  /* no connection at the deadline; the message says why for each node */
+    RAFTBUS_CLOSED,       /* the client was closed */
+    RAFTBUS_LOCK_HELD,    /* another holder kept the lock for the whole wait */
+    RAFTBUS_LOCK_LOST,    /* the lock may be another's */
+    RAFTBUS_BAD_CALL,     /* wrong settings or arguments */
     RAFTBUS_NO_RESOURCES, /* the system gives no memory, thread or file descriptor */
     /* From a node. */
     RAFTBUS_LEASE_EXPIRED,
@@ -97,6 +97,18 @@ raftbus_code raftbus_ttl(raftbus_client* client, const void* key, size_t key_siz
 /* Deletes a key. It succeeds if the key is absent, too. `revision` may be NULL. */
 raftbus_code raftbus_delete(raftbus_client* client, const void* key, size_t key_size,
                             uint64_t* revision, raftbus_error* error);
+
+/* ---- a user's state machine; these block */
+
+/* Sends a command, which the machine executes at most once. The reply is copied as by raftbus_get,
+ * and has at most 1 MiB. A rejection returns RAFTBUS_OK, and sets `*rejected` to 1. */
+raftbus_code raftbus_apply(raftbus_client* client, const void* command, size_t command_size,
+                           void* buffer, size_t capacity, size_t* size, int* rejected,
+                           raftbus_error* error);
+/* As raftbus_apply, for a linearizable question that changes nothing. */
+raftbus_code raftbus_query(raftbus_client* client, const void* question, size_t question_size,
+                           void* buffer, size_t capacity, size_t* size, int* rejected,
+                           raftbus_error* error);
 
 /* ---- key versions, and writes to existing keys; these block, and need cluster version 11 */
 

@@ -37,6 +37,29 @@ static_assert(RAFTBUS_NO_RESOURCES == static_cast<int>(Code::no_resources));
 static_assert(RAFTBUS_LEASE_EXPIRED == static_cast<int>(Code::lease_expired));
 static_assert(RAFTBUS_QUOTA_EXCEEDED == static_cast<int>(Code::quota_exceeded));
 
+// The caller's places for the reply of a machine. They are checked before the request is sent.
+class MachineOutput {
+public:
+    MachineOutput(void* buffer, std::size_t capacity, std::size_t* size, int* rejected)
+        : buffer_(static_cast<char*>(buffer)),
+          capacity_(view(buffer, capacity, "buffer").size()),
+          size_(given(size, "size")),
+          rejected_(given(rejected, "rejected")) {
+        write({});
+    }
+    void write(const MachineResult& result) const {
+        result.value.copy(buffer_, capacity_);
+        size_ = result.value.size();
+        rejected_ = result.rejected ? 1 : 0;
+    }
+
+private:
+    char* buffer_;
+    std::size_t capacity_;
+    std::size_t& size_;
+    int& rejected_;
+};
+
 // Outcomes on their way from the client's thread to their callbacks.
 class Outbox : public std::enable_shared_from_this<Outbox> {
 public:
@@ -367,6 +390,26 @@ raftbus_code raftbus_get(raftbus_client* client, const void* key, size_t key_siz
         item->value.copy(static_cast<char*>(buffer), capacity);
         *size = item->value.size();
         *revision = item->revision;
+    });
+}
+
+raftbus_code raftbus_apply(raftbus_client* client, const void* command, size_t command_size,
+                           void* buffer, size_t capacity, size_t* size, int* rejected,
+                           raftbus_error* error) {
+    return c::guarded(error, [&] {
+        const c::MachineOutput output(buffer, capacity, size, rejected);
+        const raftbus::Client& cluster = c::given(client, "client").client;
+        output.write(cluster.apply(c::view(command, command_size, "command")).wait().value());
+    });
+}
+
+raftbus_code raftbus_query(raftbus_client* client, const void* question, size_t question_size,
+                           void* buffer, size_t capacity, size_t* size, int* rejected,
+                           raftbus_error* error) {
+    return c::guarded(error, [&] {
+        const c::MachineOutput output(buffer, capacity, size, rejected);
+        const raftbus::Client& cluster = c::given(client, "client").client;
+        output.write(cluster.query(c::view(question, question_size, "question")).wait().value());
     });
 }
 

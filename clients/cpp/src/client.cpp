@@ -243,6 +243,21 @@ Call<Appended> Client::append(std::string_view key, std::string_view value, Time
                         detail::read_appended);
 }
 
+Call<MachineResult> Client::apply(std::string_view command, Timeout timeout) const {
+    detail::Body body = detail::Body::of("APPLY", command.size());
+    body.add_bytes("value", command);
+    return detail::call(engine_,
+                        detail::write_request(*engine_, std::move(body), {.timeout = timeout}),
+                        detail::read_machine_result);
+}
+
+Call<MachineResult> Client::query(std::string_view question, const ReadOptions& options) const {
+    detail::Body body = detail::Body::of("QUERY", question.size());
+    body.add_bytes("value", question);
+    return detail::call(engine_, detail::read_request(*engine_, std::move(body), options),
+                        detail::read_machine_result);
+}
+
 Call<Written> Client::take(std::string_view key, const WriteOptions& options) const {
     return detail::written(
         engine_,

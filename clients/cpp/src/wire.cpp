@@ -132,6 +132,11 @@ Appended read_appended(const Reply& reply) {
     return {read_revision(reply), reply["size"].number};
 }
 
+MachineResult read_machine_result(const Reply& reply) {
+    return {std::string(reply["value"].bytes), reply["rejected"].boolean,
+            std::max(reply["revision"].number, reply["at"].number)};
+}
+
 Counted read_counted(const Reply& reply) {
     return {reply["count"].number, reply["at"].number};
 }

@@ -42,6 +42,7 @@ DeletedKeys read_deleted_keys(const Reply& reply);
 Written read_written(std::string_view key, const Reply& reply);
 Incremented read_incremented(const Reply& reply);
 Appended read_appended(const Reply& reply);
+MachineResult read_machine_result(const Reply& reply);
 Counted read_counted(const Reply& reply);
 std::optional<KeyValue> read_item(std::string_view key, const Reply& reply);
 std::optional<VersionedKey> read_versioned(std::string_view key, const Reply& reply);

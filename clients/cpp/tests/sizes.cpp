@@ -28,4 +28,5 @@ int main() {
     SAY(SortOptions);
     SAY(HistoryOptions);
     SAY(SavedLease);
+    SAY(MachineResult);
 }

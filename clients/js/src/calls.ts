@@ -9,10 +9,10 @@ import { now, sleep } from "./waiter.js";
 import { Window } from "./window.js";
 
 export const WRITES = new Set(["SET", "DELETE", "NO-OP", "NOOP", "TXN", "INCREMENT", "APPEND",
-  "LEASE", "REVOKE", "QUOTA", "CONFIG", "COMPACT"]);
+  "LEASE", "REVOKE", "QUOTA", "CONFIG", "COMPACT", "APPLY", "LOAD"]);
 // A renewal is repeated like a read; one that has failed may have lengthened its lease all the same.
 export const READS = new Set(["GET", "SCAN", "COUNT", "HISTORY", "RENEW", "LEASES", "QUOTAS",
-  "STATUS", "HEARTBEAT", "LOG", "MEMBERS", "KEYS", "AUDIT"]);
+  "STATUS", "HEARTBEAT", "LOG", "MEMBERS", "KEYS", "AUDIT", "QUERY"]);
 // A node that is slow with these is not waited for.
 const QUICK = new Set([...WRITES, ...READS, "SESSION"]);
 export const REPEATABLE = new Set([...QUICK, "SNAPSHOT", "ADD", "REMOVE", "PROMOTE", "DEMOTE", "UPDATE"]);

@@ -11,6 +11,6 @@ export { Op, Txn, When, type OpResult, type TxnResult } from "./txn.js";
 export { RaftbusError } from "./values.js";
 export type {
   Appended, CallOptions, Change, Counted, Data, Deleted, DeletedKeys, Expiry, Fields, History,
-  Incremented, Item, KeyVersion, LeaseInfo, LeaseLike, Lifetime, Member, NodeLike, Page, Quota,
-  Range, SetExpiry, Value, Written,
+  Incremented, Item, KeyVersion, LeaseInfo, LeaseLike, Lifetime, MachineResult, Member, NodeLike,
+  Page, Quota, Range, SetExpiry, Value, Written,
 } from "./values.js";

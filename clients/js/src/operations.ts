@@ -20,8 +20,8 @@ import {
 } from "./values.js";
 import type {
   Appended, CallOptions, Change, Counted, Data, Deleted, DeletedKeys, Expiry, Fields, History,
-  Incremented, Item, LeaseInfo, LeaseLike, Lifetime, Member, NodeLike, Page, Quota, Range,
-  SetExpiry, Value, Written,
+  Incremented, Item, LeaseInfo, LeaseLike, Lifetime, MachineResult, Member, NodeLike, Page, Quota,
+  Range, SetExpiry, Value, Written,
 } from "./values.js";
 import { watch } from "./watch.js";
 
@@ -136,6 +136,19 @@ export class Operations {
   /** Adds bytes at the end of a value. An absent key counts as empty. */
   async append(key: Data, value: Data, options?: CallOptions): Promise<Appended> {
     return readAppended(await this.#plain("append", "APPEND", { key, value }, options));
+  }
+
+  /** Sends a command to the user's state machine, which executes it at most once. */
+  async apply(command: Data, options?: CallOptions): Promise<MachineResult> {
+    const reply = await this.#plain("apply", "APPLY", { value: command }, options);
+    return { value: reply.value, rejected: reply.rejected, revision: reply.revision };
+  }
+
+  /** Asks the user's state machine a question. */
+  async query(question: Data, options?: Omit<ReadOptions, "at">): Promise<MachineResult> {
+    const given = checked("query", options, [...CALL, "consistency"]);
+    const reply = await this.#read("QUERY", { value: question }, given);
+    return { value: reply.value, rejected: reply.rejected, revision: reply.at };
   }
 
   /** Deletes a key if the conditions hold. */

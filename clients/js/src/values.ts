@@ -53,6 +53,9 @@ export interface Incremented { revision: number; value: bigint }
 /** The revision of an append, and the bytes of the value after it. */
 export interface Appended { revision: number; size: number }
 
+/** The reply of a user's state machine, and the command's index or the last one that a query saw. */
+export interface MachineResult { value: Buffer; rejected: boolean; revision: number }
+
 /** Items as of the revision `at` (0 in a transaction), and whether the range has more. */
 export interface Page { items: Item[]; more: boolean; at: number }
 

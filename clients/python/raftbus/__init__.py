@@ -11,12 +11,12 @@ from ._sync import SyncClient
 from ._sync_handles import Stream, SyncLease, SyncLock
 from ._txn import Op, Txn, TxnResult, When
 from ._values import (Appended, Change, Counted, Deleted, DeletedKeys, Error, History, Incremented,
-                      Item, LeaseInfo, Lifetime, Member, Page, Quota, VersionedChange,
-                      VersionedItem, Written)
+                      Item, LeaseInfo, Lifetime, MachineResult, Member, Page, Quota,
+                      VersionedChange, VersionedItem, Written)
 
 __version__ = "0.1.0"
 
 __all__ = ["Appended", "Change", "Client", "Counted", "Deleted", "DeletedKeys", "Error", "History",
-           "Incremented", "Item", "Lease", "LeaseInfo", "Lifetime", "Lock", "Member", "Op", "Page",
-           "Quota", "Stream", "SyncClient", "SyncLease", "SyncLock", "Txn", "TxnResult",
-           "VersionedChange", "VersionedItem", "When", "Written"]
+           "Incremented", "Item", "Lease", "LeaseInfo", "Lifetime", "Lock", "MachineResult",
+           "Member", "Op", "Page", "Quota", "Stream", "SyncClient", "SyncLease", "SyncLock", "Txn",
+           "TxnResult", "VersionedChange", "VersionedItem", "When", "Written"]

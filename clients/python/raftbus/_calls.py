@@ -15,10 +15,10 @@ from ._values import Error, Fields, failure
 from ._window import Window
 
 WRITES = {"SET", "DELETE", "NO-OP", "NOOP", "TXN", "INCREMENT", "APPEND", "LEASE", "REVOKE",
-          "QUOTA", "CONFIG", "COMPACT"}
+          "QUOTA", "CONFIG", "COMPACT", "APPLY", "LOAD"}
 # A renewal is repeated like a read; one that has failed may have lengthened its lease all the same.
 READS = {"GET", "SCAN", "COUNT", "HISTORY", "RENEW", "LEASES", "QUOTAS", "STATUS", "HEARTBEAT",
-         "LOG", "MEMBERS", "KEYS", "AUDIT"}
+         "LOG", "MEMBERS", "KEYS", "AUDIT", "QUERY"}
 QUICK = WRITES | READS | {"SESSION"}  # a node that is slow with these is not waited for
 REPEATABLE = QUICK | {"SNAPSHOT", "ADD", "REMOVE", "PROMOTE", "DEMOTE", "UPDATE"}
 # A node reports these only after it has consulted the session, so they are the outcome of every

@@ -17,8 +17,8 @@ from ._settings import Endpoints, KeyPath, read_endpoint, read_endpoints, read_k
 from ._txn import Txn, TxnResult, read_txn
 from ._values import (KEY_VERSIONS, Appended, Change, Consistency, Counted, Data, Deleted,
                       DeletedKeys, Error, Fields, History, Incremented, Item, LeaseInfo, Lifetime,
-                      Member, Page, Quota, Written, read_deleted_keys, read_history, read_item,
-                      read_leases, read_lifetime, read_members, read_page, read_quotas,
+                      MachineResult, Member, Page, Quota, Written, read_deleted_keys, read_history,
+                      read_item, read_leases, read_lifetime, read_members, read_page, read_quotas,
                       read_written, to_bytes, version_fields)
 from ._watch import watch
 
@@ -142,6 +142,17 @@ class Operations:
         """Adds bytes at the end of a value. An absent key counts as empty."""
         reply = await self.request("APPEND", timeout, key=key, value=value)
         return Appended(reply["revision"], reply["size"])
+
+    async def apply(self, command: Data, *, timeout: Seconds = None) -> MachineResult:
+        """Sends a command to the user's state machine, which executes it at most once."""
+        reply = await self.request("APPLY", timeout, value=command)
+        return MachineResult(reply["value"], reply["rejected"], reply["revision"])
+
+    async def query(self, question: Data, *, consistency: Consistency | None = None,
+                    timeout: Seconds = None) -> MachineResult:
+        """Asks the user's state machine a question."""
+        reply = await self._read("QUERY", timeout, value=question, consistency=consistency)
+        return MachineResult(reply["value"], reply["rejected"], reply["at"])
 
     async def delete(self, key: Data, *, if_revision: int | None = None,
                      if_value: Value | None = None, timeout: Seconds = None) -> Deleted:

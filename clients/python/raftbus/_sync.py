@@ -72,6 +72,8 @@ class SyncClient:
     set_sequential = _blocking(Client.set_sequential)
     increment = _blocking(Client.increment)
     append = _blocking(Client.append)
+    apply = _blocking(Client.apply)
+    query = _blocking(Client.query)
     delete = _blocking(Client.delete)
     take = _blocking(Client.take)
     noop = _blocking(Client.noop)

@@ -87,6 +87,15 @@ class Appended:
 
 
 @dataclass(frozen=True, slots=True)
+class MachineResult:
+    """The reply of a user's state machine. `revision` is the index of the command, or the last
+    index that the query has seen."""
+    value: bytes
+    rejected: bool
+    revision: int
+
+
+@dataclass(frozen=True, slots=True)
 class Page:
     """Items as of the revision `at` (0 in a transaction), and whether the range has more."""
     items: list[Item]

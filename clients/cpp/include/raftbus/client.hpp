@@ -166,6 +166,10 @@ public:
                                 Timeout timeout = {}) const;
     // Adds bytes at the end of a value. An absent key counts as empty.
     Call<Appended> append(std::string_view key, std::string_view value, Timeout timeout = {}) const;
+    // Sends a command to the user's state machine, which executes it at most once.
+    Call<MachineResult> apply(std::string_view command, Timeout timeout = {}) const;
+    // Asks the user's state machine a question. The options must have no `at`.
+    Call<MachineResult> query(std::string_view question, const ReadOptions& options = {}) const;
     // Deletes a key. It succeeds if the key is absent, too.
     Call<Deleted> erase(std::string_view key, const WriteOptions& options = {}) const;
     // As erase(), and tells what the key held.

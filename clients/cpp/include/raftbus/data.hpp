@@ -72,6 +72,14 @@ struct Appended {
     bool operator==(const Appended&) const = default;
 };
 
+// The reply of a user's state machine. A rejection is an ordinary reply.
+struct MachineResult {
+    std::string value;
+    bool rejected = false;
+    Revision revision = 0;  // The index of the command, or the last one that the query has seen.
+    bool operator==(const MachineResult&) const = default;
+};
+
 // Items of one moment, in the order of the scan.
 struct Page {
     std::vector<KeyValue> items;
