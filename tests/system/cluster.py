@@ -219,10 +219,10 @@ class Cluster:
         for i in numbers or self.nodes:
             self.nodes[i].start(self.peers, self.options)
 
-    def join(self, number, at, *options):
+    def join(self, number, at, *options, program=PROGRAM):
         """A further node, which has itself added at node `at`."""
         node = Node(number, self.directory, self._first_port + 10 * (number - 1))
-        node.join = self.nodes[at].client
+        node.join, node.program = self.nodes[at].client, program
         self.nodes[number] = node
         node.start(self.peers, [*self.options, *options])
 

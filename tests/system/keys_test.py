@@ -12,6 +12,7 @@ import zmq
 
 from client import Client, pack, unpack, use_key
 from cluster import PROGRAM, ROOT, Cluster, eventually
+from machines import with_machine
 from secure import SecureCluster, read_key
 
 # One request of each op that changes nothing which other tests rely on.
@@ -23,6 +24,7 @@ REQUESTS = {
     "APPEND": {"key": "in/k", "value": ""}, "LEASE": {"ttl_ms": 1}, "RENEW": {"lease": 1}, "REVOKE": {"lease": 1},
     "QUOTA": {"prefix": "in/", "keys_max": 0}, "CONFIG": {"name": "watches-max"},
     "COMPACT": {"revision": 2**52},
+    "APPLY": {"value": ""}, "QUERY": {"value": ""}, "LOAD": {"value": "", "offset": 0},
     "ELECT": {"node": 9}, "ADD": {"node": 9, "peer": "nowhere", "client": "nowhere"},
     "REMOVE": {"node": 9}, "PROMOTE": {"node": 9}, "DEMOTE": {"node": 9},
     "UPDATE": {"node": 9, "peer": "nowhere"}, "BACKUP": {"backup": 1}, "INCARNATE": {"above": 2**62},
@@ -82,6 +84,7 @@ class Keys(unittest.TestCase):
         return tracer
 
     def test_the_table_of_roles_is_true(self):
+        self.cluster = self.enterContext(with_machine(SecureCluster(1)))
         table = role_table()
         ops = self.cluster.ask(1, "?")["message"].split(" are ")[1].split(", ")
         self.assertEqual(set(table), {*ops, "trace"})
@@ -89,7 +92,8 @@ class Keys(unittest.TestCase):
             for prefix, cells in (("out/", {"yes"}), ("in/", {"yes", "prefix"}),
                                   ("", {"yes", "prefix", "all keys"})):
                 name = f"{role}-{prefix[:-1]}"
-                self.cluster.add(name, "--role", role, "--read" if role == "watcher" else "--write", prefix)
+                access = "--read" if role == "watcher" else "--write"
+                self.cluster.add(name, "--role", role, access, prefix, *[access, "machine"] * (prefix == "in/"))
                 self.cluster.done(1, "KEYS")
                 for op, row in table.items():
                     self.assertEqual(self.permitted(name, op), row[role] in cells, (name, op))

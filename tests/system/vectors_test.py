@@ -13,6 +13,7 @@ import unittest
 
 from client import pack, unpack
 from cluster import NEWEST, ROOT, eventually
+from machines import with_machine
 from secure import SecureCluster
 
 FILE = ROOT / "docs/protocol-vectors.json"
@@ -93,7 +94,7 @@ class Vectors(unittest.TestCase):
             self.handles |= {(name, recorded[name]): real[name] for name in HANDLES if name in recorded}
 
     def test_a_node_answers_the_dialogue_as_recorded(self):
-        cluster = self.enterContext(SecureCluster(1))
+        cluster = self.enterContext(with_machine(SecureCluster(1)))
         eventually(lambda: cluster.ask(1, "STATUS")["cluster_version"] == NEWEST, "it has formed")
         admin, shop = self.enterContext(cluster.client(1)), None
         for step in self.vectors["dialogue"]:
