@@ -28,6 +28,7 @@ RUN_ELSEWHERE = [
     *((f"docs/operations/{page}.md", "system/runbooks_test.py", "sh")
       for page in ("deploy", "membership", "recovery", "credentials", "backup")),
     ("docs/operations/kubernetes.md", "system/kubernetes_soak.py", "sh"),
+    ("docs/start/tutorials/machine.md", "system/machine_examples_test.py", "cmake cpp diff console"),
     ("docs/reference/protocol.md", "messages/protocol_page_test.cpp", "hex"),
 ]
 # reason: (the language of a block that may give it, what that block has to contain)

@@ -34,6 +34,7 @@ class Reader:
     def __init__(self, cluster):
         self.folder = cluster.directory
         self.varying = REVISIONS
+        self.patience = PATIENCE  # Seconds to wait for the next line.
         programs = self.folder / "build"
         programs.mkdir()
         (programs / "raftbus").symlink_to(os.path.abspath(PROGRAM))
@@ -69,7 +70,7 @@ class Reader:
         code, printed = None, []
         with contextlib.suppress(queue.Empty):
             while code is None or not enough(printed):
-                line, prompt, number = self._screen.get(timeout=PATIENCE).partition(PROMPT)
+                line, prompt, number = self._screen.get(timeout=self.patience).partition(PROMPT)
                 if prompt:
                     code = int(number)
                 if (line or not prompt) and not JOB_NEWS.match(line):

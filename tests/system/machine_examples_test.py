@@ -1,0 +1,137 @@
+# SPDX-License-Identifier: MPL-2.0
+"""The machines of docs/examples and of the tutorial, built outside the checkout against the installed library.
+
+RAFTBUS_FETCH=1 builds the examples with FetchContent instead, from the last commit of the checkout.
+"""
+
+import concurrent.futures
+import os
+import pathlib
+import re
+import shlex
+import shutil
+import tempfile
+import threading
+import unittest
+
+from cluster import PROGRAM, ROOT, Cluster, eventually, free_ports
+from machines import MachineClient, run, with_machine
+from pages import blocks_of
+from reader import Reader
+from snapshot_test import SMALL
+
+BUILD_SECONDS = 600
+
+
+class Installed(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.folder = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
+        cls.prefix = cls.folder / "prefix"
+        run("cmake", "--install", os.path.dirname(PROGRAM), "--component", "machine", "--prefix", cls.prefix)
+
+    def build(self, example):
+        source = shutil.copytree(ROOT / "docs/examples" / example, self.folder / example)
+        fetch = os.environ.get("RAFTBUS_FETCH")
+        run("cmake", "-S", source, "-B", source / "build", "-G", "Ninja", "-DCMAKE_CXX_FLAGS=-Wall -Wextra",
+            f"-DRAFTBUS_GIT={ROOT.as_uri()}" if fetch else f"-DCMAKE_PREFIX_PATH={self.prefix}")
+        run("cmake", "--build", source / "build", "-j", "2", seconds=BUILD_SECONDS * (10 if fetch else 1))
+        return source / "build" / example
+
+
+class Examples(Installed):
+    def test_the_package_has_one_header_of_standard_types(self):
+        [header] = [path for path in (self.prefix / "include").rglob("*") if not path.is_dir()]
+        self.assertFalse(header.is_symlink())
+        for included in re.findall("#include (.*)", header.read_text()):
+            self.assertRegex(included, r"^<\w+>$")
+
+    def test_the_bank_neither_loses_nor_doubles_a_transfer(self):
+        bank = self.build("bank")
+        run(bank, "sim", "--seeds", "1..4", "--duration", "5s")
+        cluster = self.enterContext(with_machine(Cluster(options=SMALL), bank))
+        client = MachineClient(cluster)
+        client.apply("deposit vault 1000000")
+        transfers, stop = dict.fromkeys(["ada", "bob", "eve"], 0), threading.Event()
+
+        def transfer_to(name):
+            teller = MachineClient(cluster)
+            while not stop.is_set():
+                self.assertEqual(teller.apply(f"transfer vault {name} 1"), "ok")
+                transfers[name] += 1
+
+        def wait_for_transfers():
+            before = min(transfers.values())
+            eventually(lambda: min(transfers.values()) > before + 10, "transfers continue", seconds=60)
+
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            tellers = [pool.submit(transfer_to, name) for name in transfers]
+            try:
+                for _ in range(3):
+                    wait_for_transfers()
+                    cluster.node(cluster.wait_for_leader()).kill()
+                    wait_for_transfers()
+                    cluster.start()
+                self.install_a_snapshot(cluster, wait_for_transfers)
+            finally:
+                stop.set()
+            for teller in tellers:
+                teller.result()
+
+        balances = {**transfers, "vault": 1000000 - sum(transfers.values())}
+        cluster.wait_until_equal()
+        for number in cluster.nodes:
+            self.assertEqual({name: int(cluster.ask(number, "QUERY", value=name, consistency="local")["value"])
+                              for name in balances}, balances)
+        backup = cluster.directory / "bank.rbb"
+        run(bank, "backup", backup, cluster=cluster)
+        client.apply("transfer vault ada 1000")
+        with with_machine(Cluster(1), bank) as new:
+            run(bank, "restore", backup, cluster=new)
+            self.assertEqual({name: int(run(bank, "query", name, cluster=new)) for name in balances}, balances)
+
+    def install_a_snapshot(self, cluster, wait_for_transfers):
+        lost = cluster.node(cluster.others(cluster.wait_until_ready())[0])
+        lost.kill()
+        wait_for_transfers()
+        for number in cluster.others(lost.number):
+            with cluster.client(number) as client:
+                client.ask_all([("SET", {"key": "filler", "value": os.urandom(1000)})] * 1000)
+                client.done("SNAPSHOT")
+        for number in cluster.others(lost.number):  # A node also keeps recent entries in memory.
+            cluster.node(number).kill()
+            cluster.start(number)
+            wait_for_transfers()
+        cluster.start(lost.number)
+        eventually(lambda: "installed a snapshot" in lost.log.read_text(), lost.log_tail)
+        wait_for_transfers()
+
+
+class Tutorial(Installed):
+    def test_it_leads_from_an_empty_folder_to_a_cluster(self):
+        cluster = Cluster()
+        self.addCleanup(cluster.close)
+        reader = self.enterContext(Reader(cluster))
+        reader.patience, reader.varying = BUILD_SECONDS, re.compile(r"\d[\d,.]*")
+        port, folder = free_ports(30), cluster.directory / "empty"
+        endpoints = ",".join(f"127.0.0.1:{port + 10 * i}" for i in range(3))
+        reader.succeed(f"mkdir empty && cd empty && export CMAKE_PREFIX_PATH={self.prefix} RAFTBUS_PORT={port} "
+                       f"RAFTBUS_HOME=$HOME/home RAFTBUS_ENDPOINTS={endpoints} RAFTBUS_KEY=none")
+        reader.succeed(f"ln -s {shlex.quote(str(ROOT))} ~/raftbus")
+        self.addCleanup(reader.enter, "~/raftbus/launch/cluster.sh down")
+        for block in blocks_of("docs/start/tutorials/machine.md"):
+            if block.language in ("cmake", "cpp"):
+                file = folder / block.text.split()[1]
+                file.write_text(block.text)
+            elif block.language == "diff":
+                lines = block.text.splitlines(keepends=True)
+                old, new = ("".join(line[1:] for line in lines if line[0] != sign) for sign in "+-")
+                self.assertIn(old, file.read_text())
+                file.write_text(file.read_text().replace(old, new))
+            elif block.language == "console":
+                for command, shown in block.steps():
+                    reader.expect(command.replace("1..100", "1..2 --duration 5s"), shown)
+
+
+if __name__ == "__main__":
+    unittest.main()
