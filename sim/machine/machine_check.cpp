@@ -14,13 +14,13 @@ constexpr int kQueriesPerCommand = 3;
 constexpr std::uint64_t kSavedBytesPerCommand = 64 << 10;
 constexpr const char* kSaveAdvice = ". save() omits a field, or load() does not restore it";
 
-std::string shown(std::string_view bytes) {
+std::string in_report(std::string_view bytes) {
     constexpr std::size_t kShownBytes = 120;
     return "\"" + client::printable(bytes, kShownBytes) + "\"";
 }
 
-std::string shown(const MachineReply& reply) {
-    return (reply.rejected ? "the rejection " : "") + shown(reply.value);
+std::string in_report(const MachineReply& reply) {
+    return (reply.rejected ? "the rejection " : "") + in_report(reply.value);
 }
 
 }  // namespace
@@ -58,13 +58,13 @@ MachineReply MachineCheck::compare(const std::string& what, const Request& reque
     run(Clock::reference, what, [&] { expected = request(*reference_); });
     run(Clock::twin, what, [&] { twin = request(*twin_); });
     if (twin != expected)
-        fail_as_not_deterministic("two instances answered " + what + " with " + shown(expected) +
-                                  " and with " + shown(twin));
+        fail_as_not_deterministic("two instances answered " + what + " with " +
+                                  in_report(expected) + " and with " + in_report(twin));
     run(Clock::reference, what + " after save() and load()",
         [&] { restarted = request(*restarted_); });
     if (restarted != expected)
         fail("the machine loses state when it is saved and loaded: it then answers " + what +
-             " with " + shown(restarted) + " instead of " + shown(expected) + kSaveAdvice);
+             " with " + in_report(restarted) + " instead of " + in_report(expected) + kSaveAdvice);
     if (expected.value.size() > type_.reply_bytes_max)
         fail("the reply to " + what + " has " + std::to_string(expected.value.size()) +
              " bytes; the limit is " + std::to_string(type_.reply_bytes_max));
@@ -73,18 +73,18 @@ MachineReply MachineCheck::compare(const std::string& what, const Request& reque
 
 MachineReply MachineCheck::apply(const MachineCommand& command) {
     ++commands_;
-    MachineReply reply = compare("the command " + shown(command.bytes), [&](Machine& machine) {
+    MachineReply reply = compare("the command " + in_report(command.bytes), [&](Machine& machine) {
         return apply_to_machine(type_, machine, command);
     });
-    recent_.push_back("entry " + std::to_string(command.index) + ": " + shown(command.bytes) +
-                      " -> " + shown(reply));
+    recent_.push_back("entry " + std::to_string(command.index) + ": " + in_report(command.bytes) +
+                      " -> " + in_report(reply));
     if (recent_.size() > kRecentCommands) recent_.pop_front();
     check_state();
     return reply;
 }
 
 MachineReply MachineCheck::query(std::string_view question) {
-    return compare("the query " + shown(question), [&](Machine& machine) {
+    return compare("the query " + in_report(question), [&](Machine& machine) {
         Machine::Reply reply = machine.query(question);
         return MachineReply{std::move(reply.value), reply.rejected};
     });
@@ -103,7 +103,7 @@ void MachineCheck::check_state() {
     run(Clock::reference, "check() after save() and load()", [&] { broken = restarted_->check(); });
     if (!broken.empty())
         fail("the machine loses state when it is saved and loaded: check() then reports " +
-             shown(broken) + kSaveAdvice);
+             in_report(broken) + kSaveAdvice);
     for (int i = 0; i < kQueriesPerCommand; ++i)
         if (const std::string question = draw_query(); !question.empty()) query(question);
 }
