@@ -37,29 +37,6 @@ static_assert(RAFTBUS_NO_RESOURCES == static_cast<int>(Code::no_resources));
 static_assert(RAFTBUS_LEASE_EXPIRED == static_cast<int>(Code::lease_expired));
 static_assert(RAFTBUS_QUOTA_EXCEEDED == static_cast<int>(Code::quota_exceeded));
 
-// The caller's places for the reply of a machine. They are checked before the request is sent.
-class MachineOutput {
-public:
-    MachineOutput(void* buffer, std::size_t capacity, std::size_t* size, int* rejected)
-        : buffer_(static_cast<char*>(buffer)),
-          capacity_(view(buffer, capacity, "buffer").size()),
-          size_(given(size, "size")),
-          rejected_(given(rejected, "rejected")) {
-        write({});
-    }
-    void write(const MachineResult& result) const {
-        result.value.copy(buffer_, capacity_);
-        size_ = result.value.size();
-        rejected_ = result.rejected ? 1 : 0;
-    }
-
-private:
-    char* buffer_;
-    std::size_t capacity_;
-    std::size_t& size_;
-    int& rejected_;
-};
-
 // Outcomes on their way from the client's thread to their callbacks.
 class Outbox : public std::enable_shared_from_this<Outbox> {
 public:
@@ -306,6 +283,29 @@ Outcome<Value> element_of(Outcome<std::optional<T>> next) {
     if (!next) return next.failure();
     return next.value() ? map_of(std::move(*next.value())) : Value();
 }
+
+// The caller's places for the reply of a machine. They are checked before the request is sent.
+class MachineOutput {
+public:
+    MachineOutput(void* buffer, std::size_t capacity, std::size_t* size, int* rejected)
+        : buffer_(static_cast<char*>(buffer)),
+          capacity_(view(buffer, capacity, "buffer").size()),
+          size_(given(size, "size")),
+          rejected_(given(rejected, "rejected")) {
+        write({});
+    }
+    void write(const MachineResult& result) const {
+        result.value.copy(buffer_, capacity_);
+        size_ = result.value.size();
+        rejected_ = result.rejected ? 1 : 0;
+    }
+
+private:
+    char* buffer_;
+    std::size_t capacity_;
+    std::size_t& size_;
+    int& rejected_;
+};
 
 }  // namespace
 }  // namespace raftbus::v1::detail
