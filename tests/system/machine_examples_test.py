@@ -87,6 +87,7 @@ class Examples(Installed):
         run(bank, "backup", backup, cluster=cluster)
         client.apply("transfer vault ada 1000")
         with with_machine(Cluster(1), bank) as new:
+            new.wait_until_ready()
             run(bank, "restore", backup, cluster=new)
             self.assertEqual({name: int(run(bank, "query", name, cluster=new)) for name in balances}, balances)
 
