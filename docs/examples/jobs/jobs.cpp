@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: MPL-2.0
+// A replicated job queue. Commands:
+//   add PAYLOAD     Adds a job and replies with its ID.
+//   claim SECONDS   Claims the oldest ready job for 1 to 86400 seconds and replies "ID PAYLOAD".
+//   finish ID       Removes a claimed job. If the claim expires first, the job is ready again.
+// The query "counts" reports the jobs as of the last accepted command.
+#include <algorithm>
+#include <charconv>
+#include <chrono>
+#include <iomanip>
+#include <map>
+#include <raftbus/machine.hpp>
+
+class Jobs : public raftbus::Machine {
+    struct Job {
+        std::string payload;
+        int64_t deadline = 0;  // The job is claimed until this time.
+    };
+    std::map<int64_t, Job> jobs_;
+    int64_t added_ = 0, finished_ = 0;
+    int64_t now_ = 0;  // The time of the last accepted command, in milliseconds.
+
+    // Returns 0 unless the whole text is a positive number.
+    static int64_t number(std::string_view text) {
+        int64_t value = 0;
+        const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
+        return error == std::errc() && end == text.data() + text.size() && value > 0 ? value : 0;
+    }
+
+public:
+    Reply apply(std::string_view command, const Entry& entry) override {
+        const auto time = std::chrono::floor<std::chrono::milliseconds>(entry.time);
+        const int64_t now = std::max<int64_t>(now_, time.time_since_epoch().count());
+        std::string reply;
+        if (command.starts_with("add ") && command.size() > 4) {
+            jobs_[++added_].payload = command.substr(4);
+            reply = std::to_string(added_);
+        } else if (command.starts_with("claim ")) {
+            const int64_t seconds = number(command.substr(6));
+            if (seconds == 0 || seconds > 86400) return reject("SECONDS must be 1 to 86400");
+            const auto job = std::ranges::find_if(
+                jobs_, [&](const auto& item) { return item.second.deadline <= now; });
+            if (job == jobs_.end()) return reject("no job is ready");
+            job->second.deadline = now + seconds * 1000;
+            reply = std::to_string(job->first) + " " + job->second.payload;
+        } else if (command.starts_with("finish ")) {
+            const auto job = jobs_.find(number(command.substr(7)));
+            if (job == jobs_.end()) return reject("no such job");
+            if (job->second.deadline <= now) return reject("the job is not claimed");
+            jobs_.erase(job);
+            ++finished_;
+            reply = "finished";
+        } else {
+            return reject("expected add PAYLOAD, claim SECONDS or finish ID");
+        }
+        now_ = now;
+        return {reply};
+    }
+    Reply query(std::string_view question) const override {
+        if (question != "counts") return reject("expected counts");
+        size_t claimed = 0;
+        for (const auto& [id, job] : jobs_) claimed += job.deadline > now_;
+        return {std::to_string(jobs_.size() - claimed) + " ready, " + std::to_string(claimed) +
+                " claimed, " + std::to_string(finished_) + " finished"};
+    }
+    void save(std::ostream& out) const override {
+        out << added_ << ' ' << finished_ << ' ' << now_;
+        for (const auto& [id, job] : jobs_)
+            out << ' ' << id << ' ' << job.deadline << ' ' << std::quoted(job.payload);
+    }
+    void load(std::istream& in) override {
+        in >> added_ >> finished_ >> now_;
+        for (int64_t id; in >> id;) in >> jobs_[id].deadline >> std::quoted(jobs_[id].payload);
+    }
+
+    // Only the simulator calls these methods.
+    std::string random_command(std::mt19937_64& random) const override {
+        const std::string bytes{static_cast<char>(random()), static_cast<char>(random())};
+        const auto kind = random() % 7;
+        if (kind < 2) return "add " + bytes;
+        if (kind < 4) return "claim " + std::to_string(random() % 4);
+        if (kind < 6) return "finish " + std::to_string(finished_ + random() % 8);
+        return bytes;
+    }
+    std::string random_query(std::mt19937_64&) const override { return "counts"; }
+    std::string check() const override {
+        return std::ssize(jobs_) + finished_ == added_ ? "" : "a job was lost or duplicated";
+    }
+};
+
+int main(int argc, char** argv) {
+    return raftbus::run<Jobs>(argc, argv, "jobs");
+}
