@@ -49,7 +49,7 @@ public:
     void on_room();
     void on_timer(TimerId id);
 
-    // Answers LEASES, or a RENEW.
+    // These two answer a QUERY, and LEASES or a RENEW.
     void give_query(RequestKey key, const client::QueryReply& reply);
     void give_leases(RequestKey key, const LeaseAnswer& answer);
 

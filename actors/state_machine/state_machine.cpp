@@ -9,6 +9,17 @@
 
 namespace raftbus {
 
+namespace {
+
+// The leader logs the time while anything can expire. A user's machine may have deadlines that the
+// node does not know, so it counts as something that expires in the far future.
+std::optional<WallTime> next_expiry_of(const KvState& state) {
+    if (const std::optional<WallTime> due = state.due()) return due;
+    return state.parts().machine.exists() ? std::optional(WallTime(INT64_MAX)) : std::nullopt;
+}
+
+}  // namespace
+
 template class ActorOf<StateMachine, StateMachineInbox>;
 
 StateMachine::StateMachine(Context& context, KvState& state, EntryId log_end,
@@ -160,7 +171,7 @@ void StateMachine::report_applied() {
     CHECK(!applier_.mid_batch(), "a half-done batch is shown to nobody");
     OutcomesReady ready = applier_.take_outcomes();
     context_.tell(ActorName::replicator,
-                  Applied{ready.index, state_.clock(), state_.due(), state_.digest(),
+                  Applied{ready.index, state_.clock(), next_expiry_of(state_), state_.digest(),
                           state_.values().overloaded(), state_.parts().key_versions},
                   apply_cause_);
     send_keyring_if_changed();
@@ -461,8 +472,8 @@ void StateMachine::adopt_installed_state(const SnapshotName& snapshot) {
     if (was_wrong) report_health();
     // The cluster's time continues from the snapshot's.
     context_.tell(ActorName::replicator,
-                  Applied{applied.index, state_.clock(), state_.due(), state_.digest(), false,
-                          state_.parts().key_versions});
+                  Applied{applied.index, state_.clock(), next_expiry_of(state_), state_.digest(),
+                          false, state_.parts().key_versions});
     const StoredConfiguration& configuration = state_.configuration();
     context_.tell(ActorName::replicator,
                   StateInstalled{snapshot, true, configuration.index, configuration.body});

@@ -94,10 +94,14 @@ class Vectors(unittest.TestCase):
             self.handles |= {(name, recorded[name]): real[name] for name in HANDLES if name in recorded}
 
     def test_a_node_answers_the_dialogue_as_recorded(self):
-        cluster = self.enterContext(with_machine(SecureCluster(1)))
+        cluster = self.enterContext(SecureCluster(1))
         eventually(lambda: cluster.ask(1, "STATUS")["cluster_version"] == NEWEST, "it has formed")
         admin, shop = self.enterContext(cluster.client(1)), None
+        counter = self.enterContext(self.enterContext(with_machine(SecureCluster(1))).client(1))
         for step in self.vectors["dialogue"]:
+            if step["request"]["op"] in ("APPLY", "QUERY", "LOAD"):
+                self.play(counter, step)
+                continue
             if "as" in step:
                 shop = shop or self.enterContext(cluster.client(1, {**cluster.key, **SHOP}))
             self.play(shop if "as" in step else admin, step)
