@@ -9,6 +9,7 @@
 #include <thread>
 
 #include "cli/sim/listener.hpp"
+#include "cli/sim/machine_guard.hpp"
 #include "cli/sim/page.hpp"
 #include "cli/sim/picture.hpp"
 #include "cli/sim/replay.hpp"
@@ -239,6 +240,7 @@ private:
 
 Exit play_seed(Session& session, const SimSettings& settings) {
     watch_interrupts(true);
+    const MachineGuard guard(settings.run);
     if (!session.options.on("page")) return SingleRun(session, settings, nullptr).run();
     SimPage page;
     session.output.note("the run begins when you open " + page.link());

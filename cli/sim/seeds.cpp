@@ -13,6 +13,7 @@
 #include <thread>
 
 #include "cli/sim/listener.hpp"
+#include "cli/sim/machine_guard.hpp"
 #include "cli/sim/progress.hpp"
 #include "cli/sim/replay.hpp"
 #include "cli/sim/screen.hpp"
@@ -95,6 +96,7 @@ private:
     // nullopt if it was stopped before its end.
     std::optional<SimReport> play(const sim::RunOptions& run) const {
         const auto start = Clock::now();
+        const MachineGuard guard(run);
         sim::Simulation simulation(run);
         while (!simulation.done()) {
             if (stop_) return std::nullopt;

@@ -9,6 +9,7 @@
 #include "cli/shell/line_editor.hpp"
 #include "cli/shell/words.hpp"
 #include "cli/sim/console.hpp"
+#include "cli/sim/machine_guard.hpp"
 #include "cli/sim/run.hpp"
 #include "cli/sim/seeds.hpp"
 #include "cli/sim/settings.hpp"
@@ -120,7 +121,9 @@ void expect_random_commands(const MachineType& type) try {
 Exit run_sim(Session& session) {
     const bool watched = session.output.out_terminal && session.output.format == Format::text;
     SimSettings settings = sim_settings(session.options, draw_seed, watched);
-    settings.run.machine = session.runner.machine();
+    std::optional<MachineType> machine;
+    if (session.runner.machine())
+        settings.run.machine = &machine.emplace(with_noted_calls(*session.runner.machine()));
     if (settings.run.machine && !settings.interactive)
         expect_random_commands(*settings.run.machine);
     if (settings.interactive) return run_console(session, settings);

@@ -71,6 +71,15 @@ class Requests(Scene):
             self.assertEqual(cluster.ask(number, "APPLY", **fields), first)
         self.assertEqual(MachineClient(cluster).query("additions"), "1")
 
+    def test_idle_time_survives_a_restart_of_all_nodes(self):
+        cluster = self.start(1)
+        before = int(MachineClient(cluster).apply("time"))
+        index = cluster.status(1)["applied"]
+        eventually(lambda: cluster.status(1)["applied"] >= index + 3, "the idle leader logs the time")
+        cluster.kill_all()
+        cluster.start()
+        self.assertGreater(int(MachineClient(cluster).apply("time")), before + 1500)
+
     def test_limits_and_bad_requests_stop_no_node(self):
         cluster = self.start(1)
 
@@ -101,14 +110,16 @@ class Mistakes(Scene):
     def test_an_exception_stops_every_node_and_a_corrected_program_continues(self):
         cluster = self.start(MACHINE_FLAW="throws")
         self.assertEqual(MachineClient(cluster).apply("add 7"), "7")
-        index = cluster.wait_until_equal()["applied"] + 1
         with cluster.client(1) as client:
             client.send("APPLY", value="boom")
             for node in cluster.nodes.values():
-                self.assert_stops(node, rf"apply\(\) at entry {index}: it went boom")
+                self.assert_stops(node, "it went boom")
         with_machine(cluster).start()
         self.assertEqual(MachineClient(cluster).apply("add 1"), "8")
         cluster.wait_until_equal()
+        [index] = [entry["index"] for entry in cluster.ask(1, "LOG")["entries"] if entry["value"] == b"boom"]
+        for node in cluster.nodes.values():
+            self.assertIn(f"apply() at entry {index}: it went boom", node.log.read_text())
 
     def test_a_failure_of_save_or_load_stops_the_node_and_loses_nothing(self):
         cluster = self.start(1, MACHINE_FLAW="fails_to_save")
@@ -172,6 +183,12 @@ class Mistakes(Scene):
                 self.assertIn(cause, report)
                 again = run(*re.search("To replay it: (.*)", report)[1].split(), exits=10, MACHINE_FLAW=flaw)
                 self.assertIn(next(line for line in report.splitlines() if cause in line), again)
+
+    def test_the_simulator_names_a_command_that_crashes_or_hangs(self):
+        self.assertRegex(run(COUNTER, "sim", "--seeds", "3..4", "-j", "1", exits=12, MACHINE_FLAW="crashes"),
+                         r"has crashed in apply\(boom\)\nTo replay it: .* sim --seed [34]")
+        self.assertRegex(run(COUNTER, "sim", "--seed", "3", exits=11, MACHINE_FLAW="hangs"),
+                         r"CPU time in apply\(boom\)\nTo replay it: .* sim --seed 3")
 
 
 class LargeAndSlow(Scene):

@@ -25,6 +25,8 @@ enum class Flaw {
     breaks_invariant,
     fails_to_save,
     fails_to_load,
+    crashes,  // The command "boom" aborts.
+    hangs,    // The command "boom" never returns.
 };
 
 // Commands: "add N", "grow BYTES", "sleep MS", "reply BYTES", "version", "time" and "boom".
@@ -43,6 +45,8 @@ public:
         if (command == "time")
             return {std::to_string(entry.time.time_since_epoch() / kMillisecond)};
         if (command == "boom" && flaw_ == Flaw::throws) throw std::runtime_error("it went boom");
+        if (command == "boom" && flaw_ == Flaw::crashes) std::abort();
+        while (command == "boom" && flaw_ == Flaw::hangs) std::this_thread::yield();
         if (!command.starts_with("sleep ")) return reject("unknown command");
         std::this_thread::sleep_for(std::chrono::milliseconds(number));
         return {"slept"};
