@@ -32,8 +32,12 @@ Exit print_machine_reply(const Session& session, const Value& reply) {
     return rejected ? Exit::answered_no : Exit::done;
 }
 
-Exit run_apply(Session& session) {
+Exit run_apply(Session& session) try {
     return print_machine_reply(session, write(session, machine_request("APPLY", session.options)));
+} catch (Failure& failure) {
+    if (failure.exit == Exit::unknown)
+        failure.next = "learn the outcome with a query before you send the command again";
+    throw;
 }
 
 Exit run_query(Session& session) {
