@@ -86,7 +86,8 @@ tail_logs() {
 # fail_with_log I WHY: shows the end of node I's log, and fails.
 fail_with_log() {
     local i others='' next=()
-    tail_logs "$1" -n 15 >&2 || true
+    # After a fatal error, the node logs its recent messages, which would hide the cause.
+    tail_logs "$1" -n 300 | grep -av 'actor=bus msg="recent: ' | tail -n 15 >&2 || true
     if [[ " ${created_paths[*]} " != *" $home/n$1.log "* ]]; then
         next+=("$(advice logs "$1")   # shows more")
         for i in "${started_nodes[@]}"; do

@@ -146,7 +146,12 @@ WRAPPER
     RAFTBUS_BIN='' cluster up
     run -0 raftbus query total
     says 5
+    run -5 raftbus apply reply 2000000
+    says "learn the outcome with a query"
+    raftbus snapshot
     cluster down
+    MACHINE_FLAW=fails_to_load RAFTBUS_BIN='' run -1 cluster up
+    says "it cannot load"
     cluster wipe
     [[ ! -e $RAFTBUS_HOME ]]
 }
