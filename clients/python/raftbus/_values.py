@@ -89,10 +89,13 @@ class Appended:
 @dataclass(frozen=True, slots=True)
 class MachineResult:
     """The reply of a user's state machine. `revision` is the index of the command, or the last
-    index that the query has seen."""
+    index that the query has seen. The object is false if the machine rejected the request."""
     value: bytes
     rejected: bool
     revision: int
+
+    def __bool__(self) -> bool:
+        return not self.rejected
 
 
 @dataclass(frozen=True, slots=True)

@@ -8,6 +8,7 @@ with SyncClient(timeout=30) as client:
     assert (added.value, added.rejected) == (b"2", False)
     refused = client.apply(b"\xff\x00")
     assert (refused.value, refused.rejected) == (b"unknown command", True)
+    assert added and not refused
     total = client.query("total")
     assert (total.value, total.rejected) == (b"2", False)
     assert total.revision >= refused.revision > added.revision
