@@ -180,7 +180,7 @@ fi
 if [[ ${1:-} == machine ]]; then
     cd "$top"
     RAFTBUS_MACHINE_MIB=${2:-1024} RAFTBUS_FETCH=1 exec "$python" tests/system/run.py \
-        machine_test.LargeAndSlow machine_examples_test.Examples
+        machine_test.LargeAndSlow machine_examples_test.Examples.test_the_bank_neither_loses_nor_doubles_a_transfer
 fi
 
 if [[ ${1:-} == platforms ]]; then

@@ -91,6 +91,17 @@ class Examples(Installed):
             run(bank, "restore", backup, cluster=new)
             self.assertEqual({name: int(run(bank, "query", name, cluster=new)) for name in balances}, balances)
 
+    def test_the_job_queue_hands_out_a_job_again_after_its_claim_has_expired(self):
+        jobs = self.build("jobs")
+        run(jobs, "sim", "--seeds", "1..2", "--duration", "5s")
+        client = MachineClient(self.enterContext(with_machine(Cluster(1), jobs)))
+        self.assertEqual(client.apply("add resize a.png"), "1")
+        self.assertEqual(client.apply("claim 1"), "1 resize a.png")
+        eventually(lambda: client.apply("claim 600") == "1 resize a.png", "the first claim expires")
+        self.assertEqual(client.apply("claim 600"), "no job is ready")
+        self.assertEqual(client.apply("finish 1"), "finished")
+        self.assertEqual(client.query("counts"), "0 ready, 0 claimed, 1 finished")
+
     def install_a_snapshot(self, cluster, wait_for_transfers):
         lost = cluster.node(cluster.others(cluster.wait_until_ready())[0])
         lost.kill()
