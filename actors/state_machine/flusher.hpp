@@ -43,7 +43,7 @@ public:
     std::string finish(bool damaged);
     // Moves the requests of a postponed flush to the state that has just been installed.
     void state_replaced();
-    // Frees, in the background, the memory that a flush, an installation or a cache has left.
+    // Frees, in the background, the memory that a flush or an installation has left.
     void release_memory();
     void send_flushed(std::uint64_t ask);
     void on_timer(TimerId timer);

@@ -56,7 +56,6 @@ void StateMachine::on_drained() {
         context_.run_in_background(state_job::kRecount, std::move(job));
     collector_.go_on(stays && !flusher_.postponed());
     if (!usable()) return;
-    flusher_.release_memory();
     history_writer_.write_if_due();
     watches_.read_past(at_one_index());
     queries_.schedule_release();
