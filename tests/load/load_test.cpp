@@ -93,7 +93,7 @@ TEST(Load, SendsAsManyAsItIsToldAndCountsThem) {
     const auto result = run({.endpoints = {server.endpoint()},
                              .clients = 3,
                              .in_flight = 20,
-                             .mix = {1, 1, 2},
+                             .mix = {1, 1, 2, 1},
                              .count = 2'000});
     EXPECT_EQ(result.answered, 2'000u);
     EXPECT_EQ(asked, 2'000);

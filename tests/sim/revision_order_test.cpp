@@ -9,7 +9,7 @@
 namespace raftbus::sim {
 namespace revision_order_test {
 
-class RevisionOrder : public testing::Test, protected HistoryMaker {
+class RevisionOrder : public ::testing::Test, protected HistoryMaker {
 protected:
     std::string broken() const { return check_revisions(history()).value_or("holds"); }
 };

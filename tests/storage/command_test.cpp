@@ -87,7 +87,7 @@ TEST(Command, ThatIsWrongIsRefusedWithTheReason) {
     EXPECT_EQ(refusal("\xc0"), "malformed command: not an array");
     EXPECT_EQ(refusal("\x90"), "malformed command: empty");
     EXPECT_EQ(refusal("\x91\xa1s"), "malformed command: its kind is not a number");
-    EXPECT_EQ(refusal("\x91\x0d"), "malformed command: of a kind that this version does not know");
+    EXPECT_EQ(refusal("\x91\x10"), "malformed command: of a kind that this version does not know");
     EXPECT_EQ(refusal("\x91\xcd\x01\x01"),
               "malformed command: of a kind that this version does not know");
     EXPECT_EQ(refusal("\x91\x04"), "malformed command: a session without a life");

@@ -52,6 +52,7 @@ class Requests(Scene):
         self.assertIn("rejected: unknown command", run(PROGRAM, "apply", "fly", cluster=cluster, exits=1))
         self.assertIn("| apply add 4 |", run(PROGRAM, "log", cluster=cluster))
         self.assertRegex(run(PROGRAM, "apply", "add 1", "--trace", cluster=cluster), "state_machine +Apply")
+        self.assertRegex(run(PROGRAM, "query", "total", "--trace", cluster=cluster), "gateway +Reply")
         self.assertIn("machine counter: version 1 is in force", run(PROGRAM, "status", cluster=cluster))
         run(PROGRAM, "set", "key", "beside the machine", cluster=cluster)
         self.assertEqual(run(PROGRAM, "get", "key", cluster=cluster), "beside the machine")

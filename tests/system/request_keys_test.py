@@ -57,7 +57,8 @@ class Traces(WithClusters):
                     ["diff", revision], ["undo", revision], ["lease", "grant", "1m"], ["delete", "k"],
                     ["no-op"], ["lock", "job", "true"]]
         overview = output_of("help").partition("Data")[2].partition("\n\n")[0]
-        self.assertEqual({words[0] for words in commands}, set(re.findall(r"^  (\S+)", overview, re.MULTILINE)))
+        self.assertEqual({"apply", "query", *(words[0] for words in commands)},  # machine_test.py traces those two.
+                         set(re.findall(r"^  (\S+)", overview, re.MULTILINE)))
         for words in commands:
             with self.subTest(words):
                 self.assertRegex(self.cli(cluster, *words, "--trace").stdout, r"gateway +Reply")
