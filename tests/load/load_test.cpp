@@ -51,7 +51,8 @@ private:
             (void)socket_.recv(body);
             const auto object = msgpack::unpack(body.data<char>(), body.size());
             auto fields = object->as<std::map<std::string, msgpack::object>>();
-            const msgpack::object& key = fields[fields.contains("key") ? "key" : "start"];
+            const char* const keyless = fields.contains("start") ? "start" : "value";
+            const msgpack::object& key = fields[fields.contains("key") ? "key" : keyless];
             const Answer answer = answer_({fields["op"].as<std::string>(),
                                            {key.via.bin.ptr, key.via.bin.size},
                                            from.to_string(),
