@@ -50,7 +50,8 @@ class ANodeDies(unittest.TestCase):
             load.check(self)
 
     def test_a_preferred_leader_gets_leadership_back(self):
-        quick = ["--heartbeat", "20ms", "--election-timeout", "100ms-200ms"]
+        # A pause of two heartbeats restarts the time for which the node must be healthy.
+        quick = ["--heartbeat", "90ms", "--election-timeout", "300ms-400ms"]
         with Cluster(options=quick) as cluster:
             preferred = cluster.others(cluster.wait_until_ready())[0]
             node = cluster.node(preferred)
