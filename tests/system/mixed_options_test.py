@@ -51,7 +51,7 @@ class MixedOptions(WithClusters):
             self.assertIn("election-timeout is 1s-2s", table.stdout + table.stderr)
 
     def test_elect_reaches_a_node_that_has_just_started(self):
-        cluster = self.cluster(size=3)
+        cluster = self.cluster("--election-timeout", "2s-3s", size=3)
         for _ in range(3):
             target, asked = cluster.others(cluster.wait_until_ready())
             self.stop(cluster, target)
