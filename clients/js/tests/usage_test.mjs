@@ -216,6 +216,6 @@ test("the lists of operations and errors match the node", () => {
   deepEqual(REPEATABLE, retried("in_session", "read", "idempotent").add("NOOP"));
   const operations = names(vectors.operations);
   const methods = new Set(read("operations.ts").match(/(?<=")[A-Z-]+(?=")/g));
-  deepEqual(without(operations, methods), ["CANCEL", "KEEPALIVE", "SESSION"]);
+  deepEqual(without(operations, methods), ["CANCEL", "KEEPALIVE", "LOAD", "SESSION"]);
   deepEqual(without([...SETTLING, ...PASSING], names(vectors.errors)), ["UNREACHABLE"]);
 });

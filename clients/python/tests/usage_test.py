@@ -278,7 +278,8 @@ class Structure(WithClient):
         operations = {op["name"] for op in vectors["operations"]}
         source = (PACKAGE / "_operations.py").read_text()
         self.assertEqual({op for op in operations if f'"{op}"' not in source},
-                         {"SESSION", "CANCEL", "KEEPALIVE"})  # the client sends these by itself
+                         # The client sends the first three by itself, and only a restore sends LOAD.
+                         {"SESSION", "CANCEL", "KEEPALIVE", "LOAD"})
         errors = {error["name"] for error in vectors["errors"]}
         self.assertEqual((_calls.SETTLING | _nodes.PASSING) - errors, {"UNREACHABLE"})
 
