@@ -2,19 +2,25 @@
 add_library(raftbus_machine_entry STATIC run.cpp fixed_clock.cpp)
 target_link_libraries(raftbus_machine_entry PRIVATE raftbus_cli)
 
-# The layers become one object without debug information, which a user's program links quickly. The
-# linker keeps the first copy of each inline function, so the most optimized layers come first.
+# The linker keeps the first copy of each inline function, so the most optimized layers come first.
 set(layers actors storage messages bus recording os net translator etcd load replay toolkit observe
     html node cli machine_entry)
 if(RAFTBUS_SIM)
     list(APPEND layers sim)
 endif()
 list(TRANSFORM layers PREPEND raftbus_)
-list(TRANSFORM layers REPLACE ".+" "$<TARGET_FILE:\\0>" OUTPUT_VARIABLE archives)
-add_custom_command(OUTPUT node.o DEPENDS ${layers} VERBATIM
-    COMMAND ${CMAKE_CXX_COMPILER} -r -nostdlib -Wl,-S,--whole-archive ${archives} -o node.o)
+if(CMAKE_BUILD_TYPE STREQUAL "Release")
+    # One object fixes that order. Without debug information, a user's program links it quickly.
+    list(TRANSFORM layers REPLACE ".+" "$<TARGET_FILE:\\0>" OUTPUT_VARIABLE archives)
+    set(objects ${CMAKE_CURRENT_BINARY_DIR}/node.o)
+    add_custom_command(OUTPUT ${objects} DEPENDS ${layers} VERBATIM
+        COMMAND ${CMAKE_CXX_COMPILER} -r -nostdlib -Wl,-S,--whole-archive ${archives} -o node.o)
+else()
+    # Unoptimized code has a section for every inline function, and `ld -r` needs minutes for them.
+    list(TRANSFORM layers REPLACE ".+" "$<TARGET_OBJECTS:\\0>" OUTPUT_VARIABLE objects)
+endif()
 
-add_library(raftbus_machine STATIC ${CMAKE_CURRENT_BINARY_DIR}/node.o)
+add_library(raftbus_machine STATIC ${objects})
 add_library(raftbus::machine ALIAS raftbus_machine)
 set_target_properties(raftbus_machine PROPERTIES LINKER_LANGUAGE CXX EXPORT_NAME machine)
 target_compile_features(raftbus_machine INTERFACE cxx_std_17)

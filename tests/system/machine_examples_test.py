@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: MPL-2.0
 """The machines of docs/examples and of the tutorial, built outside the checkout against the installed library.
 
-RAFTBUS_FETCH=1 builds the examples with FetchContent instead, from the last commit of the checkout.
+RAFTBUS_FETCH=1 builds the examples with FetchContent instead, from the last commit of the checkout. That
+build is unoptimized, because the release build links the library in another way, which the installed library shows.
 """
 
 import concurrent.futures
@@ -33,8 +34,9 @@ class Installed(unittest.TestCase):
     def build(self, example):
         source = shutil.copytree(ROOT / "docs/examples" / example, self.folder / example)
         fetch = os.environ.get("RAFTBUS_FETCH")
-        run("cmake", "-S", source, "-B", source / "build", "-G", "Ninja", "-DCMAKE_CXX_FLAGS=-Wall -Wextra",
-            f"-DRAFTBUS_GIT={ROOT.as_uri()}" if fetch else f"-DCMAKE_PREFIX_PATH={self.prefix}")
+        origin = ([f"-DRAFTBUS_GIT={ROOT.as_uri()}", "-DCMAKE_BUILD_TYPE=None"] if fetch
+                  else [f"-DCMAKE_PREFIX_PATH={self.prefix}"])
+        run("cmake", "-S", source, "-B", source / "build", "-G", "Ninja", "-DCMAKE_CXX_FLAGS=-Wall -Wextra", *origin)
         run("cmake", "--build", source / "build", "-j", "2", seconds=BUILD_SECONDS * (10 if fetch else 1))
         return source / "build" / example
 
