@@ -11,6 +11,7 @@ import unittest
 import urllib.request
 
 from cluster import PROGRAM, Cluster, eventually
+from etcd_port import EtcdCluster, JsonClient
 from machines import COUNTER, MachineClient, run, with_machine
 from secure import SecureCluster
 from snapshot_test import SMALL
@@ -280,6 +281,31 @@ class WithEveryFeature(unittest.TestCase):
         new.start()
         new.wait_until_ready()
         self.assertEqual(new.cli("query", "total"), "6\n")
+
+    def test_the_etcd_port_serves_only_the_keys_across_a_compaction_and_a_restart(self):
+        cluster = self.enterContext(with_machine(EtcdCluster()))
+        machine, revisions = MachineClient(cluster), []
+        with JsonClient(cluster.node(1).etcd) as etcd:
+            for value in "abc":
+                revisions.append(etcd.put("machine", value))
+                machine.apply("add 1")
+            etcd.done("kv/compaction", revision=revisions[1])
+        self.assertTrue(cluster.ask(2, "SNAPSHOT")["ok"])
+        cluster.node(2).kill()
+        cluster.start(2)
+        cluster.wait_until_ready()
+        cluster.wait_until_equal()
+        with JsonClient(cluster.node(2).etcd) as etcd:
+            [old] = etcd.done("kv/range", key="\0", range_end="\0", revision=revisions[2] - 1)["kvs"]
+            self.assertEqual((old["key"], old["value"], old["version"]), ("machine", "b", 2))
+            etcd.put("machine", "d")
+            values = []
+            for result in etcd.stream("watch", {"create_request": {"key": "machine", "start_revision": revisions[1]}}):
+                values += [event["kv"]["value"] for event in result.get("events", [])]
+                if "d" in values:
+                    break
+        self.assertEqual(values, ["b", "c", "d"])
+        self.assertEqual(cluster.ask(2, "QUERY", value="total")["value"], b"3")
 
 
 if __name__ == "__main__":
