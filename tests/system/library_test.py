@@ -131,7 +131,16 @@ class C(Library, unittest.TestCase):
     test_vectors = test_lowered_limits = None  # the tests of Cpp cover both interfaces
 
     def linked_by(self, file, *options):
-        return self.statically() if file == "example1.c" else super().linked_by(file, *options)
+        return self.statically() if file == "event_loop.c" else super().linked_by(file, *options)
+
+    def test_the_example_files_print_their_results(self):
+        outputs = {"event_loop.c": "taken: 1\n", "versions.c": "version 2\nall done: 1\n"}
+        folder, endpoints = ROOT / "clients/examples/c", ",".join(self.start_cluster())
+        self.assertCountEqual(os.listdir(folder), outputs)
+        for file, output in outputs.items():
+            shutil.copy(folder / file, self.app)
+            done = self.call(*self.command(file), RAFTBUS_ENDPOINTS=endpoints, RAFTBUS_KEY="none")
+            self.assertEqual((done.stdout, done.stderr), (output, ""))
 
 
 def shorter(symbol):
