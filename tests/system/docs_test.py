@@ -7,6 +7,7 @@ Owns: which test runs which block, the reasons not to run one, and what a page t
 import contextlib
 import functools
 import re
+import shutil
 import signal
 import subprocess
 import unittest
@@ -245,10 +246,13 @@ class Pages(unittest.TestCase):
     def follow(self, page):
         blocks = blocks_run("here", page)
         typed = "".join(block.text for block in blocks if block.language == "console")
-        for file in filter(None, map(file_of, blocks)):
+        linked = re.findall(r"examples/tutorials/(\w+\.py)", (ROOT / page).read_text())
+        for file in [*filter(None, map(file_of, blocks)), *linked]:
             self.assertIn(f"python3 {file}", typed, "no command runs this program")
         with contextlib.ExitStack() as stack:
             scene = SCENES.get(page, Scene)(stack)
+            for file in linked:
+                shutil.copy(ROOT / "docs/examples/tutorials" / file, scene.reader.folder)
             for block in blocks:
                 try:
                     scene.follow(block)
