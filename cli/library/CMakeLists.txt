@@ -17,6 +17,7 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release")
         COMMAND ${CMAKE_CXX_COMPILER} -r -nostdlib -Wl,-S,--whole-archive ${archives} -o node.o)
 else()
     # Unoptimized code has a section for every inline function, and `ld -r` needs minutes for them.
+    list(APPEND layers raftbus_core)  # The toolkit's archive includes these objects.
     list(TRANSFORM layers REPLACE ".+" "$<TARGET_OBJECTS:\\0>" OUTPUT_VARIABLE objects)
 endif()
 
