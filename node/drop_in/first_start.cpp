@@ -2,6 +2,7 @@
 #include "node/drop_in/first_start.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <map>
 #include <set>

@@ -2,6 +2,7 @@
 #include "node/drop_in/translation.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <filesystem>
 

@@ -148,6 +148,10 @@ END
 
 # ---- form
 
+@test "each user of fmt::join includes fmt/ranges.h, where newer versions of fmt declare it" {
+    grep -l 'fmt::join' "${sources[@]}" | xargs grep -L '#include <fmt/ranges.h>' | none
+}
+
 @test "every C++ source names its license first" {
     awk 'FNR == 1 && $0 != "// SPDX-License-Identifier: MPL-2.0" { print FILENAME }' "${sources[@]}" | none
 }
