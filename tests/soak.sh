@@ -77,7 +77,7 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
   sanitized   runs all C++ tests with every source instrumented by ASan and all checks of UBSan
   races       runs whole nodes under TSan, with reader threads, history, etcd calls and HTTP, for
               SECONDS (default 60)
-  strict      compiles each source of the program alone, and treats warnings as errors
+  strict      checks each source of the program alone, and treats warnings as errors
 
   TIME    how long: 30m, 8h (default 1h)
 
@@ -330,7 +330,11 @@ if [[ ${1:-} == strict ]]; then
     # shellcheck source=launch/jobs.sh
     source launch/jobs.sh
     cmake --preset strict >/dev/null
-    exec cmake --build build/strict --target raftbus -j "$(build_jobs)" -- -k 0
+    cmake --build build/strict --target raftbus_html >/dev/null # It generates a source.
+    # Code generation would more than double the time, and the other builds cover it.
+    ninja -C build/strict -t commands raftbus | sed -n 's/ -MD .* -c / -fsyntax-only /p' |
+        xargs -d '\n' -n 1 -P "$(build_jobs)" sh -c
+    exit
 fi
 
 time=1h
