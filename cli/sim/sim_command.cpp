@@ -15,6 +15,7 @@
 #include "cli/sim/settings.hpp"
 #include "os/text_file.hpp"
 #include "sim/machine/machine_check.hpp"
+#include "toolkit/display.hpp"
 #include "toolkit/interrupt.hpp"
 
 namespace raftbus::cli {

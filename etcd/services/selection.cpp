@@ -2,6 +2,7 @@
 #include "etcd/services/selection.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "etcd/services/keys.hpp"
 
