@@ -22,6 +22,9 @@ machine idle otherwise.
                     warm and cold, uniform and Zipfian, scans, counts, transactions, watches and
                     a range delete (raftbus,rocksdb,etcd)
   --etcd-api        etcd's Go client on raftbus' etcd port beside etcd, instead of those
+  --control-plane   the encrypted traffic of Kubernetes on `raftbus etcd` beside the etcd in PATH,
+                    instead of those; each load lasts at least 5 seconds. If RAFTBUS_KUBE_BIN is
+                    the folder of kube-apiserver, also the time until that server is ready
   --rounds N        default 3
   --seconds N       how long each load is measured, after a second of warm-up (default 3)
   --connections N   connections over which requests in flight are spread, at most (default 4)
@@ -64,6 +67,9 @@ value_bytes=64       # The size of the values that fill a store.
 with_loads=true
 secure=false
 etcd_api=false
+control_plane=false
+object_divisor=1     # With --control-plane, it divides the number of objects.
+kube_bin=${RAFTBUS_KUBE_BIN:-} # isolate() removes the variable from the environment.
 sizes=()             # With --large, the number of keys in each data set.
 node_options=${RAFTBUS_NODE_OPTIONS:-} # isolate() removes the variable from the environment.
 export RAFTBUS_KEY=none
@@ -138,6 +144,7 @@ choose() {
 
 quick() {
     rounds=1 seconds=1 trials=1 many_keys=100000 idle_seconds=3 large_keys=1600 overwrites=4
+    object_divisor=10
 }
 
 read_options() {
@@ -153,6 +160,7 @@ read_options() {
         --quick) quick ;;
         --secure) secure=true contestants=(raftbus raftbus-keys) ;;
         --etcd-api) etcd_api=true contestants=(raftbus-etcd etcd) ;;
+        --control-plane) control_plane=true contestants=(etcd) ;;
         --no-figures) with_figures=false ;;
         --no-loads) with_loads=false ;;
         --only | --large | --rounds | --seconds | --connections | --trials | --out)
@@ -275,6 +283,15 @@ measure_all() {
     done
 }
 
+measure_control_plane() {
+    install_for etcdctl etcd-client openssl
+    build_go_program control_plane_load
+    isolate
+    env RAFTBUS_BIN="$bin" ${kube_bin:+RAFTBUS_KUBE_BIN="$kube_bin"} "$python" "$here/control_plane.py" \
+        "$build/bench/control_plane_load" --rounds "$rounds" --seconds $((seconds < 5 ? 5 : seconds)) \
+        --divisor "$object_divisor" 9>&- | tee "$out/table.md"
+}
+
 # usual_works WORK...: each of them with one value size at all concurrencies.
 usual_works() {
     local work_ concurrency
@@ -321,6 +338,10 @@ main() {
     lock
     begin_results
     install_and_build
+    if $control_plane; then
+        measure_control_plane
+        return
+    fi
     isolate
     write_settings
     if ((${#sizes[@]})); then

@@ -26,7 +26,7 @@ install_and_build() {
     install_missing "$top/cmake/packages.txt" || exit 1
     find_python
     build_programs
-    ! chosen etcd || build_etcd_load
+    ! chosen etcd || build_go_program etcd_load
 }
 
 chosen() {
@@ -105,7 +105,7 @@ build_programs() {
     bin=${RAFTBUS_BIN:-$build/raftbus}
     [[ -n ${RAFTBUS_BIN:-} ]] || targets+=(raftbus)
     [[ $bin == /* ]] || bin=$PWD/$bin
-    if $secure || $etcd_api || ((${#sizes[@]})); then targets=("${targets[@]:3}"); fi
+    if $secure || $etcd_api || $control_plane || ((${#sizes[@]})); then targets=("${targets[@]:3}"); fi
     if ((${#sizes[@]})) && chosen raftbus; then targets+=(native_load); fi
     ! chosen rocksdb || targets+=(rocksdb_load)
     ((${#targets[@]})) || return 0
@@ -123,11 +123,11 @@ build_programs() {
     [[ -x $bin ]] || fail "there is no program at $bin"
 }
 
-# From Debian's packaged sources, without the network.
-build_etcd_load() {
-    local program=$build/bench/etcd_load source=$here/contestants/etcd_load.go
+# build_go_program NAME: builds contestants/NAME.go from Debian's packaged sources, without the network.
+build_go_program() {
+    local program=$build/bench/$1 source=$here/contestants/$1.go
     [[ $program -ot $source || ! -x $program ]] || return 0
-    say "building etcd_load"
+    say "building $1"
     GO111MODULE=off GOPATH=/usr/share/gocode GOFLAGS='' GOCACHE=$build/go-cache \
-        go build -o "$program" "$source" >&2 || fail "etcd_load could not be built (see above)"
+        go build -o "$program" "$source" >&2 || fail "$1 could not be built (see above)"
 }
