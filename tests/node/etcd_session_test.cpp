@@ -2,6 +2,7 @@
 // The etcd port's gRPC session, without a socket.
 #include <gtest/gtest.h>
 
+#include "etcd/transport/ping_pacer.hpp"
 #include "etcd/transport/session.hpp"
 
 namespace raftbus::etcd_session_test {
@@ -15,7 +16,7 @@ struct SilentGateway final : LocalSender {
 using namespace std::string_literals;
 
 const std::string kPreface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\4\0\0\0\0\0"s;
-constexpr char kHeaders = 1, kReset = 3, kEndHeaders = 4;
+constexpr char kHeaders = 1, kReset = 3, kPing = 6, kEndHeaders = 4, kAck = 1;
 
 std::string frame(char type, char flags, int stream, const std::string& payload) {
     return "\0\0"s + char(payload.size()) + type + flags + "\0\0"s + char(stream >> 8) +
@@ -61,6 +62,54 @@ TEST(GrpcSession, OutlastsThousandsOfCancellations) {
                                     frame(kReset, 0, stream, "\0\0\0\x08"s));
     connection.output_after({});
     EXPECT_FALSE(connection.session->ended());
+}
+
+struct Pings : ::testing::Test {
+    Pings() {
+        connection.session->receive(kPreface);
+        connection.output_after({});
+    }
+    static std::string ping(char name, char flags = 0) {
+        return frame(kPing, flags, 0, std::string(8, name));
+    }
+    static std::string answer(char name) { return ping(name, kAck); }
+    std::string output_for(const std::string& input) {
+        connection.session->receive(input);
+        return connection.output_after({});
+    }
+
+    Connection connection;
+};
+
+TEST_F(Pings, OneThatFollowsAnotherWaitsForTheInterval) {
+    EXPECT_EQ(output_for(ping('a')), answer('a'));
+    EXPECT_EQ(output_for(ping('b')), "");
+    EXPECT_EQ(connection.output_after(etcd::PingPacer::kInterval), answer('b'));
+    connection.output_after(etcd::PingPacer::kInterval);
+    EXPECT_EQ(output_for(ping('c')), answer('c'));
+}
+
+TEST_F(Pings, SeveralAtOnceAreAnsweredInOrder) {
+    EXPECT_EQ(output_for(ping('a') + ping('b') + ping('c')),
+              answer('a') + answer('b') + answer('c'));
+    EXPECT_EQ(connection.output_after(etcd::PingPacer::kInterval), "");
+    EXPECT_EQ(output_for(answer('d')), "");
+}
+
+TEST_F(Pings, AFloodWhoseAnswersAreNotReadEndsTheConnection) {
+    for (int i = 0; i < 20'000; ++i) connection.session->receive(ping('a'));
+    EXPECT_TRUE(connection.session->ended());
+}
+
+TEST(GrpcSession, MayEndWhileAPingWaits) {
+    SilentGateway gateway;
+    etcd::Translator translator{gateway, {}, Moment()};
+    int outputs = 0;
+    etcd::make_grpc_session({translator, {1}, [&] { ++outputs; }})
+        ->receive(kPreface + Pings::ping('a') + Pings::ping('b'));
+    outputs = 0;
+    translator.advance(translator.now() + etcd::PingPacer::kInterval);
+    EXPECT_EQ(outputs, 0);
 }
 
 TEST(GrpcSession, AnnouncesAStopBeforeItEnds) {
