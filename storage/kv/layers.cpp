@@ -86,7 +86,8 @@ void KvLayers::resize_caches() {
     constexpr std::uint64_t kGrowthOneIn = 16;
     const std::uint64_t for_records =
         std::min(cached_record_bytes() + shared / kGrowthOneIn, shared / 2);
-    values_.lend_to_cache(shared - for_records);
+    // Key versions are on for etcd's clients, whose watches ask for the replaced values.
+    values_.lend_to_cache(shared - for_records, /*keeps_writes=*/parts_.key_versions);
     records_.resize(shared - std::min(shared, values_.borrowed_bytes()));
     fit_flushed_tables();
 }

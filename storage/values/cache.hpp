@@ -26,11 +26,7 @@ public:
         if (!parts_.try_emplace(place, bytes).second) return;
         order_.push_back(place);
         bytes_ += bytes.size() + kOverhead;
-        resize(bytes_max_);
-    }
-
-    void resize(std::uint64_t bytes_max) {
-        for (bytes_max_ = bytes_max; bytes_ > bytes_max_; order_.pop_front())
+        for (; bytes_ > bytes_max_; order_.pop_front())
             bytes_ -= parts_.extract(order_.front()).mapped().size() + kOverhead;
         reported_bytes_.store(bytes_, std::memory_order_relaxed);
     }
@@ -50,7 +46,7 @@ public:
 private:
     static constexpr std::uint64_t kOverhead = 128;  // bytes of memory for each part
 
-    std::uint64_t bytes_max_;
+    const std::uint64_t bytes_max_;
     absl::btree_map<ValuePlace, SharedBytes> parts_;
     std::deque<ValuePlace> order_;  // oldest first
     std::uint64_t bytes_ = 0;

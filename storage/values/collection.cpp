@@ -72,7 +72,7 @@ void Collection::copy() {
     copy_ = files_->write({memory.get(), bytes_}, terms_.flush_bytes + notes);
 }
 
-bool Collection::finish(ValueIndex& index) {
+bool Collection::finish(ValueIndex& index, const OnMoved& on_moved) {
     sources_.clear();
     const FilePin copy = std::exchange(copy_, nullptr);
     if (!copy) return false;
@@ -81,7 +81,10 @@ bool Collection::finish(ValueIndex& index) {
         const ValueRef* now = index.find(move.key);
         ValueRef moved = move.from;
         moved.place = place;
-        if (now && *now == move.from) index.set(move.key, moved, copy);
+        if (now && *now == move.from) {
+            index.set(move.key, moved, copy);
+            on_moved(move.from.place, place);
+        }
         place.offset += moved.size;
     }
     CHECK(place.offset == copy->bytes, "the copy holds these values and nothing else");

@@ -8,6 +8,7 @@
 // Owns: which files are worth it, and the list of what is moved. Must not know: when it runs.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <set>
 #include <string>
@@ -37,8 +38,9 @@ public:
     // The file in which copy() has found damage.
     std::optional<FileNumber> damaged() const { return damaged_; }
     // Makes those keys refer to the copy that were not changed meanwhile, and gives up its own
-    // pins. False: there is no copy.
-    bool finish(ValueIndex& index);
+    // pins. Calls `on_moved` for each of their values. False: there is no copy.
+    using OnMoved = std::function<void(ValuePlace from, ValuePlace to)>;
+    bool finish(ValueIndex& index, const OnMoved& on_moved);
 
 private:
     struct Move {

@@ -31,6 +31,7 @@ ValueIndex LargeValues::replace(ValueIndex index) {
     wanted_ = awaited_ = nullptr;
     frozen_.clear();
     spared_.clear();
+    live_.resize(0);
     unflushed_ = table_bytes_ = 0;
     wants_flush_ = false;
     return std::exchange(index_, std::move(index));
@@ -52,13 +53,13 @@ ValueUsage LargeValues::usage() const {
     return usage;
 }
 
-// The cache keeps what was written last, including values that have been replaced since. If keys
-// are overwritten at random, three times the live bytes therefore hold 95 % of the live values.
-void LargeValues::lend_to_cache(std::uint64_t bytes) {
-    constexpr std::uint64_t kBytesPerLiveByte = 3;
+// A value that is replaced during its fetch stays in the cache until it is evicted. The bound on
+// the capacity keeps such values from filling the memory.
+void LargeValues::lend_to_cache(std::uint64_t bytes, bool keeps_writes) {
     if (!options_.cache_grows) return;
-    cache_.resize(std::clamp(kBytesPerLiveByte * index_.live_bytes(), options_.cache_bytes,
-                             options_.cache_bytes + bytes));
+    const std::uint64_t all = index_.live_bytes() + index_.size() * LiveValueCache::kOverheadBytes;
+    live_.resize(std::min(bytes, options_.cache_bytes + all + all / 2));
+    keeps_writes_ = keeps_writes;
 }
 
 // ---- writes
@@ -100,15 +101,24 @@ std::optional<ValueRef> LargeValues::set(std::string_view key, std::string_view 
     ref.origin = origin;
     unflushed_ += value.size();
     written_[0] += value.size();
-    return index_.set(key, ref, segment_);
+    const std::optional<ValueRef> replaced = index_.set(key, ref, segment_);
+    const bool was_cached = replaced && live_.take(replaced->place);
+    if ((was_cached || keeps_writes_) && live_.admits(value.size()))
+        live_.add(ref.place, SharedBytes::copy(value));
+    return replaced;
 }
 
 // ---- reads
 
+std::optional<SharedBytes> LargeValues::cached(const ValueRef& ref) const {
+    if (std::optional<SharedBytes> value = live_.find(ref.place)) return value;
+    return cache_.find(ref);
+}
+
 SharedBytes LargeValues::read(const ValueRef& ref) {
-    if (std::optional<SharedBytes> cached = cache_.find(ref)) {
+    if (std::optional<SharedBytes> value = cached(ref)) {
         cache_meter_.count_hits(1);
-        return std::move(*cached);
+        return std::move(*value);
     }
     cache_meter_.count_misses(1);
     if (!wanted_) wanted_ = std::make_shared<ValueFetch>(files_);
@@ -125,8 +135,10 @@ void LargeValues::read_ahead(std::string_view key) {
 }
 
 void LargeValues::end_fetch(ValueFetch& fetch) {
-    for (std::size_t i = 0; i < fetch.reads_.size(); ++i)
+    for (std::size_t i = 0; i < fetch.reads_.size(); ++i) {
         cache_.add(fetch.reads_[i].ref.place, fetch.values_[i]);
+        live_.add(fetch.reads_[i].ref.place, fetch.values_[i]);
+    }
     fetch.pins_.clear();
     if (awaited_.get() == &fetch) awaited_.reset();
 }
@@ -202,7 +214,9 @@ std::shared_ptr<Collection> LargeValues::begin_collection() {
 }
 
 bool LargeValues::end_collection(Collection& collection) {
-    const bool copied = collection.finish(index_);
+    const bool copied = collection.finish(index_, [this](ValuePlace from, ValuePlace to) {
+        if (std::optional<SharedBytes> value = live_.take(from)) live_.add(to, *std::move(value));
+    });
     if (const auto file = collection.damaged()) spared_.insert(*file);
     constexpr std::uint64_t kRoundPartMax = 16;
     round_part_ = copied ? (round_part_ + 1) / 2 : kRoundPartMax;

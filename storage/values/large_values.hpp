@@ -3,7 +3,7 @@
 // hold an empty value under such a key; its reference is here. docs/internals/store.md,
 // "Large values".
 //
-// Owns: which values those are, the index, the cache, and how much garbage is too much. Nothing
+// Owns: which values those are, the index, the caches, and how much garbage is too much. Nothing
 // here waits for the disk, except fetch_now(). Must not know: commands, threads, clocks.
 #pragma once
 
@@ -20,6 +20,7 @@
 #include "storage/values/cache_meter.hpp"
 #include "storage/values/collection.hpp"
 #include "storage/values/index.hpp"
+#include "storage/values/live_cache.hpp"
 
 namespace raftbus {
 
@@ -35,7 +36,7 @@ struct LargeValueOptions {
     // Bytes per second that collections may copy, in addition to twice what clients write.
     std::uint64_t collect_rate = 64 << 20;
 
-    // The cache may exceed `cache_bytes` by using memory that the record cache does not need.
+    // The cache of live values may use the memory that the record cache does not need.
     bool cache_grows = false;
 
     // A node with small segments and flushes has a small disk.
@@ -74,14 +75,13 @@ public:
     ValueIndex replace(ValueIndex index);
     ValueUsage usage() const;
     // Any thread may call these two methods.
-    std::uint64_t cached_bytes() const { return cache_.bytes(); }
+    std::uint64_t cached_bytes() const { return cache_.bytes() + live_.bytes(); }
     const CacheMeter& cache_meter() const { return cache_meter_; }
 
-    // The cache may use up to this much memory beyond its own size.
-    void lend_to_cache(std::uint64_t bytes);
-    std::uint64_t borrowed_bytes() const {
-        return cache_.bytes() - std::min(cache_.bytes(), options_.cache_bytes);
-    }
+    // The cache of live values may use up to this much memory. It keeps the values that were read,
+    // and those that replace them. With `keeps_writes`, it keeps every new value.
+    void lend_to_cache(std::uint64_t bytes, bool keeps_writes);
+    std::uint64_t borrowed_bytes() const { return live_.bytes(); }
 
     // ---- writes
 
@@ -99,7 +99,11 @@ public:
     // Stores a reference to such a value. Returns the one that it replaces.
     std::optional<ValueRef> set(std::string_view key, std::string_view value, std::uint32_t crc,
                                 std::uint64_t revision, WallTime expires_at, KeyOrigin origin = {});
-    void erase(std::string_view key) { index_.erase(key); }
+    void erase(std::string_view key) {
+        if (const ValueRef* ref = live_.empty() ? nullptr : index_.find(key))
+            live_.take(ref->place);
+        index_.erase(key);
+    }
 
     // ---- reads
 
@@ -107,7 +111,7 @@ public:
     SharedBytes read(const ValueRef& ref);
     bool on_disk_only(std::string_view key) const {
         const ValueRef* ref = index_.find(key);
-        return ref && !cache_.find(*ref);
+        return ref && !cached(*ref);
     }
     // Has the next fetch, if there is one, bring the key's value into the cache, if that has room.
     void read_ahead(std::string_view key);
@@ -163,6 +167,7 @@ private:
         return address(value.data()) - address(batch_->body.data()) < batch_->body.size();
     }
     bool locate(std::string_view key);
+    std::optional<SharedBytes> cached(const ValueRef& ref) const;
     // Bytes of large values that were written in about the last two seconds.
     std::uint64_t recent() const { return written_[0] + written_[1] + written_[2]; }
     std::uint64_t garbage_level() const;
@@ -173,6 +178,8 @@ private:
     std::uint64_t collect_rate_ = options_.collect_rate;
     ValueIndex index_;
     ValueCache cache_;
+    LiveValueCache live_;
+    bool keeps_writes_ = false;
     CacheMeter cache_meter_;
 
     std::optional<Batch> batch_;

@@ -106,7 +106,7 @@ includes() {
 @test "what the simulator runs has no clock, no randomness, no thread and no socket" {
     grep -rnE '_clock::now|clock_gettime|random_device|sleep_for|thread_local|std::(mutex|thread|async|atomic)|#include <zmq' \
         messages storage actors recording sim --include='*.?pp' |
-        grep -vE '^storage/(disk/(posix_disk.cpp|posix_reserve.hpp|gentle_pace.hpp):|(values/(files|cache|cache_meter).hpp|kv/rocksdb/(read_ahead.hpp|room_merge.cpp|state_memory.hpp)):.*std::(atomic|mutex)|kv/rocksdb/table_file.cpp:.*thread_local)' | none
+        grep -vE '^storage/(disk/(posix_disk.cpp|posix_reserve.hpp|gentle_pace.hpp):|(values/(files|cache|live_cache|cache_meter).hpp|kv/rocksdb/(read_ahead.hpp|room_merge.cpp|state_memory.hpp)):.*std::(atomic|mutex)|kv/rocksdb/table_file.cpp:.*thread_local)' | none
 }
 
 @test "the translation of etcd's API has no clock, no thread and no socket" {

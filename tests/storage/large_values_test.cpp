@@ -94,6 +94,60 @@ TEST(LargeValues, TheCacheHoldsTheNewestAndNoMore) {
     EXPECT_EQ(store.values().wanted(), 1U);
 }
 
+// The cache of batches has no room here, so only the cache of live values can answer.
+struct LiveCache : ::testing::Test {
+    LiveCache() {
+        store.options.cache_grows = true;
+        store.layers.record_cache_bytes = 64 << 20;
+        store.open();
+    }
+    bool cached(std::string_view key) { return !store.values().on_disk_only(key); }
+
+    ValueStore store;
+};
+
+TEST_F(LiveCache, KeepsWhatWasReadAndFollowsItsKey) {
+    for (const char* key : {"read", "unread"}) store.write(set(key, large('a')));
+    EXPECT_EQ(store.values().cached_bytes(), 0U);
+    store.get("read");
+    const std::uint64_t one_value = store.values().cached_bytes();
+
+    for (const char letter : {'b', 'c', 'd'})
+        for (const char* key : {"read", "unread"}) store.write(set(key, large(letter)));
+    EXPECT_TRUE(cached("read"));
+    EXPECT_FALSE(cached("unread"));
+    EXPECT_EQ(store.get("read"), large('d'));
+    EXPECT_EQ(store.values().cached_bytes(), one_value);
+
+    store.write(set("read", "small"));
+    EXPECT_EQ(store.values().cached_bytes(), 0U);
+}
+
+TEST_F(LiveCache, KeepsAValueThatACollectionMoves) {
+    for (int i = 0; i < 40; ++i) store.write(set(std::to_string(i), large(char('A' + i))));
+    store.get("3");
+    for (int i = 0; i < 40; ++i)
+        if (i != 3) store.write(erase(std::to_string(i)));
+    const ValuePlace before = store.values().index().find("3")->place;
+    store.collect();
+    ASSERT_NE(store.values().index().find("3")->place, before);
+    EXPECT_TRUE(cached("3"));
+    EXPECT_EQ(store.get("3"), large('D'));
+}
+
+TEST(LiveValueCache, EvictsInTurnAndStaysWithinItsCapacity) {
+    constexpr std::uint64_t kEntryBytes = 1 + LiveValueCache::kOverheadBytes;
+    LiveValueCache cache;
+    cache.resize(2 * kEntryBytes);
+    for (const std::uint32_t offset : {5, 6, 1, 2}) cache.add({1, offset}, SharedBytes::copy("v"));
+    EXPECT_TRUE(cache.find({1, 1}) && cache.find({1, 2})) << "an old place is not evicted first";
+    cache.add({1, 9}, SharedBytes::own(large('v')));
+    EXPECT_FALSE(cache.find({1, 9}));
+    EXPECT_EQ(cache.bytes(), 2 * kEntryBytes);
+    cache.resize(0);
+    EXPECT_TRUE(cache.empty());
+}
+
 TEST(LargeValues, ABatchWaitsOnceForTheValuesThatItTests) {
     ValueStore store;
     const std::string value = large('v');
