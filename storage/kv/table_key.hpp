@@ -7,6 +7,7 @@
 #pragma once
 
 #include <absl/types/compare.h>
+#include <endian.h>
 
 #include <cstdint>
 #include <cstring>
@@ -46,16 +47,28 @@ public:
     // short key is padded with zeros: if they decide, the other key goes on where this one ends,
     // and comes after it.
     static int compare(const TableKey& a, const TableKey& b) {
-        const bool both_inside = a.inside() && b.inside();
-        const int order = std::memcmp(a.bytes_, b.bytes_, both_inside ? kInside : kHead);
-        if (order != 0) return order;
-        if (both_inside) return a.size_ < b.size_ ? -1 : a.size_ > b.size_;
-        return a.view().compare(b.view());
+        if (const int order = compare_word<std::uint64_t>(a, b, 0)) return order;
+        if (const int order = compare_word<std::uint32_t>(a, b, kHead - sizeof(std::uint32_t)))
+            return order;
+        if (!a.inside() || !b.inside()) return a.view().compare(b.view());
+        if (const int order = compare_word<std::uint64_t>(a, b, kHead)) return order;
+        return a.size_ < b.size_ ? -1 : a.size_ > b.size_;
     }
 
 private:
-    static_assert(kInside > sizeof(const char*), "a long key has its first bytes inside, too");
-    static constexpr std::size_t kHead = kInside - sizeof(const char*);
+    static constexpr std::size_t kHead = 12;  // The bytes of a long key that are inside.
+    static_assert(kHead + sizeof(const char*) <= kInside, "a long key's address follows them");
+    static_assert(kInside == kHead + sizeof(std::uint64_t), "compare() reads the rest as one word");
+
+    // Compares the bytes at that offset as memcmp() does, but without a call.
+    template <class Word>
+    static int compare_word(const TableKey& a, const TableKey& b, std::size_t offset) {
+        std::uint64_t left = 0, right = 0;
+        std::memcpy(&left, a.bytes_ + offset, sizeof(Word));
+        std::memcpy(&right, b.bytes_ + offset, sizeof(Word));
+        if (left == right) return 0;
+        return be64toh(left) < be64toh(right) ? -1 : 1;
+    }
 
     std::uint32_t size_;
     char bytes_[kInside] = {};  // the key; or its first bytes and the address of all of them
