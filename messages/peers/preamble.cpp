@@ -39,7 +39,10 @@ public:
     }
 
 private:
-    msgpack::zone zone_;
+    // Every message of a peer has a preamble, and the default chunk of 8 KiB is slow to allocate.
+    static constexpr std::size_t kChunkBytes = 512;
+
+    msgpack::zone zone_{kChunkBytes};
     msgpack::object_array array_{};
 };
 
