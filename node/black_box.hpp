@@ -36,6 +36,10 @@ public:
         const std::scoped_lock lock(mutex_);
         chapters_.add(step);
     }
+    void add_pieces(std::span<const std::string_view> pieces) override {
+        const std::scoped_lock lock(mutex_);
+        for (const std::string_view piece : pieces) chapters_.add(piece);
+    }
 
     // The steps in pieces, the oldest first.
     std::vector<SharedBytes> pieces() {

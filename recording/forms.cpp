@@ -47,8 +47,12 @@ void Writer::text(std::string_view v) {
 
 void Writer::long_bytes(std::string_view v) {
     head(kBin32, static_cast<std::uint32_t>(v.size()));
-    if (v.size() >= kInlineBytesMax) long_bytes_ += v.size();
-    content(v);
+    const bool is_long = v.size() >= kInlineBytesMax;
+    if (is_long) long_bytes_ += v.size();
+    if (is_long && splices_ != nullptr)
+        splices_->add(written().size(), v);
+    else
+        content(v);
 }
 
 std::string_view Reader::view() {

@@ -15,6 +15,7 @@
 
 #include "actors/replicator/replicator.hpp"
 #include "messages/msgpack/fields.hpp"
+#include "recording/splices.hpp"
 
 namespace raftbus {
 
@@ -98,6 +99,8 @@ public:
           keeps_all_(form == Form::bodies) {}
     Writer(Writer&&) = delete;
 
+    // Long bodies are listed there instead of being written, unless it is null.
+    void splice_into(Splices* splices) { splices_ = splices; }
     std::string_view written() const { return {memory_.data(), next_}; }
     // Of the bodies of kInlineBytesMax and more that were written.
     std::size_t long_bytes() const { return long_bytes_; }
@@ -254,6 +257,7 @@ private:
     const bool named_, keeps_all_;
     bool keeps_bodies_ = false;
     std::size_t long_bytes_ = 0;
+    Splices* splices_ = nullptr;
     char* next_ = memory_.data();
     char* end_ = next_ + memory_.size();
 };

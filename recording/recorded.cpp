@@ -41,7 +41,7 @@ void Recorded::start() {
 
 bool Recorded::receive(const Envelope& envelope, const AnyMessage& message) {
     const Listening turn =
-        begin_with([&] { return write_turn(memory_, now(), envelope, message); });
+        begin_with([&] { return write_turn(memory_, now(), envelope, message, &splices_); });
     return actor_->receive(envelope, message);
 }
 
@@ -75,14 +75,22 @@ WallTime Recorded::wall_time() const {
     return WallTime(std::int64_t(drawn(std::uint64_t(world_.wall_time().value))));
 }
 
-void Recorded::post(Address to, AnyMessage&& message, const Cause& cause) {
+void Recorded::hash_if_long(StepBytes& sent, Address to, MessageType type) {
     constexpr std::size_t kHashedFrom = 256;  // bytes; a short message is of more use than its hash
+    if (splices_.empty() && sent.bytes.size() < kHashedFrom) return;
+    Hashed hashed{to, type};
+    for (const std::string_view piece : splices_.pieces_of(sent.bytes)) {
+        hashed.bytes += piece.size();
+        hashed.crc = crc32c(piece, hashed.crc);
+    }
+    splices_.clear();
+    sent.bytes = write_step(memory_, hashed).bytes;
+}
+
+void Recorded::post(Address to, AnyMessage&& message, const Cause& cause) {
     if (!rests_) {
-        StepBytes sent = write_sent(memory_, self_.actor, to, cause, message);
-        if (hashes_ && sent.bytes.size() >= kHashedFrom) {
-            const Hashed hashed{to, message.type(), sent.bytes.size(), crc32c(sent.bytes)};
-            sent.bytes = write_step(memory_, hashed).bytes;
-        }
+        StepBytes sent = write_sent(memory_, self_.actor, to, cause, message, &splices_);
+        if (hashes_) hash_if_long(sent, to, message.type());
         add(sent);
     }
     world_.send(to, std::move(message), cause);
@@ -136,7 +144,11 @@ void Recorded::write(const Step& step) const {
 
 void Recorded::add(const StepBytes& step) const {
     long_bytes_ += step.long_bodies;
-    tape_.add(step.bytes);
+    if (splices_.empty())
+        tape_.add(step.bytes);
+    else
+        tape_.add_pieces(splices_.pieces_of(step.bytes));
+    splices_.clear();
     if (memory_.size() > kStepMemoryMax) std::string().swap(memory_);
 }
 

@@ -76,7 +76,9 @@ private:
     std::function<void()> listened_to(JobId id, std::function<void()> work);
     std::uint64_t drawn(std::uint64_t number) const;
     void write(const Step& step) const;
+    // Adds the step with the bodies in splices_, and clears those.
     void add(const StepBytes& step) const;
+    void hash_if_long(StepBytes& sent, Address to, MessageType type);
 
     Tape& tape_;
     Context& world_;
@@ -86,6 +88,7 @@ private:
     const Tape::Listener to_tape_;
     std::map<JobId, std::deque<std::shared_ptr<Job>>> jobs_;  // those of one id end in order
     mutable std::string memory_;                              // for one step
+    mutable Splices splices_;                                 // of that step
     bool rests_ = false;
     mutable std::uint64_t long_bytes_ = 0;
     std::unique_ptr<Actor> actor_;

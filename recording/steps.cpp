@@ -114,8 +114,9 @@ std::string bytes_of(const Step& step) {
 }
 
 StepBytes write_turn(std::string& memory, Moment now, const Envelope& envelope,
-                     const AnyMessage& message) {
+                     const AnyMessage& message, Splices* splices) {
     Writer out(memory, form_for(envelope.to.actor));
+    out.splice_into(splices);
     open_turn<Delivery>(out, envelope.to.actor, now);
     out.flats(Writer::Array<2>(), envelope);
     out.put(message);
@@ -130,9 +131,10 @@ StepBytes write_drained(std::string& memory, ActorName actor, Moment now, const 
 }
 
 StepBytes write_sent(std::string& memory, ActorName sender, Address receiver, const Cause& cause,
-                     const AnyMessage& message) {
+                     const AnyMessage& message, Splices* splices) {
     // A proposal names the checksum of its body.
     Writer out(memory, message.get_if<Propose>() ? Form::sizes : form_for(sender));
+    out.splice_into(splices);
     out.flats(Writer::Array<2>(), kStepNumber<Sent>, Writer::Array<3>(), receiver, cause);
     out.put(message);
     return {out.written(), out.long_bytes()};

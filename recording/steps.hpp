@@ -12,6 +12,7 @@
 
 #include "actors/context.hpp"
 #include "messages/result.hpp"
+#include "recording/splices.hpp"
 
 namespace raftbus {
 class Election;
@@ -132,11 +133,11 @@ struct StepBytes {
 };
 StepBytes write_step(std::string& memory, const Step& step);
 // The same for the frequent steps, without a copy of the message. Whether bodies are kept
-// follows from the actor.
+// follows from the actor. With `splices`, the long bodies are listed there instead of being copied.
 StepBytes write_turn(std::string& memory, Moment now, const Envelope& envelope,
-                     const AnyMessage& message);
+                     const AnyMessage& message, Splices* splices = nullptr);
 StepBytes write_sent(std::string& memory, ActorName sender, Address receiver, const Cause& cause,
-                     const AnyMessage& message);
+                     const AnyMessage& message, Splices* splices = nullptr);
 StepBytes write_drained(std::string& memory, ActorName actor, Moment now, const Cause& cause);
 // The same in memory of its own.
 std::string bytes_of(const Step& step);

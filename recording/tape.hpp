@@ -28,6 +28,12 @@ public:
     virtual void add_picture(std::string_view step) { add(step); }
     // One or more whole steps.
     virtual void add(std::string_view steps) = 0;
+    // Adds the one step that consists of these pieces.
+    virtual void add_pieces(std::span<const std::string_view> pieces) {
+        std::string step;
+        for (const std::string_view piece : pieces) step += piece;
+        add(step);
+    }
 
     virtual bool replays() const { return false; }
     // In a replay: the next step, if it is a question.

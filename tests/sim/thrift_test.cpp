@@ -64,6 +64,16 @@ TEST_F(Thrift, ALongReplyIsKeptAsItsHashAndStillCompared) {
     EXPECT_NE(played()->what.find("ClientReplies"), std::string::npos);
 }
 
+TEST_F(Thrift, LongBodiesAreKeptAndHashedInTheirPlaces) {
+    ask("NOPE", 5'000);
+    const std::vector<SharedBytes> bodies = bodies_in(recorded<Turn>().end()[-2]);
+    ASSERT_FALSE(bodies.empty());
+    EXPECT_NE(bodies.back().view().find(std::string(5'000, 'i')), std::string::npos);
+    ASSERT_EQ(recorded<Hashed>().size(), 1U);
+    EXPECT_GT(recorded<Hashed>()[0].bytes, 5'000U);
+    EXPECT_FALSE(played());
+}
+
 TEST_F(Thrift, ItRestsUnderLongBodiesAndResumesWithAPicture) {
     for (int i = 0; i < 8; ++i) ask("SET", 1, 100'000);
     EXPECT_EQ(world.take<ClientReplies>().size(), 0U) << "all are in flight";
