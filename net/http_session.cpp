@@ -137,7 +137,10 @@ void HttpSession::end_chunks() {
 void HttpSession::write_head(int status, std::string_view headers, const std::string& framing) {
     std::string head = "HTTP/1.1 " + std::to_string(status) + " ";
     head.append(http_reason(status)).append("\r\n").append(headers);
-    if (!progress_.keeps_connection) head += "Connection: close\r\n";
+    if (!progress_.keeps_connection)
+        head += "Connection: close\r\n";
+    else if (!parser_.head().takes_chunks)
+        head += "Connection: keep-alive\r\n";  // A client of HTTP/1.0 would wait for the close.
     head.append(framing).append("\r\n");
     write(std::move(head));
 }

@@ -63,6 +63,13 @@ TEST(HttpSession, AcceptsLinesThatEndInLineFeeds) {
     EXPECT_THAT(Echo().talk("GET /metrics HTTP/1.0\nHost: a\n\n"), EndsWith("GET /metrics "));
 }
 
+TEST(HttpSession, ConfirmsThatItKeepsAConnectionOfHttp10) {
+    Echo session;
+    EXPECT_THAT(session.talk("GET / HTTP/1.0\r\nConnection: keep-alive\r\n\r\n"),
+                HasSubstr("\r\nConnection: keep-alive\r\n"));
+    EXPECT_FALSE(session.ended());
+}
+
 TEST(HttpSession, TellsAWaitingClientToSendItsBody) {
     EXPECT_EQ(Echo().talk("POST / HTTP/1.1\r\nExpect: 100-Continue\r\nContent-Length: 1\r\n\r\n"),
               "HTTP/1.1 100 Continue\r\n\r\n");
