@@ -62,7 +62,7 @@ public:
                                    {{"RAFTBUS_LOCK", session_.options.words[0]},
                                     {"RAFTBUS_FENCING_TOKEN", std::to_string(lock_.token())}});
             const int status = guard(command);
-            release();
+            if (release() == HeldLock::Release::not_held) warn_of_loss();
             return static_cast<Exit>(status);
         } catch (const Failure& failure) {
             if (failure.exit != Exit::lock_lost) release();
@@ -145,16 +145,25 @@ private:
                       "see `raftbus status`; a longer --ttl tolerates longer outages");
     }
 
-    void release() {
+    void warn_of_loss() {
+        session_.output.note(fmt::format(
+            "the key of the lock {} was already deleted or replaced when the lock was released, so "
+            "another holder may have run beside the command",
+            in_quotes(session_.options.words[0])));
+    }
+
+    HeldLock::Release release() {
         // A signal that comes now must not leave the key behind.
         for (int attempt = 0; attempt < kReleaseAttempts; ++attempt) {
             clear_interrupt();
-            if (lock_.release()) return;
+            const HeldLock::Release result = lock_.release();
+            if (result != HeldLock::Release::failed) return result;
             if (interrupt_pending() == 0) break;
         }
         session_.output.note(
             fmt::format("the lock could not be released: its key lock/{} expires within {}",
                         session_.options.words[0], in_words(ttl_)));
+        return HeldLock::Release::failed;
     }
 
     Session& session_;
@@ -194,8 +203,9 @@ Verb lock_verb() {
                 "to the command. While raftbus is waiting for the lock, these signals terminate "
                 "raftbus.\n\n"
                 "Exits with the command's exit code, or with 128 + the signal number if a signal "
-                "terminated the command. Other exit codes: 4 the lock was held and the command was "
-                "not run, 74 the lock was lost and the command was terminated (SIGTERM, then "
+                "terminated the command. Other exit codes: 3 no node answered, 4 the lock was held "
+                "or the cluster had no leader, and the command was not run, 74 the lock was lost "
+                "and the command was terminated (SIGTERM, then "
                 "SIGKILL), 126 the command cannot be executed, 127 the command was not found.",
             .options = {{.name = "ttl",
                          .value = "TIME",

@@ -167,6 +167,14 @@ END
     grep -q "was lost" "$out"
 }
 
+@test "a loss that only the release notices is reported" {
+    local out=$BATS_TEST_TMPDIR/out
+    "$RAFTBUS_BIN" lock brief --ttl 1h -- "$RAFTBUS_BIN" delete lock/brief >"$out" 2>&1 3>&-
+    grep -q "another holder may have run" "$out"
+    "$RAFTBUS_BIN" lock brief -- true >"$out" 2>&1 3>&-
+    [ ! -s "$out" ]
+}
+
 @test "the command dies with a killed holder, and the lock expires" {
     local out=$BATS_TEST_TMPDIR/out
     # shellcheck disable=SC2016

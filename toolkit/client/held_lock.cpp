@@ -94,16 +94,17 @@ void HeldLock::keep(Duration at_most, int descriptor) {
     loop.remove_reader(descriptor);
 }
 
-bool HeldLock::release() try {
+HeldLock::Release HeldLock::release() try {
     constexpr Duration kReleaseTimeout = std::chrono::seconds(2);
     holding_->holder.reset();
     const Client& like = holding_->client;
     like.core_->calls.close();
     Client releasing(like.endpoints(), kReleaseTimeout, like.key(), like.context());
     const Reply reply = releasing.call(holding_->claim.release_request(), Effect::reads);
-    return reply.ok() || reply.error() == "CONDITION_FAILED";
+    if (reply.ok()) return Release::done;
+    return reply.error() == "CONDITION_FAILED" ? Release::not_held : Release::failed;
 } catch (const Failure&) {
-    return false;
+    return Release::failed;
 }
 
 const std::string& HeldLock::key() const {

@@ -23,8 +23,15 @@ public:
     // Handles renewals for at most that long, or until the descriptor is readable or a signal
     // comes.
     void keep(Duration at_most, int descriptor);
-    // Ends the renewals, and tries to release the lock. False: the lock is left to expire.
-    bool release();
+    enum class Release {
+        done,
+        // The key was gone or had another holder. An earlier attempt of this release, whose reply
+        // was lost, may also have deleted it.
+        not_held,
+        failed,  // The lock is left to expire.
+    };
+    // Ends the renewals, and tries to release the lock.
+    Release release();
 
     const std::string& key() const;
     // The fencing token is greater than that of every earlier holder.
