@@ -42,3 +42,6 @@ raftbus_test(scenes_test
 
 # These tests apply millions of commands, so CI runs them with the programs above, without sanitizers.
 raftbus_test(kv_turns_test SOURCES ../storage/kv_turns_test.cpp LIBRARIES raftbus_sim)
+
+# This program replaces operator new.
+raftbus_test(request_costs_test SOURCES request_costs_test.cpp LIBRARIES raftbus_sim)
