@@ -48,13 +48,7 @@ Figures = dict[str, float]
 def serving(command: list[str]) -> Iterator[tuple[Members, pathlib.Path, pathlib.Path]]:
     """Yields three members, and the certificate and key that they and their clients share."""
     with Members(3, "https") as members:
-        certificate, key = members.directory / "tls.pem", members.directory / "tls-key.pem"
-        run_tool("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj",
-                 "/CN=bench", "-addext", "subjectAltName=IP:127.0.0.1", "-out", certificate, "-keyout", key)
-        for side in "--", "--peer-":
-            members.server_flags += [f"{side}cert-file", certificate, f"{side}key-file", key,
-                                     f"{side}trusted-ca-file", certificate, f"{side}client-cert-auth"]
-        members.client_flags = ["--cacert", certificate, "--cert", certificate, "--key", key]
+        certificate, key = members.use_one_certificate()
         members.start(command)
         yield members, certificate, key
 

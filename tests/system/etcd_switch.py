@@ -66,6 +66,17 @@ class Members:
                     print(member.name, member.said()[-2000:])
         shutil.rmtree(self.directory, ignore_errors=True)
 
+    def use_one_certificate(self):
+        """Returns a certificate and its key. It is the authority, and identifies every member and client."""
+        certificate, key = self.directory / "tls.pem", self.directory / "tls-key.pem"
+        run_tool("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj",
+                 "/CN=test", "-addext", "subjectAltName=IP:127.0.0.1", "-out", certificate, "-keyout", key)
+        for side in "--", "--peer-":
+            self.server_flags += [f"{side}cert-file", certificate, f"{side}key-file", key,
+                                  f"{side}trusted-ca-file", certificate, f"{side}client-cert-auth"]
+        self.client_flags = ["--cacert", certificate, "--cert", certificate, "--key", key]
+        return certificate, key
+
     def cluster_flags(self, member):
         return ["--name", member.name, "--data-dir", member.data, "--initial-cluster", self.initial_cluster,
                 "--initial-advertise-peer-urls", member.peer]

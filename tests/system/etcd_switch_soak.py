@@ -14,7 +14,7 @@ import unittest
 
 from api_server import MAPS, ApiServer
 from cluster import ROOT, eventually
-from etcd_switch import RAFTBUS, Members, run_tool
+from etcd_switch import RAFTBUS, Members
 
 OBJECTS = int(os.environ.get("RAFTBUS_KUBE_OBJECTS", "2000"))
 PAGE = (ROOT / "docs/start/migrate/etcd.md").read_text()
@@ -31,15 +31,8 @@ def commands_under(heading):
 class ThereAndBack(unittest.TestCase):
     def setUp(self):
         self.members = self.enterContext(Members(3, "https"))
-        # One self-signed certificate is the authority, and identifies every member and client.
-        certificate, key = self.members.directory / "tls.pem", self.members.directory / "tls-key.pem"
-        run_tool("openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=test", "-out", certificate,
-                 "-keyout", key, "-addext", "subjectAltName=IP:127.0.0.1")
-        for side in "--", "--peer-":
-            self.members.server_flags += [f"{side}cert-file", certificate, f"{side}key-file", key,
-                                          f"{side}trusted-ca-file", certificate, f"{side}client-cert-auth"]
+        certificate, key = self.members.use_one_certificate()
         self.files = {"cacert": certificate, "cert": certificate, "key": key}
-        self.members.client_flags = [f"--{name}={path}" for name, path in self.files.items()]
         self.api = ApiServer(self.members.directory)
 
     def type_in(self, commands, member):
