@@ -19,14 +19,17 @@ install_and_build() {
     install_for tools gnuplot-nox python3 python3-zmq python3-msgpack util-linux
     for name in "${contestants[@]}"; do
         case $name in
-        etcd) install_for etcd etcd-server golang-go golang-etcd-server-dev ;;
+        etcd)
+            install_for etcd golang-go golang-etcd-server-dev
+            command -v etcd >/dev/null || install_for etcd etcd-server
+            ;;
         redis | redis-replicated) install_for redis redis-server redis-tools ;;
         esac
     done
     install_missing "$top/cmake/packages.txt" || exit 1
     find_python
     build_programs
-    ! chosen etcd || build_go_program etcd_load
+    $control_plane || ! chosen etcd || build_go_program etcd_load
 }
 
 chosen() {
