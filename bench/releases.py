@@ -18,6 +18,7 @@ import subprocess
 import sys
 import time
 from collections.abc import Callable, Iterator
+from typing import Any
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "tests/system"))
 from cluster import PROGRAM, Cluster, cpu_seconds  # type: ignore  # noqa: E402
@@ -45,7 +46,7 @@ class Store:
         joined = " ".join(f"{name} {value}" for name, value in options.items())
         return self.command(f"bench --keep --to leader --seed {random.randrange(1, 1 << 30)} {joined}")
 
-    def load(self, words: str) -> dict:
+    def load(self, words: str) -> dict[str, Any]:
         done = subprocess.run(self.load_command(words), stdout=subprocess.PIPE, check=True)
         return dict(json.loads(done.stdout))
 
@@ -102,7 +103,7 @@ class Comparison:
             for store, of_store in zip(self.stores, figures, strict=True):
                 of_store.append(measure(store))
                 store.wait_until_idle()
-        this, other = map(statistics.median, figures)
+        this, other = (statistics.median(of_store) for of_store in figures)
         digits = 0 if this >= 100 else 2
         print(f"| {label} | {this:,.{digits}f} | {other:,.{digits}f} | {this / other:.2f} |", flush=True)
 
@@ -149,9 +150,14 @@ def compare_small(comparison: Comparison) -> None:
         comparison.rate_row("SET on 100,000 keys", f"--op set {MANY}")
         comparison.row("One SET at a time: CPU time of the three nodes, µs", comparison.cpu_of_one_set)
         comparison.row("SET with a history on 100,000 keys, relative to SET without", comparison.history_ratio)
-        comparison.rate_row("SET of 1 KiB", f"--op set {MANY} --prefix medium --value-bytes 1024")
-        comparison.rate_row("SET of 16 KiB, 64 in flight",
-                            "--op set --clients 4 --in-flight 16 --prefix large --keys 4000 --value-bytes 16384")
+
+
+def compare_large_values(comparison: Comparison) -> None:
+    """Each size has new clusters, because a flush would start the compaction of an earlier load's keys."""
+    with comparison.serving(100_000, "--value-bytes 1024"):
+        comparison.rate_row("SET of 1 KiB", f"--op set {MANY}")
+    with comparison.serving(4_000, "--value-bytes 16384"):
+        comparison.rate_row("SET of 16 KiB, 64 in flight", "--op set --clients 4 --in-flight 16")
 
 
 def compare_million(comparison: Comparison) -> None:
@@ -170,7 +176,8 @@ def compare_ten_million(comparison: Comparison) -> None:
         comparison.row("Latency of one SET beside cold GETs, relative to its latency alone", comparison.cold_ratio)
 
 
-DATA_SETS = {"small": compare_small, "million": compare_million, "ten-million": compare_ten_million}
+DATA_SETS = {"small": compare_small, "large-values": compare_large_values, "million": compare_million,
+             "ten-million": compare_ten_million}
 
 
 def main() -> None:
