@@ -54,9 +54,25 @@ public:
         if (closed) throw Failed({Code::closed, "the client is closed"});
         return [self = shared_from_this(), callback, user](Outcome<Value> outcome) {
             const std::lock_guard lock(self->mutex_);
-            self->letters_.push_back({callback, user, std::move(outcome)});
-            if (self->letters_.size() == 1) self->wakeup_.wake();
+            self->insert(self->letters_.size(), {callback, user, std::move(outcome)});
         };
+    }
+
+    // Queues a stream's element that had already arrived when it was asked for. It overtakes the
+    // other letters, because a stream that waited for all of them before each element would fall
+    // behind for as long as the program is busy. After kOvertakesMax elements, one goes last, so
+    // that a busy stream cannot hold up the other letters.
+    void put_ahead(Letter letter) {
+        constexpr std::size_t kOvertakesMax = 1024;
+        const std::lock_guard lock(mutex_);
+        if (overtakes_ == kOvertakesMax) {
+            insert(letters_.size(), std::move(letter));
+            overtakes_ = 0;
+            return;
+        }
+        insert(ahead_, std::move(letter));
+        ++ahead_;
+        ++overtakes_;
     }
 
     std::optional<Letter> take() {
@@ -64,6 +80,7 @@ public:
         if (letters_.empty()) return std::nullopt;
         Letter letter = std::move(letters_.front());
         letters_.pop_front();
+        if (ahead_ > 0) --ahead_;
         if (letters_.empty()) wakeup_.take(1);
         return letter;
     }
@@ -76,9 +93,18 @@ public:
     std::atomic<bool> closed{false};  // nobody will dispatch
 
 private:
+    // The caller holds the mutex.
+    void insert(std::size_t position, Letter letter) {
+        letters_.insert(letters_.begin() + static_cast<std::ptrdiff_t>(position),
+                        std::move(letter));
+        if (letters_.size() == 1) wakeup_.wake();
+    }
+
     Wakeup wakeup_{[] {}};
     std::mutex mutex_;
     std::deque<Letter> letters_;
+    std::size_t ahead_ = 0;      // The number of letters at the front that put_ahead() queued.
+    std::size_t overtakes_ = 0;  // The number of elements since one went last.
 };
 
 namespace {
@@ -712,10 +738,12 @@ raftbus_code raftbus_next(raftbus_stream* stream, raftbus_value** element, raftb
 raftbus_code raftbus_next_later(raftbus_stream* stream, raftbus_callback callback, void* user,
                                 raftbus_error* error) {
     return c::guarded(error, [&] {
-        const auto put = c::given(stream, "stream").outbox->address(callback, user);
+        c::Outbox& outbox = *c::given(stream, "stream").outbox;
+        const auto put = outbox.address(callback, user);
         const auto next = [&](const auto& from) {
             auto call = from.next();
-            if (call.await_ready()) return put(c::element_of(call.await_resume()));
+            if (call.await_ready())
+                return outbox.put_ahead({callback, user, c::element_of(call.await_resume())});
             std::move(call).then([put](auto got) { put(c::element_of(std::move(got))); });
         };
         std::visit(next, stream->stream);
