@@ -83,7 +83,7 @@ class Torture:
 
         leader = self.leader()
         last = self.cluster.status(leader, PATIENCE)["last"]
-        eventually(lambda: past(last), "the driver writes and watches again")
+        eventually(lambda: past(last), lambda: f"the driver passes revision {last}: {self.ledger.newest}")
         return self.cluster.node(leader)
 
     def kill_leaders(self, numbers):
