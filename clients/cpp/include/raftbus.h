@@ -208,7 +208,9 @@ raftbus_code raftbus_send(raftbus_client* client, const raftbus_value* request, 
 /* A file descriptor that is readable while callbacks wait. Poll it; do not read or close it. */
 int raftbus_fd(const raftbus_client* client);
 /* Runs the waiting callbacks on this thread, and returns their number. It does not block.
- * Callbacks run only here and in raftbus_close, and may use the blocking functions. */
+ * Callbacks run only here and in raftbus_close, and may use the blocking functions. It also runs
+ * up to 1,024 callbacks that become due meanwhile; the descriptor stays readable if more wait.
+ * Elements that a stream has already received go first, but one reply follows each 256 of them. */
 size_t raftbus_dispatch(raftbus_client* client);
 
 /* ---- scans and watches */

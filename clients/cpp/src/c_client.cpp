@@ -37,7 +37,12 @@ static_assert(RAFTBUS_NO_RESOURCES == static_cast<int>(Code::no_resources));
 static_assert(RAFTBUS_LEASE_EXPIRED == static_cast<int>(Code::lease_expired));
 static_assert(RAFTBUS_QUOTA_EXCEEDED == static_cast<int>(Code::quota_exceeded));
 
-// Outcomes on their way from the client's thread to their callbacks.
+// Holds outcomes on their way from the client's thread to their callbacks. The descriptor is
+// readable while it holds any.
+//
+// A stream delivers one element for each call of raftbus_next_later. If each element waited for
+// all replies, a watch would fall behind for as long as the program is busy. So elements that have
+// already arrived go first, but one other letter follows each kElementsPerLetter of them.
 class Outbox : public std::enable_shared_from_this<Outbox> {
 public:
     struct Letter {
@@ -53,58 +58,50 @@ public:
         if (callback == nullptr) throw Failed({Code::bad_call, "callback is NULL"});
         if (closed) throw Failed({Code::closed, "the client is closed"});
         return [self = shared_from_this(), callback, user](Outcome<Value> outcome) {
-            const std::lock_guard lock(self->mutex_);
-            self->insert(self->letters_.size(), {callback, user, std::move(outcome)});
+            self->put(self->letters_, {callback, user, std::move(outcome)});
         };
     }
 
-    // Queues a stream's element that had already arrived when it was asked for. It overtakes the
-    // other letters, because a stream that waited for all of them before each element would fall
-    // behind for as long as the program is busy. After kOvertakesMax elements, one goes last, so
-    // that a busy stream cannot hold up the other letters.
-    void put_ahead(Letter letter) {
-        constexpr std::size_t kOvertakesMax = 1024;
-        const std::lock_guard lock(mutex_);
-        if (overtakes_ == kOvertakesMax) {
-            insert(letters_.size(), std::move(letter));
-            overtakes_ = 0;
-            return;
-        }
-        insert(ahead_, std::move(letter));
-        ++ahead_;
-        ++overtakes_;
-    }
+    // Queues a stream's element that had already arrived when the program asked for it.
+    void put_element(Letter element) { put(elements_, std::move(element)); }
 
     std::optional<Letter> take() {
         const std::lock_guard lock(mutex_);
-        if (letters_.empty()) return std::nullopt;
-        Letter letter = std::move(letters_.front());
-        letters_.pop_front();
-        if (ahead_ > 0) --ahead_;
-        if (letters_.empty()) wakeup_.take(1);
+        if (waiting() == 0) return std::nullopt;
+        const bool letter_is_due = !letters_.empty() && elements_in_a_row_ >= kElementsPerLetter;
+        const bool element_is_next = !elements_.empty() && !letter_is_due;
+        elements_in_a_row_ = element_is_next ? elements_in_a_row_ + 1 : 0;
+        std::deque<Letter>& queue = element_is_next ? elements_ : letters_;
+        Letter letter = std::move(queue.front());
+        queue.pop_front();
+        if (waiting() == 0) wakeup_.take(1);
         return letter;
     }
 
     std::size_t size() {
         const std::lock_guard lock(mutex_);
-        return letters_.size();
+        return waiting();
     }
 
     std::atomic<bool> closed{false};  // nobody will dispatch
 
 private:
-    // The caller holds the mutex.
-    void insert(std::size_t position, Letter letter) {
-        letters_.insert(letters_.begin() + static_cast<std::ptrdiff_t>(position),
-                        std::move(letter));
-        if (letters_.size() == 1) wakeup_.wake();
+    static constexpr std::size_t kElementsPerLetter = 256;
+
+    void put(std::deque<Letter>& queue, Letter letter) {
+        const std::lock_guard lock(mutex_);
+        queue.push_back(std::move(letter));
+        if (waiting() == 1) wakeup_.wake();
     }
+
+    // The caller holds the mutex.
+    std::size_t waiting() const { return letters_.size() + elements_.size(); }
 
     Wakeup wakeup_{[] {}};
     std::mutex mutex_;
     std::deque<Letter> letters_;
-    std::size_t ahead_ = 0;      // The number of letters at the front that put_ahead() queued.
-    std::size_t overtakes_ = 0;  // The number of elements since one went last.
+    std::deque<Letter> elements_;
+    std::size_t elements_in_a_row_ = 0;
 };
 
 namespace {
@@ -743,7 +740,7 @@ raftbus_code raftbus_next_later(raftbus_stream* stream, raftbus_callback callbac
         const auto next = [&](const auto& from) {
             auto call = from.next();
             if (call.await_ready())
-                return outbox.put_ahead({callback, user, c::element_of(call.await_resume())});
+                return outbox.put_element({callback, user, c::element_of(call.await_resume())});
             std::move(call).then([put](auto got) { put(c::element_of(std::move(got))); });
         };
         std::visit(next, stream->stream);

@@ -189,32 +189,35 @@ static void a_lease_takes_its_key_along(void) {
 
 struct reader {
     raftbus_stream* stream;
-    const struct heard* reply;
-    int elements_before_reply;
+    struct heard replies;
+    int elements[3]; /* by the number of replies that came before them */
 };
 
 static void read_on(void* user, const raftbus_value* element, const raftbus_error* failure) {
     struct reader* reader = user;
     assert(!failure);
     if (!element) return;
-    reader->elements_before_reply += reader->reply->times == 0;
+    ++reader->elements[reader->replies.times];
     assert(!raftbus_next_later(reader->stream, read_on, reader, &error));
 }
 
-/* Otherwise a watch gets one event for each round of replies, and falls behind its own writes. */
-static void received_elements_do_not_queue_behind_replies(void) {
-    static struct heard reply;
-    static struct reader reader = {NULL, &reply, 0};
+/* Neither a stream nor the replies may fall behind while the program is busy. */
+static void one_reply_follows_256_received_elements(void) {
+    static struct reader reader;
     raftbus_value *first, *set = set_request("other");
-    for (char key[] = "page/0"; key[5] < '4'; ++key[5])
-        assert(!raftbus_set(client, key, 6, "", 0, NULL, &error));
-    assert(!raftbus_scan(client, "page/", 5, &reader.stream, &error));
+    for (int number = 0; number <= 300; ++number) {
+        const char key[] = {'p', '/', (char)(number / 100), (char)(number % 100)};
+        assert(!raftbus_set(client, key, sizeof key, "", 0, NULL, &error));
+    }
+    assert(!raftbus_scan(client, "p/", 2, &reader.stream, &error));
     assert(!raftbus_next(reader.stream, &first, &error));
-    assert(!raftbus_send(client, set, NULL, 0, hear, &reply, &error));
-    assert(readable(30000));
+    assert(!raftbus_send(client, set, NULL, 0, hear, &reader.replies, &error));
+    assert(!raftbus_send(client, set, NULL, 0, hear, &reader.replies, &error));
+    assert(!raftbus_call(client, set, NULL, 0, NULL, &error) && readable(30000));
     assert(!raftbus_next_later(reader.stream, read_on, &reader, &error));
-    raftbus_dispatch(client);
-    assert(reader.elements_before_reply == 3 && reply.times == 1);
+    while (reader.replies.times < 2 && readable(30000)) raftbus_dispatch(client);
+    assert(reader.replies.times == 2);
+    assert(reader.elements[0] == 256 && reader.elements[1] == 300 - 256);
     raftbus_free(first);
     raftbus_free(set);
     raftbus_stream_free(reader.stream);
@@ -240,8 +243,8 @@ int main(void) {
     a_write_without_a_reply_is_unknown();
     callbacks_wait_behind_the_descriptor();
     a_scan_ends_and_a_watch_is_cancelled();
-    received_elements_do_not_queue_behind_replies();
     a_lock_guards_a_transaction();
     a_lease_takes_its_key_along();
+    one_reply_follows_256_received_elements();
     closing_runs_the_callbacks_that_are_left();
 }
