@@ -54,8 +54,9 @@ class Exchange:
     def assert_has_all_keys(self, cluster, number):
         with cluster.client(number) as client:
             self.assertEqual({item[0]: item[1] for item in client.scan_all(b"key/")}, self.expected)
-            # Unlike a scan, a GET depends on the tables' filters.
-            replies = client.ask_all([("GET", {"key": key}) for key in self.expected])
+            # Unlike a scan, a GET depends on the tables' filters. Under qemu, these take several seconds.
+            replies = client.ask_all([("GET", {"key": key, "timeout_ms": 60_000}) for key in self.expected])
+            self.assertEqual([reply for reply in replies if not reply["ok"]][:3], [])
             self.assertEqual([reply.get("value") for reply in replies], list(self.expected.values()))
 
     def stop(self, node):
