@@ -154,7 +154,7 @@ mutate(config_at_commit actors/replicator/leader/leader.cpp
     AFTER [=[[index, configuration] =]=] REPLACE [[log_.configurations().in_force()]]
     BY [[log_.committed_configuration()]])
 mutate(one_majority_of_two actors/replicator/leader/quorum.hpp
-    REPLACE [[*std::min_element(reached.begin(), reached.end())]] BY [[reached.front()]])
+    REPLACE [[std::min(least.value_or(reached), reached)]] BY [[least.value_or(reached)]])
 mutate(one_set_elects actors/election/vote_tally.hpp
     AFTER [[std::all_of(voter_sets_.begin(),]] REPLACE [[voter_sets_.end()]]
     BY [[voter_sets_.begin() + 1]])
