@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "messages/peers/preamble.hpp"
 
+#include <array>
 #include <msgpack.hpp>
 #include <optional>
 
 #include "messages/fnv.hpp"
+#include "messages/msgpack/reader.hpp"
 
 namespace raftbus {
 namespace {
@@ -17,33 +19,32 @@ constexpr std::size_t kFrameBytesMax = 1024;
 class FlatArray {
 public:
     explicit FlatArray(std::string_view bytes) {
-        if (bytes.size() > kFrameBytesMax) return;
-        const msgpack::unpack_limit limits(16, 0, kFrameBytesMax, 0, 0, 1);
-        try {
-            std::size_t offset = 0;
-            const msgpack::object object = msgpack::unpack(zone_, bytes.data(), bytes.size(),
-                                                           offset, nullptr, nullptr, limits);
-            if (object.type == msgpack::type::ARRAY) array_ = object.via.array;
-        } catch (const msgpack::unpack_error&) {  // array_ stays empty
-        }
+        MsgpackReader reader(bytes);
+        MsgpackValue array;
+        if (bytes.size() > kFrameBytesMax || !reader.enter(array) ||
+            array.kind != MsgpackKind::array || array.number > items_.size())
+            return;
+        for (std::size_t i = 0; i < array.number; ++i)
+            if (!reader.enter(items_[i]) || !is_flat(items_[i].kind)) return;
+        size_ = array.number;
     }
     std::optional<std::string_view> text(std::size_t i) const {
-        if (i >= array_.size || array_.ptr[i].type != msgpack::type::STR) return std::nullopt;
-        return std::string_view(array_.ptr[i].via.str.ptr, array_.ptr[i].via.str.size);
+        if (i >= size_ || items_[i].kind != MsgpackKind::string) return std::nullopt;
+        return items_[i].bytes;
     }
     std::optional<std::uint64_t> number(std::size_t i, std::uint64_t max) const {
-        if (i >= array_.size || array_.ptr[i].type != msgpack::type::POSITIVE_INTEGER)
-            return std::nullopt;
-        const std::uint64_t value = array_.ptr[i].via.u64;
-        return value <= max ? std::optional(value) : std::nullopt;
+        if (i >= size_ || items_[i].kind != MsgpackKind::unsigned_integer) return std::nullopt;
+        return items_[i].number <= max ? std::optional(items_[i].number) : std::nullopt;
     }
 
 private:
-    // Every message of a peer has a preamble, and the default chunk of 8 KiB is slow to allocate.
-    static constexpr std::size_t kChunkBytes = 512;
+    static bool is_flat(MsgpackKind kind) {
+        return kind != MsgpackKind::array && kind != MsgpackKind::map &&
+               kind != MsgpackKind::binary && kind != MsgpackKind::extension;
+    }
 
-    msgpack::zone zone_{kChunkBytes};
-    msgpack::object_array array_{};
+    std::array<MsgpackValue, 16> items_;
+    std::size_t size_ = 0;  // It stays 0 if the bytes are not such an array.
 };
 
 }  // namespace
