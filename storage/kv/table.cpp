@@ -22,8 +22,10 @@ char* Arena::allocate(std::size_t bytes) {
     if (bytes >= kLarge)  // else much of the current block might be lost
         return large_.emplace_back(std::make_unique_for_overwrite<char[]>(bytes)).get();
     if (bytes > free_bytes_ || !free_) {
+        // An arena that has filled a block will fill the next one, and one call maps its pages
+        // faster than a fault for each.
         void* block = ::mmap(nullptr, kBlockBytes, PROT_READ | PROT_WRITE,
-                             MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+                             MAP_PRIVATE | MAP_ANONYMOUS | (free_ ? MAP_POPULATE : 0), -1, 0);
         if (block == MAP_FAILED) throw std::bad_alloc();
         free_ = blocks_.emplace_back(static_cast<char*>(block)).get();
         free_bytes_ = kBlockBytes;
