@@ -225,7 +225,8 @@ void KvLayers::freeze() {
     frozen_->metadata.push_back(parts_.outcome_notes.appended().freeze());
     if (parts_.keyring.changed() > flushed_.index)
         table_.note(std::string(1, auth::Keyring::kSpace), parts_.keyring.encode());
-    frozen_->table = std::exchange(table_, KvTable(table_.entries().size()));
+    const std::size_t entries = table_.entries().size();  // The job finds the order complete.
+    frozen_->table = std::exchange(table_, KvTable(entries));
     frozen_->table.note(values_.freeze());
     frozen_->references = values_.index().size() + parts_.leases.notes();
     frozen_->progress = parts_.progress;

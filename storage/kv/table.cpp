@@ -123,6 +123,22 @@ std::uint64_t KvTable::note_bytes() const {
     return bytes;
 }
 
+const KvTable::Map& KvTable::entries() const {
+    if (!unordered_.empty()) complete_order();
+    return entries_;
+}
+
+void KvTable::complete_order() const {
+    std::ranges::sort(unordered_, [](const Entry* a, const Entry* b) {
+        return TableKey::compare(a->key, b->key) < 0;
+    });
+    for (const Entry* entry : unordered_) {
+        const bool fresh = entries_.emplace(entry->key, entry).second;
+        CHECK(fresh, "the index and the order hold the same keys");
+    }
+    unordered_.clear();
+}
+
 const KvTable::Entry* KvTable::find(std::string_view key) const {
     return index_.find(key);
 }
@@ -146,8 +162,8 @@ KvTable::Entry* KvTable::make_entry(std::string_view key) {
         key = {copy, key.size()};
     }
     auto* entry = new (memory) Entry{TableKey(key), nullptr};
-    const bool fresh = entries_.emplace(entry->key, entry).second;
-    CHECK(fresh, "the index and the order hold the same keys");
+    unordered_.push_back(entry);
+    if (unordered_.size() == kUnorderedMax) complete_order();
     bytes_ += sizeof(Map::value_type) + kIndexBytes;
     return entry;
 }

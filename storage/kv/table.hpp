@@ -4,7 +4,8 @@
 // so that its memory does not depend on the number of keys.
 //
 // Single keys are found by hash: a search in the tree misses the cache at every level. Only a key
-// that is new to the table has to be put into its place in the order.
+// that is new to the table has to be put into its place in the order. New keys wait for that until
+// they are many or the order is read, because sorted insertions share most of their path.
 //
 // Owns: the entries and the memory of their bytes, which is freed all at once with the table.
 #pragma once
@@ -97,7 +98,9 @@ public:
     // All notes of one part of the state; once.
     void note(NoteRun run) { run_ = std::move(run); }
 
-    const Map& entries() const { return entries_; }
+    // The first call after a change completes the order, so it must precede any call from a second
+    // thread.
+    const Map& entries() const;
     // The layers beneath have no key in these ranges. An entry takes precedence over a range.
     const KvGaps& erased_ranges() const { return erased_; }
     bool hides(std::string_view key) const { return !erased_.empty() && erased_.find(key); }
@@ -134,6 +137,9 @@ public:
 private:
     static constexpr std::uint64_t kRangeBytes = 128;  // The memory of a range, without its keys.
 
+    static constexpr std::size_t kUnorderedMax = 1'024;  // Their insertion takes about 1 ms.
+
+    void complete_order() const;
     Record*& record(std::string_view key);
     Entry* make_entry(std::string_view key);
     Record* make_record(std::size_t bytes);
@@ -141,7 +147,9 @@ private:
 
     Arena arena_;  // the entries; the bytes of long keys; the records
     KeyHash<Entry*> index_;
-    Map entries_;
+    // Each entry of index_ is in exactly one of these two.
+    mutable Map entries_;
+    mutable std::vector<const Entry*> unordered_;
     absl::btree_map<std::string, std::optional<std::string>> notes_;
     NoteRun run_;
     KvGaps erased_{{.gaps_max = SIZE_MAX, .bytes_max = UINT64_MAX}};

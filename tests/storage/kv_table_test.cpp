@@ -59,6 +59,16 @@ TEST(KvTable, HoldsWhatAMapHolds) {
     }
 }
 
+TEST(KvTable, OrdersMoreNewKeysThanItLetsWait) {
+    constexpr std::uint32_t kKeys = 5'000, kStride = 2'003;
+    const auto name = [](std::uint32_t number) { return std::to_string(10'000 + number); };
+    KvTable table;
+    for (std::uint32_t i = 0; i < kKeys; ++i) table.set(name(i * kStride % kKeys), "v", i + 1);
+    std::uint32_t next = 0;
+    for (const auto& [key, entry] : table.entries()) ASSERT_EQ(key.view(), name(next++));
+    EXPECT_EQ(next, kKeys);
+}
+
 TEST(KvTable, ExpectingKeysChangesNothing) {
     KvTable table;
     std::vector<std::string> keys;
