@@ -19,6 +19,7 @@
 #include "bus/node_log.hpp"
 #include "bus/trace_outlet.hpp"
 #include "bus/workers/job_runner.hpp"
+#include "bus/workers/mailbox.hpp"
 #include "os/clock.hpp"
 #include "os/memory_limit.hpp"
 
@@ -102,6 +103,7 @@ struct NodeShared {
     const std::uint64_t life;
     std::vector<ActorName> actors;                 // all of this node's, the bus included
     std::vector<const FlightRecorder*> recorders;  // of all workers
+    Mailboxes mailboxes{};
     const NodeLog log;
     TraceSwitch tracing;
     BusCounters counters;

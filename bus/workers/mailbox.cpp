@@ -1,81 +1,73 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "bus/workers/mailbox.hpp"
 
-#include <string>
 #include <utility>
 
 namespace raftbus {
-namespace {
-std::string endpoint_of(ActorName actor, bool near) {
-    return "inproc://" + std::string(to_string(actor)) + (near ? ".near" : "");
+
+Mailbox::Lane::Lane(Mailbox& mailbox, const std::string& endpoint, Thread sender)
+    : mailbox_(mailbox),
+      sender_(sender),
+      pull_(mailbox.context_, zmq::socket_type::pull),
+      push_(mailbox.context_, zmq::socket_type::push) {
+    pull_.set(zmq::sockopt::linger, 0);
+    pull_.set(zmq::sockopt::rcvhwm, 0);
+    pull_.bind(endpoint);
+    push_.set(zmq::sockopt::linger, 0);
+    push_.set(zmq::sockopt::sndhwm, 0);
+    push_.connect(endpoint);
 }
 
-zmq::socket_t bound_socket(zmq::context_t& context, ActorName actor, bool near) {
-    zmq::socket_t socket(context, zmq::socket_type::pull);
-    socket.set(zmq::sockopt::linger, 0);
-    socket.set(zmq::sockopt::rcvhwm, 0);
-    socket.bind(endpoint_of(actor, near));
-    return socket;
+// The sender counts before it tests rung_, and take() clears rung_ before it reads the counts. So
+// take() sees the message, or the doorbell rings.
+void Mailbox::Lane::send(const EncodedMessage& message) {
+    append_frames(frames_, message);
+    const SendResult result = send_frames(push_, frames_);
+    CHECK(result == SendResult::sent, "a lane has no high-water mark");
+    ++sent_;
+    if (sender_ == Thread::same)
+        mailbox_.set_ready(true);
+    else if (!mailbox_.rung_.exchange(true))
+        mailbox_.doorbell_.wake();
 }
-
-}  // namespace
 
 Mailbox::Mailbox(zmq::context_t& context, ActorName actor, Deliver deliver)
-    : deliver_(std::move(deliver)),
-      near_(bound_socket(context, actor, true)),
-      far_(bound_socket(context, actor, false)) {}
+    : context_(context), actor_(actor), deliver_(std::move(deliver)) {}
 
-void Mailbox::expect() {
-    ++near_waiting_;
-    EventSource::set_ready(true);
-}
-
-// The caller has seen the descriptor, which is the far socket's, or does not know which one is
-// ready.
-void Mailbox::set_ready(bool ready) {
-    EventSource::set_ready(ready);
-    far_ready_ = far_ready_ || ready;
+Mailbox::Lane& Mailbox::add_lane(Thread sender) {
+    const std::string endpoint =
+        "inproc://" + std::string(to_string(actor_)) + "." + std::to_string(lanes_.size());
+    return lanes_.emplace_back(*this, endpoint, sender);
 }
 
 bool Mailbox::take(std::size_t bound) {
-    const bool more = take_near(bound);
-    return take_far(bound) || more;
-}
-
-bool Mailbox::take_near(std::size_t bound) {
-    for (std::size_t i = 0; i < bound && near_waiting_ > 0; ++i) {
-        --near_waiting_;
-        CHECK(receive_frames(near_, frames_), "what was sent in this thread is there");
-        deliver_(decode_frames(frames_, 0).value());
+    rung_ = false;
+    bool more = false;
+    for (Lane& lane : lanes_) {
+        for (std::size_t i = 0; i < bound && lane.taken_ < lane.sent_; ++i) {
+            ++lane.taken_;
+            const bool received = receive_frames(lane.pull_, frames_);
+            CHECK(received, "a message is counted after it was sent");
+            deliver_(decode_frames(frames_, 0).value());
+        }
+        more = more || lane.taken_ < lane.sent_;
     }
-    return near_waiting_ > 0;
+    return more;
 }
 
-bool Mailbox::take_far(std::size_t bound) {
-    if (!std::exchange(far_ready_, false)) return false;
-    for (std::size_t i = 0; i < bound; ++i) {
-        if (!receive_frames(far_, frames_)) return false;
-        deliver_(decode_frames(frames_, 0).value());
-    }
-    return true;
-}
-
-Outboxes::Outboxes(zmq::context_t& context, const std::vector<ActorName>& actors,
-                   const Near& near) {
-    for (const ActorName actor : actors) {
-        auto& socket = sockets_[static_cast<std::size_t>(actor)];
-        socket.emplace(context, zmq::socket_type::push);
-        socket->set(zmq::sockopt::linger, 0);
-        socket->set(zmq::sockopt::sndhwm, 0);
-        socket->connect(endpoint_of(actor, near(actor)));
+Outboxes::Outboxes(const Mailboxes& mailboxes, const Near& near) {
+    for (std::size_t actor = 0; actor < mailboxes.size(); ++actor) {
+        if (mailboxes[actor] == nullptr) continue;
+        const bool same = near(static_cast<ActorName>(actor));
+        lanes_[actor] =
+            &mailboxes[actor]->add_lane(same ? Mailbox::Thread::same : Mailbox::Thread::other);
     }
 }
 
 void Outboxes::send(ActorName to, const EncodedMessage& message) {
-    auto& socket = sockets_[static_cast<std::size_t>(to)];
-    CHECK(socket.has_value(), "the node has no such actor");
-    append_frames(frames_, message);
-    send_frames(*socket, frames_);
+    Mailbox::Lane* const lane = lanes_[static_cast<std::size_t>(to)];
+    CHECK(lane != nullptr, "the node has no such actor");
+    lane->send(message);
 }
 
 }  // namespace raftbus

@@ -1,64 +1,84 @@
 // SPDX-License-Identifier: MPL-2.0
-// mailbox: an actor's inproc sockets, and a worker's sockets to all mailboxes of the node.
+// mailbox: an actor's inproc sockets, and a worker's way to all mailboxes of the node.
 //
 // A message is a head frame and its bodies (messages/codec.hpp). Mailboxes have no high-water mark:
 // with one, two actors that are full of each other's messages would wait for ever. The actors' own
 // credits bound what may wait.
 //
-// An actor has two sockets: a far one for senders in other threads, which wakes its thread, and a
-// near one for senders in its own. What is sent to the near one is counted, and exactly as many
-// messages are received: so libzmq never finds that queue empty, sees no reason to signal the next
-// message, and a message within a thread costs no system call.
+// A mailbox has one lane for each worker. A lane counts what is sent, and exactly as many messages
+// are received. So libzmq never finds the queue empty, and neither signals nor polls for the next
+// message. A message within a thread costs no system call, and one from another thread costs one.
 #pragma once
 
 #include <array>
+#include <atomic>
 #include <cstdint>
+#include <deque>
 #include <functional>
-#include <optional>
-#include <vector>
+#include <string>
 #include <zmq.hpp>
 
 #include "bus/frames.hpp"
-#include "os/event_source.hpp"
+#include "os/wakeup.hpp"
 
 namespace raftbus {
 
 class Mailbox final : public EventSource {
 public:
+    enum class Thread : std::uint8_t { same, other };
+
+    // Carries the messages of one sending thread, in their order.
+    class Lane {
+    public:
+        Lane(Mailbox& mailbox, const std::string& endpoint, Thread sender);
+        void send(const EncodedMessage& message);
+
+    private:
+        friend class Mailbox;
+
+        Mailbox& mailbox_;
+        const Thread sender_;
+        zmq::socket_t pull_, push_;  // Only the sending thread uses push_ and frames_.
+        Frames frames_;
+        std::atomic<std::uint64_t> sent_ = 0;
+        std::uint64_t taken_ = 0;  // It never exceeds sent_.
+    };
+
     using Deliver = std::function<void(const Delivery&)>;
     Mailbox(zmq::context_t& context, ActorName actor, Deliver deliver);
 
-    int fd() const override { return far_.get(zmq::sockopt::fd); }
-    bool take(std::size_t bound) override;
-    void set_ready(bool ready) override;
+    // Call it before any thread sends or takes messages. The lane lives as long as the mailbox.
+    Lane& add_lane(Thread sender);
 
-    // A message was sent to the near socket. Called in the thread that calls take().
-    void expect();
+    // Nobody reads the descriptor, so it must be polled with EPOLLET. It signals the first message
+    // that another thread sends after take() has begun.
+    int fd() const override { return doorbell_.fd(); }
+    bool take(std::size_t bound) override;
 
 private:
-    bool take_near(std::size_t bound);
-    bool take_far(std::size_t bound);
-
-    Deliver deliver_;
-    zmq::socket_t near_;
-    zmq::socket_t far_;
-    std::uint64_t near_waiting_ = 0;
-    bool far_ready_ = true;  // something may have arrived there
+    zmq::context_t& context_;
+    const ActorName actor_;
+    const Deliver deliver_;
+    std::deque<Lane> lanes_;
+    Wakeup doorbell_{[] {}};
+    std::atomic<bool> rung_ = false;  // The doorbell was rung since take() last began.
     Frames frames_;
 };
 
-// One worker's sockets to the mailboxes of the node's actors.
+// The mailbox of each actor of a node, or null if the node has no such actor.
+using Mailboxes = std::array<Mailbox*, kActorCount>;
+
+// One worker's lanes to the mailboxes of the node's actors.
 class Outboxes {
 public:
     // `near`: whether the same worker serves the actor.
     using Near = std::function<bool(ActorName)>;
-    Outboxes(zmq::context_t& context, const std::vector<ActorName>& actors, const Near& near);
+    Outboxes(const Mailboxes& mailboxes, const Near& near);
 
     void send(ActorName to, const EncodedMessage& message);
 
 private:
-    std::array<std::optional<zmq::socket_t>, kActorCount> sockets_;
-    Frames frames_;
+    std::array<Mailbox::Lane*, kActorCount> lanes_{};
 };
 
 }  // namespace raftbus

@@ -67,7 +67,8 @@ void Poller::watch(EventSource& source) {
     Entry& entry = entry_of(source);
     entry.fd = source.fd();
     source.set_ready(true);
-    epoll_event event{.events = EPOLLIN, .data = {.ptr = &entry}};
+    // The descriptor of a mailbox stays readable.
+    epoll_event event{.events = entry.actor ? EPOLLIN | EPOLLET : EPOLLIN, .data = {.ptr = &entry}};
     CHECK(epoll_ctl(epoll_, EPOLL_CTL_ADD, entry.fd, &event) == 0);
 }
 

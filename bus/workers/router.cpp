@@ -29,7 +29,6 @@ void Router::send(const Envelope& envelope, const AnyMessage& message) {
         local_.deliver(envelope, message);
     } else {
         mail(envelope, message);
-        if (local_.serves(envelope.to.actor)) local_.expect(envelope.to.actor);
     }
 }
 

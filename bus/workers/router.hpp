@@ -20,8 +20,6 @@ public:
     // Handles the message at once. The actor must be served here and not be handling another.
     // False: it comes from a peer or the bus, and the actor takes no messages of that type.
     virtual bool deliver(const Envelope& envelope, const AnyMessage& message) = 0;
-    // Something has been put into the mailbox of that actor, which is served here.
-    virtual void expect(ActorName actor) = 0;
 };
 
 // Sends messages to other nodes.
@@ -37,8 +35,7 @@ public:
     Router(NodeShared& shared, LocalActors& local)
         : shared_(shared),
           local_(local),
-          outboxes_(shared.zmq, shared.actors,
-                    [&local](ActorName actor) { return local.serves(actor); }) {}
+          outboxes_(shared.mailboxes, [&local](ActorName actor) { return local.serves(actor); }) {}
 
     // Must be called before anything is sent to another node.
     void set_peers(PeerOutlet& peers) { peers_ = &peers; }

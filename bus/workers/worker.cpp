@@ -51,6 +51,7 @@ Context& Worker::prepare(ActorName actor) {
     // The router is made later, when all mailboxes exist; contexts refer to it.
     slot = std::make_unique<Slot>(shared_, WorkerParts{index_, timers_, recorder_, post_, trace_},
                                   actor, std::bind_front(&Worker::deliver_mail, this));
+    shared_.mailboxes[static_cast<std::size_t>(actor)] = &slot->mailbox;
     sources_.add(slot->mailbox, rank_of(actor), actor);
     return slot->context;
 }
@@ -84,10 +85,6 @@ Worker::Slot& Worker::served(ActorName actor) {
     const auto& found = slot(actor);
     CHECK(found, "the actor lives on another worker");
     return *found;
-}
-
-void Worker::expect(ActorName actor) {
-    served(actor).mailbox.expect();
 }
 
 void Worker::run() {

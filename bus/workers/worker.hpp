@@ -63,7 +63,6 @@ public:
     // ---- in the worker's own thread
     bool serves(ActorName actor) const override { return slot(actor) != nullptr; }
     bool deliver(const Envelope& envelope, const AnyMessage& message) override;
-    void expect(ActorName actor) override;
     Poller& sources() { return sources_; }
     const Turn& longest_turn() const { return gauge_.longest(); }
 

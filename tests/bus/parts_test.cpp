@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: MPL-2.0
 // The bus's small parts by themselves.
 #include <gtest/gtest.h>
-#include <poll.h>
 
 #include <set>
+#include <thread>
 
 #include "bus/flight_recorder.hpp"
 #include "bus/peers/endpoint.hpp"
 #include "bus/peers/reachability.hpp"
 #include "bus/peers/refusal_text.hpp"
 #include "bus/workers/mailbox.hpp"
+#include "bus/workers/poller.hpp"
 #include "bus/workers/timers.hpp"
 #include "bus/workers/turn_gauge.hpp"
 #include "messages/catalog.hpp"
@@ -31,60 +32,75 @@ Moment at(Duration since) {
 // ---- mailboxes
 
 struct OneMailbox {
-    explicit OneMailbox(bool near)
-        : outboxes(context, {ActorName::storage}, [near](ActorName) { return near; }) {}
+    OneMailbox() {
+        poller.add(mailbox, 0, ActorName::storage);
+        mailbox.set_ready(false);
+    }
 
-    void send(std::uint64_t ask) {
+    static void send(Mailbox::Lane& lane, std::uint64_t ask) {
         const Envelope envelope{.from = {NodeId(1), ActorName::replicator},
                                 .to = {NodeId(1), ActorName::storage}};
-        outboxes.send(ActorName::storage, encode(envelope, AskReport{ask}));
+        lane.send(encode(envelope, AskReport{ask}));
     }
-    bool rings() {
-        pollfd item{mailbox.fd(), POLLIN, 0};
-        return ::poll(&item, 1, 0) == 1;
-    }
+    bool rings() { return poller.wait(Duration::zero()); }
 
     zmq::context_t context;
     std::vector<std::uint64_t> taken;
     Mailbox mailbox{context, ActorName::storage, [this](const Delivery& delivery) {
                         taken.push_back(delivery.message.get<AskReport>().ask);
                     }};
-    Outboxes outboxes;
+    Mailbox::Lane& near = mailbox.add_lane(Mailbox::Thread::same);
+    Mailbox::Lane& far = mailbox.add_lane(Mailbox::Thread::other);
+    Poller poller;
 };
 
 TEST(Mailbox, ANeighboursMessagesAreCountedAndRingNoBell) {
-    OneMailbox one(true);
-    EXPECT_FALSE(one.mailbox.take(10)) << "from now on nothing is ready";
+    OneMailbox one;
     for (std::uint64_t round = 0; round < 3; ++round) {
         one.taken.clear();
-        for (std::uint64_t i = 1; i <= 5; ++i) {
-            one.send(i);
-            one.mailbox.expect();
-            EXPECT_TRUE(one.mailbox.ready());
-        }
+        one.mailbox.set_ready(false);
+        for (std::uint64_t i = 1; i <= 5; ++i) OneMailbox::send(one.near, i);
+        EXPECT_TRUE(one.mailbox.ready());
         EXPECT_FALSE(one.rings());
         EXPECT_TRUE(one.mailbox.take(2)) << "three are left";
-        one.mailbox.set_ready(false);  // as the worker does, before
         EXPECT_FALSE(one.mailbox.take(64));
         EXPECT_EQ(one.taken, (std::vector<std::uint64_t>{1, 2, 3, 4, 5}));
     }
 }
 
-TEST(Mailbox, MessagesOfOtherThreadsRingTheBell) {
-    OneMailbox one(false);
-    EXPECT_FALSE(one.mailbox.take(10));
+TEST(Mailbox, MessagesOfOtherThreadsRingTheBellOnce) {
+    OneMailbox one;
     for (std::uint64_t round = 0; round < 3; ++round) {
         one.taken.clear();
-        for (std::uint64_t i = 1; i <= 5; ++i) one.send(i);
+        OneMailbox::send(one.far, 1);
         EXPECT_TRUE(one.rings());
-        EXPECT_FALSE(one.mailbox.take(64)) << "it was not marked as ready";
-        one.mailbox.set_ready(true);
+        for (std::uint64_t i = 2; i <= 5; ++i) OneMailbox::send(one.far, i);
+        EXPECT_FALSE(one.rings());
         EXPECT_TRUE(one.mailbox.take(2));
-        one.mailbox.set_ready(true);
         EXPECT_FALSE(one.mailbox.take(64));
         EXPECT_EQ(one.taken, (std::vector<std::uint64_t>{1, 2, 3, 4, 5}));
         EXPECT_FALSE(one.rings());
     }
+}
+
+// A lost wake-up would leave the receiver asleep, and the sender waiting for it.
+TEST(Mailbox, ASleepingReceiverMissesNoMessage) {
+    constexpr std::uint64_t kMessages = 20'000;
+    OneMailbox one;
+    std::atomic<std::uint64_t> received = 0;
+    const std::jthread sender([&](const std::stop_token& stop) {
+        for (std::uint64_t i = 0; i < kMessages && !stop.stop_requested(); ++i) {
+            OneMailbox::send(one.far, i);
+            while (i % 8 == 0 && received <= i && !stop.stop_requested()) std::this_thread::yield();
+        }
+    });
+    while (received < kMessages) {
+        if (!one.mailbox.take(64) && one.taken.size() == received) {
+            ASSERT_TRUE(one.poller.wait(60s)) << received;
+        }
+        received = one.taken.size();
+    }
+    EXPECT_TRUE(std::ranges::is_sorted(one.taken));
 }
 
 // ---- scheduling
