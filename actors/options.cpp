@@ -97,6 +97,7 @@ void check_usable(const RaftOptions& options) {
           "election timeouts are drawn from a range");
     CHECK(!options.lease || *options.lease <= options.election_timeout_min,
           "a lease ends before followers vote for another leader");
+    CHECK(options.pacing.burst_messages > 0);
     CHECK(options.snapshot_bytes_per_second > 0);
     CHECK(options.snapshot_piece_bytes > 0);
     CHECK(options.snapshot_in_flight_max > 0, "snapshots make progress");

@@ -38,6 +38,17 @@ struct ThrottleOptions {
     RAFTBUS_STATE(enabled, command_bytes, round_bytes);
 };
 
+// See actors/replicator/leader/follower_pacer.hpp.
+struct PacingOptions {
+    Duration delay = 10ms;  // A follower is deferred for at most this long; 0 turns pacing off.
+    // A follower that has been idle gets this many messages before it can be deferred, so the
+    // requests of a quiet cluster reach all followers at once. It is at least 1.
+    std::uint32_t burst_messages = 16;
+    // A follower that lacks this many bytes is not deferred, because a larger batch saves little.
+    std::uint64_t bytes_max = 256 << 10;
+    RAFTBUS_STATE(delay, burst_messages, bytes_max);
+};
+
 // For election and replicator.
 struct RaftOptions {
     Versions versions = kVersions;  // that this node speaks
@@ -82,12 +93,13 @@ struct RaftOptions {
     std::uint64_t incarnation_gap = kIncarnationGap;  // indexes skipped before a restored one
     PieceOptions pieces;
     ThrottleOptions throttle;
+    PacingOptions pacing;
     RAFTBUS_STATE(versions, members, disk, rejoin_at, heartbeat, election_timeout_min,
                   election_timeout_max, lease, clock_drift_percent, fast_failover, priority,
                   storage_stall, append_bytes_max, in_flight_bytes_max, catch_up_bytes_max,
                   snapshot_piece_bytes, snapshot_in_flight_max, snapshot_bytes_per_second,
                   tail_bytes_max, tail_batches_max, uncommitted_bytes_max, apply_bytes_max,
-                  incarnation_gap, pieces, throttle, assumed_version);
+                  incarnation_gap, pieces, throttle, assumed_version, pacing);
 };
 // Returns the longest lease that ends before a promise of that length does, if the leader's clock
 // is slow and the follower's is fast by `drift_percent` (Diss. §6.4.1).

@@ -348,6 +348,10 @@ inline constexpr Row kRows[] = {
      .kind = OnOff{RAFTBUS_AT(raft.throttle.enabled)},
      .help = "halve the rate of heavy large-value writes while a follower or garbage collection is "
              "behind"},
+    {.name = "follower-delay",
+     .kind = Time{RAFTBUS_AT(raft.pacing.delay)},
+     .help = "how long a busy leader collects entries for followers that its quorum does not need, "
+             "up to a quarter of the heartbeat; 0 sends to all at once"},
     {.name = "storage-stall",
      .kind = Time{RAFTBUS_AT(raft.storage_stall)},
      .help =

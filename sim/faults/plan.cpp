@@ -116,6 +116,9 @@ NodeOptions draw_node(std::uint64_t seed) {
         raft.lease = raft.election_timeout_min * 65 / 100;
         raft.clock_drift_percent = 20;
     }
+    // The load of a run is light, so only a burst of one message makes a leader defer followers.
+    if (stream(seed, 19).below(2) == 0)
+        raft.pacing = {.delay = raft.heartbeat, .burst_messages = 1};
     node.gateway.leases = raft.lease.has_value();
     node.keep_bytes = 1'024 << random.below(9);
     if (random.below(2) == 0) node.state.replay_entries = 5 + random.below(100);

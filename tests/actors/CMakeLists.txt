@@ -35,6 +35,7 @@ raftbus_test(actors_test
 # Election and replicator: unit tests, the paper's rules, golden transcripts.
 raftbus_test(raft_test
     SOURCES
+        follower_pacer_test.cpp
         forged_test.cpp
         huge_bodies_test.cpp
         install_on_full_disk_test.cpp

@@ -41,7 +41,8 @@ Leader::Leader(Context& context, const RaftOptions& options, const BodyPolicy& p
       transfer_(context, options, log, term),
       digests_(context, term),
       snapshots_(context, options, term),
-      queue_(context, options, log, answered) {}
+      queue_(context, options, log, answered),
+      pacer_(context, options, log) {}
 
 void Leader::begin(bool voter_nearly_full) {
     voter_nearly_full_ = voter_nearly_full;
@@ -64,20 +65,34 @@ void Leader::drained() {
     resign_if_not_voter();
     // A round gives its reads the commit index of now. A leader that is the only voter confirms it
     // at once, so this comes before the reads are answered.
-    if (rounds_.wanted() && committed_in_term()) start_round(rounds_.request());
+    const bool reads_need_round = rounds_.wanted() && committed_in_term();
+    const RequestId reader = reads_need_round ? rounds_.request() : RequestId();
+    if (reads_need_round) begin_round();
+    pace_followers();
+    for (auto& [node, peer] : peers_)
+        if (peer.pace.round_owed && !peer.pace.deferred) heartbeat(node, peer, reader);
     confirm_reads();
     // Answered reads wait for a commit index at their nodes. Entries carry it; a heartbeat does
     // where none are sent.
     for (auto& [node, peer] : peers_) {
-        replicate_to(node, peer);
+        if (!peer.pace.deferred) replicate_to(node, peer);
         send_body_ahead(node, peer);
         const LogIndex commit = std::min(log_.commit(), peer.match());
         if (commit > peer.commit_told && peer.commit_wanted > peer.commit_told)
             heartbeat(node, peer);
     }
+    pacer_.end_burst(peers_, rounds_.newest());
     snapshots_.drained();                       // after the peers that need one were found
     forget_departed_peers();                    // after they were sent the commit of their removal
     transfer_.tell_successor(transfer_view());  // after the last entry that it needs was appended
+}
+
+// Transfers and membership changes wait for particular peers, not for any quorum.
+void Leader::pace_followers() {
+    const bool urgent = transfer_.under_way() || queue_.in_transfer() || !changes_.settled(no_op_);
+    pacer_.choose(peers_, urgent, [this] {
+        return reached_by_quorum(1, [](const PeerProgress& peer) { return peer.pace.prompt; }) == 1;
+    });
 }
 
 void Leader::on_heartbeat_timer() {
@@ -202,7 +217,7 @@ bool Leader::something_is_behind() const {
     return std::ranges::any_of(peers_, [&](const auto& one) {
         const PeerProgress& peer = one.second;
         return peer.connected && peer.advanced && context_.now() - *peer.advanced < kStuckAfter &&
-               (peer.overloaded || peer.next() <= log_.commit());
+               (peer.overloaded || (peer.next() <= log_.commit() && !peer.pace.deferred));
     });
 }
 
@@ -258,6 +273,7 @@ void Leader::append(BatchHeader header, SharedBytes body, RequestId request) {
     header.time = time_.at(context_.now());
     Batch batch{header, std::move(body)};
     snapshots_.log_grew(batch.bytes());
+    pacer_.appended(batch.bytes());
     if (huge(batch)) last_huge_ = header.last();
     log_.append(std::move(batch), request);
 }
@@ -470,17 +486,22 @@ void Leader::lacks_acknowledged(NodeId node, PeerProgress& peer) {
 
 // ---- heartbeats and reads
 
-void Leader::start_round(RequestId request) {
+void Leader::begin_round() {
     // What the log said before an entry of this term was committed may be less than is committed.
     const auto commit = committed_in_term() ? std::optional(log_.commit()) : std::nullopt;
-    const Round round = rounds_.begin(context_.now(), commit);
-    for (auto& [node, peer] : peers_) {
-        peer.asked(round);
-        heartbeat(node, peer, request);
-    }
+    rounds_.begin(context_.now(), commit);
+    for (auto& [node, peer] : peers_) peer.pace.round_owed = true;
 }
 
+void Leader::start_round() {
+    begin_round();
+    for (auto& [node, peer] : peers_) heartbeat(node, peer);
+}
+
+// A faulty peer may have answered a round that it was not sent.
 void Leader::heartbeat(NodeId node, PeerProgress& peer, RequestId request) {
+    if (std::exchange(peer.pace.round_owed, false) && peer.round_acked() < rounds_.newest())
+        peer.asked(rounds_.newest());
     const LogIndex commit = std::min(log_.commit(), peer.match());
     peer.commit_told = std::max(peer.commit_told, commit);
     context_.send({node, ActorName::replicator},
@@ -513,6 +534,8 @@ Moment Leader::quorum_heard() const {
 
 void Leader::on(const ReadIndex& read, const Envelope& envelope) {
     WaitingRead waiting{envelope, read.read, context_.now(), log_.commit()};
+    if (auto peer = peers_.find(envelope.from.node); peer != peers_.end())
+        pacer_.read_arrived(peer->second);
     if (read.mode == ReadMode::lease && lease_holds()) return answer(waiting);
     rounds_.add(std::move(waiting));
 }

@@ -5,8 +5,8 @@
 //
 // Owns: each peer's progress; the entries that it appends, and their time; removed peers that are
 // still to be told. Its parts own the rest: HeartbeatRounds, LeadershipTransfer, Reconfiguration,
-// Formation, ProposalQueue, SnapshotSender, DigestCheck. Must not know: the fence, or the format of
-// commands. The caller has made sure that messages are of this term.
+// Formation, ProposalQueue, FollowerPacer, SnapshotSender, DigestCheck. Must not know: the fence,
+// or the format of commands. The caller has made sure that messages are of this term.
 // Sends: AppendEntries, Heartbeat, BodyPiece (peers' replicators); ReadIndexReply, ReadRefused
 //   (gateways); QuorumLost (election); and what its parts send.
 // Implements: Raft §5.3, §5.4.2, §6, §8; Diss. §4.2.2, §6.2, §6.4, §10.2.1.
@@ -18,6 +18,7 @@
 #include "actors/context.hpp"
 #include "actors/options.hpp"
 #include "actors/replicator/leader/cluster_clock.hpp"
+#include "actors/replicator/leader/follower_pacer.hpp"
 #include "actors/replicator/leader/formation.hpp"
 #include "actors/replicator/leader/heartbeat_rounds.hpp"
 #include "actors/replicator/leader/leadership_transfer.hpp"
@@ -142,7 +143,9 @@ private:
     void acknowledged(NodeId node, PeerProgress& progress, LogIndex index);
     void connection_changed(NodeId peer, bool connected);
     void heartbeat(NodeId peer, PeerProgress& progress, RequestId request = {});
-    void start_round(RequestId request = {});
+    void begin_round();
+    void start_round();
+    void pace_followers();
     void confirm_reads();
     void answer(const WaitingRead& read);
     // The greatest value that majorities reach, given this node's and, by `of`, each peer's.
@@ -173,10 +176,11 @@ private:
     SnapshotSender snapshots_;
     SlowFollowers slow_;
     ProposalQueue queue_;
+    FollowerPacer pacer_;
     LogIndex last_huge_;  // of the entries that this leader has appended
     RAFTBUS_STATE(voter_sets_, time_, ticks_, peers_, departing_, changes_, formation_, no_op_,
                   last_at_heartbeat_, rounds_, transfer_, digests_, snapshots_, slow_, queue_,
-                  last_huge_, voter_nearly_full_);
+                  last_huge_, voter_nearly_full_, pacer_);
 };
 
 template <class T, class Of>

@@ -19,6 +19,23 @@
 
 namespace raftbus {
 
+// The state with which FollowerPacer decides when a peer is sent entries and read rounds.
+struct PeerPace {
+    bool round_owed = false;       // The newest heartbeat round has not been sent to the peer.
+    bool lacked = false;           // Entries or a round were unsent when this burst ended.
+    bool prompt = false;           // The peer belongs to the quorum that is served at once.
+    bool deferred = false;         // The peer is sent nothing new in this burst.
+    Moment due;                    // The peer may be deferred until this moment.
+    Moment reads_until;            // Until this moment, the peer counts as serving reads.
+    std::uint64_t sent_bytes = 0;  // The leader had appended this much when nothing was unsent.
+    // The peer answers late if it has not acknowledged both within one delay of `awaited_since`.
+    LogIndex awaited_index;
+    Round awaited_round;
+    Moment awaited_since;
+    RAFTBUS_STATE(round_owed, lacked, prompt, deferred, due, reads_until, sent_bytes, awaited_index,
+                  awaited_round, awaited_since);
+};
+
 class PeerProgress {
 public:
     PeerProgress() = default;  // for a picture to fill
@@ -97,6 +114,7 @@ public:
     std::optional<StorageNumber> reading;  // the read of older batches that are for this peer
     LogIndex commit_told;                  // the commit index that this peer was sent
     LogIndex commit_wanted;                // a client's request at this peer waits for this commit
+    PeerPace pace;
 
 private:
     struct Probe {
@@ -120,7 +138,7 @@ private:
     RAFTBUS_STATE(connected, disk, priority, promised, state_damaged, overloaded, advanced, body,
                   huge_batch, reading, commit_told, commit_wanted, match_, next_, probing_, probe_,
                   in_flight_, heard_, round_acked_, round_watched_, sent_before_it_, room,
-                  snapshot_at);
+                  snapshot_at, pace);
 };
 
 }  // namespace raftbus
