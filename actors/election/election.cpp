@@ -55,6 +55,7 @@ void Election::on_timer(TimerId timer) {
 }
 
 void Election::on_election_timeout() {
+    succession_.reset();
     election_timeout_.start(draw_timeout());
     maybe_log_leaderless();
     if (is<Candidate>()) become_follower("the election did not reach a quorum");
@@ -109,11 +110,12 @@ void Election::on(const PreVote& request, const Envelope& envelope) {
 
 // Diss. §9.6 and §4.2.3: not while a leader is heard. Term and vote do not change here.
 void Election::handle_pre_vote(const HandlePreVote& task, const LogStatus& status) {
-    const bool granted = task.request.term > term() && !leader_is_heard(status) &&
-                         !status.forgetful &&
-                         task.request.last.at_least_as_up_to_date_as(status.last);
+    const bool up_to_date = task.request.last.at_least_as_up_to_date_as(status.last);
+    const bool granted =
+        task.request.term > term() && !leader_is_heard(status) && !status.forgetful && up_to_date;
     reply(task, granted);
     const NodeId rival = task.asked.from.node;
+    if (!up_to_date) skip_turn_of(rival);
     if (granted && is<PreCandidate>() && yields_to(self_, status.last, rival, task.request.last))
         become_follower("left the election to " + to_text(rival));
 }
@@ -479,7 +481,15 @@ void Election::on(const PeerLost& lost, const Envelope&) {
                     "the connection to leader " + to_text(lost.peer) + " broke");
     changes_.lost(LeaderLoss::disconnected);
     set_leader(NodeId());
+    succession_ = {term(), lost.peer, voters_};
     election_timeout_.start(turn_of(self_, voters_, lost.peer));
+}
+
+// A busy leader defers some followers, so a survivor with an older log often has the first turn.
+void Election::skip_turn_of(NodeId rival) {
+    if (!succession_ || succession_->term != term() || leader_ || !is<Follower>()) return;
+    if (std::erase(succession_->voters, rival) == 0) return;
+    election_timeout_.start(turn_of(self_, succession_->voters, succession_->lost));
 }
 
 // ---- reports

@@ -96,6 +96,14 @@ private:
         return std::holds_alternative<R>(role_);
     }
 
+    // The survivors of a leader whose connection broke campaign one after the other.
+    struct Succession {
+        Term term;
+        NodeId lost;
+        std::vector<NodeId> voters;  // without those that this node's log rules out
+        RAFTBUS_STATE(term, lost, voters);
+    };
+
     // ---- tasks: one at a time is fenced, carried out and saved
 
     struct Fencing {  // a Fence was sent
@@ -125,6 +133,7 @@ private:
     void decide_vote(const HandleRequestVote& task, const LogStatus& status);
     void step_down(const StepDown& task);
 
+    void skip_turn_of(NodeId rival);
     void on_election_timeout();
     void request_votes();
     void become_leader();
@@ -165,6 +174,7 @@ private:
     std::vector<NodeId> voters_;  // as last reported: a hint, votes are not counted by it
     bool needed_ = false;         // no longer a voter, but that may not be committed yet
     std::set<NodeId> connected_;
+    std::optional<Succession> succession_;  // It is set while this node waits for its turn.
     TaskQueue waiting_;
     std::variant<std::monostate, Fencing, Saving> under_way_;
     StorageNumber last_request_;
@@ -178,7 +188,7 @@ private:
     Timer stop_timeout_;
     RAFTBUS_STATE(hard_state_, saved_, role_, leader_, leader_told_, voters_, needed_, connected_,
                   waiting_, under_way_, last_request_, failures_, leaderless_, changes_, stopping_,
-                  election_timeout_, transfer_timeout_, stop_timeout_);
+                  election_timeout_, transfer_timeout_, stop_timeout_, succession_);
 };
 
 }  // namespace raftbus

@@ -5,6 +5,7 @@
 
 #include <set>
 
+#include "actors/election/election.hpp"
 #include "actors/replicator/replicator.hpp"
 #include "messages/crc32c.hpp"
 #include "storage/kv/commands/command_body.hpp"
@@ -229,6 +230,30 @@ TEST_F(BusyLeader, DefersNobodyDuringALeadershipTransfer) {
     answer(write());
     give(TransferLeadership{NodeId(3)}, election(3));
     EXPECT_EQ(collect(), Nodes{3});
+}
+
+// Node 1 has died, and node 2 has the first turn to campaign. Returns how long node 3 still waits
+// after it has answered the pre-vote of node 2, whose log ends at `rival_last`.
+Duration wait_after_pre_vote(EntryId rival_last) {
+    FakeContext context{election(3)};
+    const RaftOptions options = stage_options(3);
+    Election actor(context, options, HardState{kTerm, {}});
+    actor.start();
+    actor.receive(from(replicator(3)), LeaderHeard{kTerm, NodeId(1)});
+    actor.receive(from(bus(3)), PeerLost{NodeId(1)});
+    actor.receive(from(election(2)), PreVote{kTerm.next(), rival_last});
+    LogStatus status;
+    status.last = entry(5, 1);
+    status.configuration = configuration_of(options.members);
+    actor.receive(from(replicator(3)), Fenced{kTerm, status});
+    EXPECT_EQ(context.take<PreVoteReply>().size(), 1U);
+    EXPECT_EQ(context.timers.size(), 1U);
+    return context.timers.begin()->second - context.now();
+}
+
+TEST(Failover, SkipsTheTurnOfASurvivorWithAnOlderLog) {
+    EXPECT_EQ(wait_after_pre_vote(entry(4, 1)), 0ms);
+    EXPECT_GT(wait_after_pre_vote(entry(5, 1)), 0ms);
 }
 
 }  // namespace follower_pacer_test
