@@ -350,8 +350,8 @@ inline constexpr Row kRows[] = {
              "behind"},
     {.name = "follower-delay",
      .kind = Time{RAFTBUS_AT(raft.pacing.delay)},
-     .help = "how long a busy leader collects entries for followers that its quorum does not need, "
-             "up to a quarter of the heartbeat; 0 sends to all at once"},
+     .help = "how long a busy leader collects entries for followers that its quorum does not need; "
+             "0 sends to all at once; a time above a quarter of the heartbeat is reduced to that"},
     {.name = "storage-stall",
      .kind = Time{RAFTBUS_AT(raft.storage_stall)},
      .help =
