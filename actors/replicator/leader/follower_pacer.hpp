@@ -4,8 +4,8 @@
 // for one entry as for a hundred: wake-ups, a sync and a reply.
 //
 // Invariants: while any follower is deferred, the leader and the followers that it serves at once
-// are a quorum. No follower is deferred for longer than the delay, or while one of its clients
-// needs what it lacks. Pacing changes when messages are sent, never what is committed.
+// are a quorum. No follower is deferred for longer than the delay, or while it lacks a write that
+// it has forwarded. Pacing changes when messages are sent, never what is committed.
 //
 // Owns: PeerProgress::pace, except `round_owed`. Must not know: how anything is sent.
 #pragma once
