@@ -133,12 +133,13 @@ void MailboxHop(benchmark::State& state) {
     zmq::context_t context;
     std::uint64_t taken = 0;
     Mailbox mailbox(context, ActorName::storage, [&](const Delivery&) { ++taken; });
-    Outboxes outboxes(context, {ActorName::storage}, [near](ActorName) { return near; });
+    Mailboxes mailboxes{};
+    mailboxes[static_cast<std::size_t>(ActorName::storage)] = &mailbox;
+    Outboxes outboxes(mailboxes, [near](ActorName) { return near; });
     const Envelope envelope{.from = {NodeId(1), ActorName::replicator},
                             .to = {NodeId(1), ActorName::storage}};
     for (auto _ : state) {
         outboxes.send(ActorName::storage, encode(envelope, AskReport{1}));
-        near ? mailbox.expect() : mailbox.set_ready(true);
         mailbox.take(1);
     }
     if (taken == 0) state.SkipWithError("nothing came through");
