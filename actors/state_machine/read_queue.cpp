@@ -295,7 +295,7 @@ void ReadQueue::prefetch(std::span<const Query> queries) {
     std::size_t count = 0;
     for (const Query& query : queries.first(std::min(queries.size(), kReadAhead)))
         if (const auto* get = std::get_if<GetQuery>(&query)) keys[count++] = get->key.view();
-    state_.expect({keys.data(), count});
+    state_.expect_reads({keys.data(), count});
 }
 
 }  // namespace raftbus

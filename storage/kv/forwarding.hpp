@@ -32,7 +32,9 @@ public:
     std::uint64_t revision_of(std::string_view key, Work& work) override {
         return state_->revision_of(key, work);
     }
-    void expect(std::span<const std::string_view> keys) override { state_->expect(keys); }
+    void expect_reads(std::span<const std::string_view> keys) override {
+        state_->expect_reads(keys);
+    }
 
     bool apply_some(const Batch& batch, std::vector<CommandOutcome>* outcomes, Work&) override {
         state_->apply(batch, outcomes);

@@ -23,6 +23,38 @@ struct OwnedKey {
     std::string_view view() const { return bytes; }
 };
 
+inline std::size_t hash_of_key(std::string_view key) {
+    return absl::Hash<std::string_view>()(key);
+}
+
+// The hashes of a few keys that will be looked up next. The group passes through the layers of the
+// state from the top, and holds the keys that no layer has had so far.
+class ExpectedKeys {
+public:
+    static constexpr std::size_t kKeysMax = 16;  // A CPU awaits about this many loads at a time.
+
+    // Replaces the group with the first keys, and removes those from `keys`. Returns false if
+    // there were none.
+    bool take_from(std::span<const std::string_view>& keys) {
+        size_ = std::min(kKeysMax, keys.size());
+        std::ranges::transform(keys.first(size_), hashes_.begin(), hash_of_key);
+        keys = keys.subspan(size_);
+        return size_ > 0;
+    }
+    std::span<const std::size_t> hashes() const { return {hashes_.data(), size_}; }
+    template <class Found>
+    void remove_if(const Found& found) {
+        std::size_t kept = 0;
+        for (const std::size_t hash : hashes())
+            if (!found(hash)) hashes_[kept++] = hash;
+        size_ = kept;
+    }
+
+private:
+    std::array<std::size_t, kKeysMax> hashes_{};
+    std::size_t size_ = 0;
+};
+
 // `Pointer` is a plain one or one that owns the entry.
 template <class Pointer>
 class KeyHash {
@@ -35,7 +67,7 @@ public:
 
     // Null if there is none.
     Entry* find(std::string_view key) const {
-        const Wanted wanted{hash_of(key), key};
+        const Wanted wanted{hash_of_key(key), key};
         const Shard& shard = shards_[shard_of(wanted.hash)];
         const auto at = shard.find(wanted);
         return at == shard.end() ? nullptr : std::to_address(at->entry);
@@ -43,36 +75,33 @@ public:
     // If there is none, make() returns a pointer to a new one.
     template <class Make>
     Entry& find_or(std::string_view key, const Make& make) {
-        const Wanted wanted{hash_of(key), key};
+        const Wanted wanted{hash_of_key(key), key};
         const auto add = [&](const auto& construct) { construct(Place{wanted.hash, make()}); };
         return *shards_[shard_of(wanted.hash)].lazy_emplace(wanted, add)->entry;
     }
     void erase(std::string_view key) {
-        const Wanted wanted{hash_of(key), key};
+        const Wanted wanted{hash_of_key(key), key};
         shards_[shard_of(wanted.hash)].erase(wanted);
     }
 
     // These keys will be looked up next: prefetches what that takes, without waiting for it.
     void expect(std::span<const std::string_view> keys) const {
-        constexpr std::size_t kAtOnce = 16;
+        for (ExpectedKeys group; group.take_from(keys);) expect(group);
+    }
+    // Prefetches the entries of the group's keys, and removes the keys that have one.
+    void expect(ExpectedKeys& group) const {
         constexpr std::size_t kLine = 64;
         constexpr std::size_t kLines = 3;  // an entry, and what follows it
-        for (; !keys.empty(); keys = keys.subspan(std::min(kAtOnce, keys.size()))) {
-            std::array<Hash, kAtOnce> hashes;
-            const std::size_t count = std::min(kAtOnce, keys.size());
-            for (std::size_t i = 0; i < count; ++i) {
-                hashes[i].hash = hash_of(keys[i]);
-                shards_[shard_of(hashes[i].hash)].prefetch(hashes[i]);
-            }
-            for (std::size_t i = 0; i < count; ++i) {
-                const Shard& shard = shards_[shard_of(hashes[i].hash)];
-                const auto at = shard.find(hashes[i]);
-                if (at == shard.end()) continue;
-                const char* memory = reinterpret_cast<const char*>(std::to_address(at->entry));
-                for (std::size_t line = 0; line < kLines; ++line)
-                    __builtin_prefetch(memory + line * kLine, 1);
-            }
-        }
+        for (const std::size_t hash : group.hashes()) shards_[shard_of(hash)].prefetch(Hash{hash});
+        group.remove_if([this](std::size_t hash) {
+            const Shard& shard = shards_[shard_of(hash)];
+            const auto at = shard.find(Hash{hash});
+            if (at == shard.end()) return false;
+            const char* memory = reinterpret_cast<const char*>(std::to_address(at->entry));
+            for (std::size_t line = 0; line < kLines; ++line)
+                __builtin_prefetch(memory + line * kLine, 1);
+            return true;
+        });
     }
 
 private:
@@ -113,7 +142,6 @@ private:
         const std::size_t x = hash >> (SIZE_WIDTH - kBits);
         return x * (x + kOne) * kShards / (2 * kOne * kOne);
     }
-    static std::size_t hash_of(std::string_view key) { return absl::Hash<std::string_view>()(key); }
 
     std::array<Shard, kShards> shards_;
 };

@@ -344,6 +344,17 @@ std::optional<ScanAnswer> KvLayers::read(const ScanQuery& query, Work& work) {
     return values_.awaited() ? std::nullopt : std::exchange(fetched_scan_, std::nullopt);
 }
 
+// The layers are in the order of find_small().
+void KvLayers::expect_reads(std::span<const std::string_view> keys) {
+    for (ExpectedKeys group; group.take_from(keys);) {
+        values_.index().expect(group);
+        table_.expect(group);
+        if (frozen_) frozen_->table.expect(group);
+        records_.expect(group);
+        flushed_tables_.expect(group);
+    }
+}
+
 std::optional<KvFound> KvLayers::find_small(std::string_view key, Work& work) {
     if (const auto record = table_.record_of(key)) return found_at(*record);
     if (frozen_)

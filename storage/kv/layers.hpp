@@ -140,6 +140,7 @@ public:
         table_.expect(keys);
         values_.index().expect(keys);
     }
+    void expect_reads(std::span<const std::string_view> keys) override;
 
     std::uint64_t unflushed_bytes() const override;
     bool wants_flush() const override;

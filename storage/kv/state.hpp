@@ -75,7 +75,7 @@ public:
     // Returns the revision of the key's last write; 0 if the key is absent.
     virtual std::uint64_t revision_of(std::string_view key, Work& work) = 0;
     // Announces the keys that will be read next. This only makes the look-ups faster.
-    virtual void expect(std::span<const std::string_view> keys) = 0;
+    virtual void expect_reads(std::span<const std::string_view> keys) = 0;
 };
 
 // Applies committed batches.

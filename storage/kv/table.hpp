@@ -117,6 +117,7 @@ public:
     }
     // These keys will be looked up next: prefetches what that takes, without waiting for it.
     void expect(std::span<const std::string_view> keys) const;
+    void expect(ExpectedKeys& group) const { index_.expect(group); }
     // In the order of their names.
     using UseNote =
         std::function<void(std::string_view name, std::optional<std::string_view> content)>;

@@ -54,6 +54,9 @@ public:
     // Null if the key has no large value. Valid until the key is changed.
     const ValueRef* find(std::string_view key) const { return size_ == 0 ? nullptr : look_up(key); }
     // These keys will be looked up next: prefetches what that takes.
+    void expect(ExpectedKeys& group) const {
+        if (size_ > 0) entries_.expect(group);
+    }
     void expect(std::span<const std::string_view> keys) const {
         if (size_ > 0) entries_.expect(keys);
     }

@@ -82,6 +82,20 @@ TEST(KvTable, ExpectingKeysChangesNothing) {
     EXPECT_EQ(table.find(keys[30]), nullptr);
 }
 
+TEST(KvTable, LeavesTheExpectedKeysThatItLacksToTheLayersBeneath) {
+    KvTable table;
+    table.set("present", "v", 1);
+    table.erase("deleted");
+    const std::vector<std::string_view> keys{"present", "absent", "deleted"};
+    std::span<const std::string_view> rest(keys);
+    ExpectedKeys group;
+    ASSERT_TRUE(group.take_from(rest));
+    table.expect(group);
+    ASSERT_EQ(group.hashes().size(), 1U);
+    EXPECT_EQ(group.hashes()[0], hash_of_key("absent"));
+    EXPECT_FALSE(group.take_from(rest));
+}
+
 TEST(KvTable, OneThatIsMovedKeepsItsEntries) {
     KvTable table(100);
     table.set("key", "value", 3);

@@ -2,6 +2,8 @@
 #include "actors/state_machine/lookups/prefetcher.hpp"
 
 #include <algorithm>
+#include <span>
+#include <utility>
 
 #include "storage/kv/commands/execute.hpp"
 #include "storage/kv/lookups/batch_keys.hpp"
@@ -36,14 +38,29 @@ void Prefetcher::prepare(const std::deque<Batch>& queue) {
     while (count < queue.size() && bytes + bytes_in(pass) < kPreparedBytesMax &&
            looked_up_ < kPreparedKeysMax) {
         const Batch& batch = queue[count++];
-        each_key_looked_up(batch, state_.parts(),
-                           [&](std::string_view key) { look_up(key, batch, pass); });
+        look_up_keys_of(batch, pass);
         bytes += batch.bytes();
         prepared_ = batch.header.last();
     }
     look_up_expiring(queue, count, pass);
     keys_ = pass.collected();
     if (loading()) reader_.load(keys_);
+}
+
+// The keys are looked up in groups, so that their cache misses overlap.
+void Prefetcher::look_up_keys_of(const Batch& batch, const KeyLookups::Pass& pass) {
+    std::array<std::string_view, ExpectedKeys::kKeysMax> keys;
+    std::size_t count = 0;
+    const auto look_up_group = [&] {
+        const std::span group(keys.data(), std::exchange(count, 0));
+        state_.expect_reads(group);
+        for (const std::string_view key : group) look_up(key, batch, pass);
+    };
+    each_key_looked_up(batch, state_.parts(), [&](std::string_view key) {
+        keys[count] = group_[count].assign(key);
+        if (++count == keys.size()) look_up_group();
+    });
+    look_up_group();
 }
 
 // Asking for the expiry time is a look-up that copies no value.

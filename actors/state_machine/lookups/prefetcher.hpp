@@ -8,10 +8,13 @@
 // do.
 #pragma once
 
+#include <array>
 #include <deque>
 #include <memory>
+#include <string>
 
 #include "actors/state_machine/lookups/key_reader.hpp"
+#include "storage/kv/key_hash.hpp"
 #include "storage/kv/state.hpp"
 
 namespace raftbus {
@@ -42,6 +45,7 @@ public:
 
 private:
     bool loading() const { return keys_ && !keys_->done(); }
+    void look_up_keys_of(const Batch& batch, const KeyLookups::Pass& pass);
     void look_up(std::string_view key, const Batch& batch, const KeyLookups::Pass& pass);
     void look_up_expiring(const std::deque<Batch>& queue, std::size_t count,
                           const KeyLookups::Pass& pass);
@@ -53,6 +57,8 @@ private:
     LogIndex needed_at_;         // The first index of the first batch that needs a key from a job.
     std::size_t looked_up_ = 0;  // The number of look-ups in the latest preparation.
     EntryId flushed_;            // The state's last flush at the time of the preparation.
+    // Copies of the keys that are looked up together. The strings are kept to reuse their memory.
+    std::array<std::string, ExpectedKeys::kKeysMax> group_;
 };
 
 }  // namespace raftbus

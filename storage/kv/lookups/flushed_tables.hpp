@@ -37,6 +37,9 @@ public:
 
     // Returns nullopt if no table mentions the key, and null if the key was deleted.
     std::optional<const KvTable::Record*> find(std::string_view key) const;
+    void expect(ExpectedKeys& group) const {
+        for (const std::shared_ptr<const KvTable>& table : tables_) table->expect(group);
+    }
     std::uint64_t bytes() const { return bytes_; }
 
 private:

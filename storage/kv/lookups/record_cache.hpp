@@ -33,6 +33,9 @@ public:
     // Returns nullopt if the key is not cached. The view is valid until the key is written, or
     // until add(), resize() or clear() is called.
     std::optional<KvFound> find(std::string_view key);
+    void expect(ExpectedKeys& group) const {
+        if (entries_ > 0) index_.expect(group);
+    }
     // Caches the current record of a key that is not cached.
     void add(std::string_view key, const KvFound& record);
     // The owner reports every write. An update may exceed the capacity until the next resize().
