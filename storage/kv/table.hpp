@@ -160,4 +160,28 @@ private:
     std::int64_t more_keys_ = 0;
 };
 
+// Runs ahead of a loop over a table's entries and prefetches them, because the order of the keys
+// is random in memory. The map must not change meanwhile.
+class EntryPrefetcher {
+public:
+    explicit EntryPrefetcher(const KvTable::Map& entries)
+        : next_(entries.begin()), end_(entries.end()) {
+        constexpr int kEntriesAhead = 8;
+        for (int i = 0; i < kEntriesAhead; ++i) advance();
+    }
+
+    // Call it once for each entry. A key's first record follows its entry in the arena.
+    void advance() {
+        constexpr std::size_t kLineBytes = 64, kLines = 3;
+        if (next_ == end_) return;
+        const char* const memory = reinterpret_cast<const char*>(next_->second);
+        for (std::size_t line = 0; line < kLines; ++line)
+            __builtin_prefetch(memory + line * kLineBytes);
+        ++next_;
+    }
+
+private:
+    KvTable::Map::const_iterator next_, end_;
+};
+
 }  // namespace raftbus

@@ -461,8 +461,10 @@ private:
         rocksdb::Status status;
         ErasedKeyWriter erased(*db_, table.erased_ranges(), writer);
         std::string key, value;
+        EntryPrefetcher prefetcher(table.entries());
         for (const auto& [user_key, entry] : table.entries()) {
             if (!status.ok()) return status;
+            prefetcher.advance();
             const KvTable::Record* record = entry->record;
             key.assign(1, kUserPrefix).append(user_key.view());
             if (status = erased.write_before(key); !status.ok()) return status;
