@@ -40,7 +40,8 @@ enum GatewayTimer : TimerId {
     kConfirm,
     kRenewals,
     kCatchUp,
-    kRepeatCampaign
+    kRepeatCampaign,
+    kBatchDelay
 };
 
 // Requests that are answered at their deadlines in one turn, which then takes some milliseconds.
@@ -89,7 +90,8 @@ Gateway::Gateway(Context& context, const GatewayOptions& options)
       in_flight_({options.requests_max, options.requests_per_client_max, options.bytes_max}),
       replies_(context, in_flight_,
                {options.unread_bytes_max, options.unread_bytes_per_client_max}),
-      writes_(context, options_, in_flight_, replies_, {kRetryWrites, kMoreAnswers, kPieces}),
+      writes_(context, options_, in_flight_, replies_,
+              {kRetryWrites, kMoreAnswers, kPieces, kBatchDelay}),
       reads_(context, in_flight_, replies_, kRetryReads),
       renewals_(context,
                 {in_flight_, replies_, writes_, reads_, std::bind_front(&Gateway::author, this)},

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "actors/gateway/requests/batch_delay.hpp"
 #include "actors/gateway/requests/streams.hpp"
 #include "actors/options.hpp"
 #include "messages/auth/key_files.hpp"
@@ -59,6 +60,7 @@ struct GatewayOptions {
     Duration watch_leaderless_max = 20s;
     StreamLimits streams;  // for clients that watch
     PieceOptions pieces;
+    BatchDelayOptions batching;
     Duration timeout_default = 5s;
     Duration timeout_max = 10min;
     // The state's options, for STATUS.

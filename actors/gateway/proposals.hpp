@@ -37,6 +37,16 @@ public:
     // Returns the batch, for expired() and proposed().
     BatchNumber add(RequestKey key, const Command& command);
 
+    struct Growing {
+        std::size_t commands, bytes;
+        RequestId request;  // Traces follow this request; zero if they follow none.
+    };
+    // Describes the batch that propose() would take, if that batch is still being gathered.
+    std::optional<Growing> next_if_growing() const {
+        if (!waiting_.empty() || gathering_.commands.empty()) return std::nullopt;
+        return Growing{gathering_.commands.size(), gathering_body_.size(), gathering_.request};
+    }
+
     struct Outgoing {
         Propose message;
         RequestId request;  // the one in it that traces follow

@@ -47,6 +47,8 @@ GatewayWrites::GatewayWrites(Context& context, const GatewayOptions& options, In
       replies_(replies),
       proposals_(in_flight, options.batch_bytes_max,
                  ProposalNumber(context.random(kProposalsFrom))),
+      delay_(options.batching),
+      delay_end_(context, timers.delay),
       announcement_(options.machine_version),
       hold_for_(kHoldMin),
       retry_(context, timers.retry),
@@ -99,12 +101,25 @@ void GatewayWrites::send_waiting() {
     // known yet.
     if (!leader_.leader || leader_.term < applied_term_ || retry_.running()) return;
     announce_if_due();
-    while (proposals_.outstanding_count() < kProposalsOutstandingMax) {
+    while (proposals_.outstanding_count() < kProposalsOutstandingMax && !delay_batch()) {
+        const bool timing = proposals_.outstanding(delay_.timed());
         auto outgoing = proposals_.propose(leader_.term, leader_.leader);
         if (!outgoing) break;
+        delay_.proposed(outgoing->message.proposal, !timing, context_.now());
         send(std::move(*outgoing));
     }
     send_huge();
+}
+
+// Returns true if the next batch has to wait. A timer then ensures a turn when the delay ends.
+bool GatewayWrites::delay_batch() {
+    const std::optional<Proposals::Growing> next = proposals_.next_if_growing();
+    if (!next || proposals_.outstanding_count() == 0) return false;
+    const Duration wait = delay_.wait_for(next->commands, next->bytes, context_.now());
+    if (wait == Duration::zero()) return false;
+    if (!delay_end_.running()) delay_end_.start(wait);
+    if (next->request != delayed_.request) delayed_ = context_.cause_for(next->request);
+    return true;
 }
 
 void GatewayWrites::send(Proposals::Outgoing outgoing) {
@@ -112,8 +127,9 @@ void GatewayWrites::send(Proposals::Outgoing outgoing) {
     if (outgoing.message.body.size() >= pieces_.huge_bytes && version_ >= kKnowsPieces &&
         leader_.leader != context_.self().node)
         return huge_.push_back(std::move(outgoing));
+    const bool was_delayed = outgoing.request && outgoing.request == delayed_.request;
     context_.send({leader_.leader, ActorName::replicator}, std::move(outgoing.message),
-                  context_.cause_for(outgoing.request));
+                  was_delayed ? std::exchange(delayed_, {}) : context_.cause_for(outgoing.request));
 }
 
 // One body at a time; its proposal follows without it.
@@ -155,6 +171,7 @@ void GatewayWrites::repeat() {
 
 void GatewayWrites::on_leader_changed(const LeaderChanged& leader) {
     if (leader.term != leader_.term) pacer_.settled({});
+    delay_.reset();
     leader_ = leader;
     hold_for_ = kHoldMin;
     retry_.stop();
@@ -183,8 +200,10 @@ void GatewayWrites::hold() {
 
 void GatewayWrites::on_outcomes(const OutcomesReady& ready) {
     applied_term_ = std::max(applied_term_, ready.term);
-    if (!pacer_.idle())
-        for (const BatchOutcome& batch : ready.batches) pacer_.settled(batch.proposal);
+    for (const BatchOutcome& batch : ready.batches) {
+        delay_.applied(batch.proposal, context_.now());
+        pacer_.settled(batch.proposal);
+    }
     if (ready.skipped)
         for (const RequestKey key : proposals_.lose(ready.term))
             replies_.give(key, write_failures::outcome_skipped());
@@ -276,6 +295,7 @@ void GatewayWrites::give_answer(RequestKey key, const Transacted& transacted) {
 void GatewayWrites::on_timer(TimerId id) {
     retry_.fired(id);
     body_again_.fired(id);
+    delay_end_.fired(id);
     if (more_.fired(id)) give_late();
 }
 

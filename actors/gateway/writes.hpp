@@ -25,7 +25,7 @@ namespace raftbus {
 class GatewayWrites {
 public:
     struct Timers {
-        TimerId retry, more, pieces;
+        TimerId retry, more, pieces, delay;
     };
     GatewayWrites(Context& context, const GatewayOptions& options, InFlight& in_flight,
                   Replies& replies, Timers timers);
@@ -60,6 +60,7 @@ private:
     void propose(RequestKey key, const Command& command, std::uint64_t expensive_steps);
     void release_paced();
     void announce_if_due();
+    bool delay_batch();
     void send(Proposals::Outgoing outgoing);
     void send_huge();
     void repeat();
@@ -93,6 +94,11 @@ private:
     std::function<void(RequestKey, const Renewed&)> renewed_;
     Proposals proposals_;
     WritePacer pacer_;
+    BatchDelay delay_;
+    Timer delay_end_;  // It causes the turn in which a delayed batch is proposed.
+    // The arrival of the delayed request that traces follow. As the cause of the proposal, it makes
+    // a trace show the delay instead of the unrelated message that ended it.
+    Cause delayed_;
     Announcement announcement_;
     LeaderChanged leader_;
     Term applied_term_;        // of the last entry that this node has applied
@@ -108,9 +114,9 @@ private:
     std::deque<Proposals::Outgoing> huge_;  // for another node, whose bodies go first
     std::optional<BodyTransfer> body_;      // of the first of them
     Timer body_again_;                      // brings turns, in which lost pieces are repeated
-    RAFTBUS_STATE(proposals_, pacer_, announcement_, leader_, applied_term_, incarnation_,
-                  hold_for_, retry_, late_, deleting_, given_, more_, version_, huge_, body_,
-                  body_again_);
+    RAFTBUS_STATE(proposals_, pacer_, delay_, delay_end_, delayed_, announcement_, leader_,
+                  applied_term_, incarnation_, hold_for_, retry_, late_, deleting_, given_, more_,
+                  version_, huge_, body_, body_again_);
 };
 
 }  // namespace raftbus

@@ -294,6 +294,10 @@ inline constexpr Row kRows[] = {
     {.name = "batch-bytes-max",
      .kind = Size{RAFTBUS_AT(gateway.batch_bytes_max), 1, 15 << 20},
      .help = "maximum size of a batch of commands"},
+    {.name = "batch-delay",
+     .kind = Time{RAFTBUS_AT(gateway.batching.delay), 1ms, 1s},
+     .help = "how long a small batch may wait for the previous one while the cluster is congested; "
+             "0 proposes every batch at once"},
     {.name = "scan-items-max",
      .kind = Count{RAFTBUS_AT(gateway.scan_items_max), 1},
      .help = "maximum number of items in a SCAN reply"},

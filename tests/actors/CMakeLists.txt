@@ -1,6 +1,7 @@
 raftbus_test(actors_test
     SOURCES
         backup_test.cpp
+        batch_delay_test.cpp
         deadlines_test.cpp
         digest_test.cpp
         gateway_keys_test.cpp

@@ -21,16 +21,20 @@ class TracedContext : public FakeContext {
 public:
     using FakeContext::FakeContext;
     bool traced() const override { return true; }
+    Cause cause() const override { return {handling, {}}; }
     void mark(RequestId request, std::string_view text, std::string_view) override {
         marks.emplace_back(request, text);
     }
 
     std::vector<std::pair<RequestId, std::string>> marks;
     std::vector<RequestId> served;  // one for each message sent
+    MessageId handling;             // A test sets the message that the gateway is handling.
+    MessageId cause_of_proposal;    // The cause of the latest Propose.
 
 protected:
     void post(Address to, AnyMessage&& message, const Cause& cause) override {
         served.push_back(cause.request);
+        if (message.get_if<Propose>()) cause_of_proposal = cause.message;
         FakeContext::post(to, std::move(message), cause);
     }
 };
