@@ -6,6 +6,7 @@ Owns: which test runs which block, the reasons not to run one, and what a page t
 
 import contextlib
 import functools
+import json
 import re
 import shutil
 import signal
@@ -13,7 +14,7 @@ import subprocess
 import unittest
 
 from cluster import NEWEST, PROGRAM, ROOT, Cluster, eventually
-from pages import LOCAL_CLUSTER, VARYING, blocks_of, pages
+from pages import LOCAL_CLUSTER, REVISIONS, VARYING, blocks_of, pages
 from reader import Reader, file_of
 from secure import SecureCluster
 
@@ -37,7 +38,7 @@ NOT_RUN = {
     "needs root": ("sh", r"\bsudo |^docker |cmake --install"),
     "needs other machines": ("sh", r"^(scp|ssh) "),
     "needs another store": ("sh", r"^etcd(ctl|utl) "),
-    "takes minutes": ("sh", r"tests/run\.sh|bench/compare\.sh|build/dev/"),
+    "takes minutes": ("sh", r"cluster\.sh up|tests/run\.sh|bench/compare\.sh|build/dev/"),
     "a diagram": ("text", "─|--"),
     "a line of the log": ("text", r"\A.*\n\Z"),
     "for another program": ("yaml", "scrape_configs"),
@@ -219,6 +220,14 @@ class Traces(Scene):
         return request
 
 
+class Backups(Scene):
+    def before(self, command):
+        if command.startswith("raftbus history "):
+            self.reader.varying = re.compile(rf"^\d+(?= +(set|delete) )|{REVISIONS.pattern}")
+            newest = json.loads(self.reader.succeed(f"{command} -o json")[0])[0]
+            self.instead["undo 12"] = f"undo {newest['revision']}"
+
+
 class MovingIn(Scene):
     def before(self, command):
         if " dump.rdb " in command:
@@ -234,6 +243,7 @@ class MovingIn(Scene):
 SCENES = {
     "docs/start/migrate/import.md": MovingIn,
 
+    "docs/operations/backup.md": Backups,
     "docs/operations/security.md": Security,
     "docs/operations/replay.md": Replay,
     "docs/operations/tracing.md": Traces,
