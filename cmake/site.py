@@ -40,7 +40,9 @@ def nest_in_steps(markdown: str) -> str:
             parts[i] = re.sub(r"(?<=\n\n) {2,3}(?=\S)|(?<=\A\n) {2,3}(?=\S)", " " * 4, part)
         elif part.startswith(" "):
             code = textwrap.dedent("".join(part.splitlines(keepends=True)[1:-1]))
-            parts[i] = "\n" + textwrap.indent(code, " " * 8) + "\n"
+            # Without text between them, a command and its output would become one block.
+            label = "" if parts[i - 1] else "    Output:\n"
+            parts[i] = label + "\n" + textwrap.indent(code, " " * 8) + "\n"
     return "".join(parts)
 
 

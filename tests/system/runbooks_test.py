@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: MPL-2.0
-"""Types the procedures of docs/operations word for word, against the secured cluster of deploy.md.
+"""Types the procedures of docs/operations word for word, against the secured cluster of deploy.md, or
+against members of `raftbus etcd`.
 
 Owns: the failure that precedes each procedure, and the result that must follow it.
 Must not know: how hosts are mapped to loopback (hosts.py).
 """
 
 import json
+import re
 import shlex
 import shutil
 import signal
@@ -15,8 +17,9 @@ from collections.abc import Callable
 
 import hosts
 from cluster import PATIENCE, PROGRAM, ROOT, Cluster, eventually, free_ports
+from etcd_members import Member, WithMembers, cluster_of
 from namespaces import WORKSTATION, Network
-from pages import Block, blocks_of
+from pages import Block, blocks_of, missing
 from reader import Reader
 
 PAGES = ["deploy.md", "membership.md", "recovery.md", "credentials.md", "backup.md"]
@@ -25,7 +28,7 @@ UNAUTHORIZED = 6  # exit code
 SHELL_SETUP = f"""set -o pipefail
 trap 'failed+=("$BASH_COMMAND")' ERR
 sleep() {{ ((SECONDS < {PATIENCE})) || exit; command sleep 0.1; }}"""
-Scene = Callable[["Runbooks"], None]
+Scene = Callable[..., None]
 tested: set[str] = set()
 
 
@@ -47,6 +50,12 @@ PROCEDURES = read_procedures()
 def covers(*headings: str) -> Callable[[Scene], Scene]:
     tested.update(headings)
     return lambda scene: scene
+
+
+def type_block(shell: Reader, text: str) -> tuple[int | None, list[str]]:
+    """Returns the exit code, which is 0 only if every command has succeeded, and the output."""
+    return shell.enter(f'failed=() SECONDS=0\n{text}'
+                       '((${#failed[@]} == 0)) || ! printf "failed: %s\\n" "${failed[@]}"')
 
 
 class Coverage(unittest.TestCase):
@@ -71,12 +80,10 @@ class Deployment(unittest.TestCase):
         self.follow("Set up three hosts")
 
     def follow(self, heading: str, steps: slice = slice(None)) -> None:
-        """Every command of these steps must succeed."""
+        """Every command of these steps must succeed, and print what the page shows."""
         for block in PROCEDURES[heading][steps]:
-            code, printed = self.shell.enter(
-                f'failed=() SECONDS=0\n{block.text}'
-                '((${#failed[@]} == 0)) || ! printf "failed: %s\\n" "${failed[@]}"')
-            if code != 0:
+            code, printed = type_block(self.shell, block.text)
+            if code != 0 or missing(block.output.splitlines(), "\n".join(printed)):
                 self.fail("\n".join([f"{block}:", *printed, self.log_tails()]))
 
     def log_tails(self) -> str:
@@ -244,6 +251,74 @@ class Runbooks(Deployment):
         self.assertEqual(self.output("raftbus scan shop/ --keys-only"), "shop/greeting")
         self.assertGreater(self.write("shop/new"), last + 2**39)
         self.assert_serves(1, 2, 3)
+
+
+class EtcdRunbooks(WithMembers):
+    """The members m1 to m3 of `raftbus etcd` stand for those on the hosts db1 to db3."""
+
+    REPLACE = "Replace a member of `raftbus etcd`"
+    RECOVER = "Recover `raftbus etcd` from quorum loss"
+
+    def deploy(self, size: int) -> list[Member]:
+        self.members = self.start(*(self.member("--bcrypt-cost", "4") for _ in range(size)))
+        first = self.members[0]
+        eventually(lambda: all("name" in one for one in first.members().values()), "all members have started")
+        place = Cluster(size=0)
+        self.addCleanup(place.close)
+        self.shell = self.enterContext(Reader(place))
+        self.shell.succeed(f"export ETCDCTL_ENDPOINTS={first.url} ETCDCTL_COMMAND_TIMEOUT={PATIENCE}s "
+                           f"ETCDCTL_DIAL_TIMEOUT={PATIENCE}s\nDATA={first.data}\n{SHELL_SETUP}")
+        return self.members
+
+    def on_loopback(self, text: str) -> str:
+        for n, member in enumerate(self.members, 1):
+            text = text.replace(f"http://db{n}:2379", member.url).replace(f"http://db{n}:2380", member.peer_url)
+        return text
+
+    def follow(self, heading: str, steps: slice = slice(None), compare: bool = True) -> str:
+        """Returns the output of the last step."""
+        for block in PROCEDURES[heading][steps]:
+            code, lines = type_block(self.shell, self.on_loopback(block.text))
+            printed, shown = "\n".join(lines), self.on_loopback(block.output).splitlines()
+            self.assertEqual((code, missing(shown, printed) if compare else []), (0, []), f"{block}: {printed}")
+        return printed
+
+    def lose(self, member: Member) -> None:
+        member.kill()
+        shutil.rmtree(member.data)
+
+    def join(self, member: Member, added: str) -> None:
+        """Starts the member as the output of `etcdctl member add` describes it."""
+        member.start(re.search('ETCD_INITIAL_CLUSTER="(.*)"', added)[1], ["--initial-cluster-state", "existing"])
+        self.assertEqual(member.wait().value("greeting"), "hello")
+        eventually(lambda: "name" in self.members[0].members()[member.peer_url], "the new member has started")
+        self.follow(self.REPLACE, slice(3, 4))
+
+    @covers(REPLACE, RECOVER)
+    def test_the_loss_of_one_member_and_then_of_two(self) -> None:
+        first, second, third = self.deploy(3)
+        first.ctl("put", "greeting", "hello")
+        self.lose(second)
+        first.wait()
+        self.join(second, self.follow(self.REPLACE, slice(3)))
+
+        self.lose(second)
+        self.lose(third)
+        first.stop()
+        self.follow(self.RECOVER, slice(1))
+        first.start(cluster_of(*self.members), ["--force-new-cluster"])
+        first.wait()
+        self.follow(self.RECOVER, slice(1, 2))
+        self.join(second, self.follow(self.REPLACE, slice(2, 3), compare=False))
+
+    @covers("Manage passwords")
+    def test_passwords(self) -> None:
+        [member] = self.deploy(1)
+        self.shell.succeed("ROOT_PASSWORD=top SHOP_PASSWORD=till")
+        self.follow("Manage passwords")
+        self.assertEqual(member.value("shop/greeting", "--user", "root:top"), "hello")
+        self.assertIn("user name is empty", member.ctl("get", "shop/greeting", fails=True))
+        self.assertIn("permission denied", member.ctl("put", "bank", "1", "--user", "shop:till", fails=True))
 
 
 if __name__ == "__main__":
