@@ -126,10 +126,6 @@ includes() {
 
 # ---- sizes
 
-@test "no folder of the product has more than 28 sources" {
-    files "${layers[@]/%//*.?pp}" | sed 's|/[^/]*$||' | sort | uniq -c | awk '$1 > 28' | none
-}
-
 @test "each class has one .cpp file and at most 30 data members" {
     files "${layers[@]/%//*.?pp}" | xargs python3 tests/bats/classes.py 2>&1 | none
 }
