@@ -12,7 +12,7 @@ namespace {
 Value::Map machine_request(const char* op, const Options& options) {
     const std::vector<std::string>& words = options.words;
     const std::string bytes =
-        words.size() == 1 ? value_from(words[0]) : fmt::to_string(fmt::join(words, " "));
+        words.size() == 1 ? value_from(options, words[0]) : fmt::to_string(fmt::join(words, " "));
     return {{"op", op}, {"value", Blob{bytes}}};
 }
 

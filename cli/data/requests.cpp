@@ -22,6 +22,7 @@ const OptionSpec kStart{
 const OptionSpec kEnd{.name = "end", .value = "KEY", .help = "end of the key range (exclusive)"};
 const OptionSpec kNoRetry{.name = "no-retry",
                           .help = "send the request once, without a session, and do not retry"};
+const OptionSpec kLiteral{.name = "literal", .help = "treat - and a leading @ in a value as text"};
 
 void add_view(Value::Map& request, const Options& options) {
     if (const Setting* level = options.find("consistency"))
@@ -34,7 +35,8 @@ Value write(Session& session, Value::Map request) {
     return session.client->ask(std::move(request), effect);
 }
 
-std::string value_from(const std::string& word) {
+std::string value_from(const Options& options, const std::string& word) {
+    if (options.on("literal")) return word;
     if (word == "-") return read_all(std::cin, kMessageBytesMax);
     if (!word.starts_with('@')) return word;
     if (word.starts_with("@@")) return word.substr(1);

@@ -6,14 +6,15 @@
 
 namespace raftbus::cli {
 
-extern const OptionSpec kConsistency, kAt, kStart, kEnd, kNoRetry;
+extern const OptionSpec kConsistency, kAt, kStart, kEnd, kNoRetry, kLiteral;
 
 // Adds what --consistency and --at say.
 void add_view(Value::Map& request, const Options& options);
 // Sends a write, and retries it unless --no-retry is given. Throws Failure unless it succeeds.
 Value write(Session& session, Value::Map request);
-// "-" reads stdin, "@file" reads a file, and "@@text" is the value "@text".
-std::string value_from(const std::string& word);
+// "-" reads stdin, "@file" reads a file, and "@@text" is the value "@text", unless --literal is
+// given.
+std::string value_from(const Options& options, const std::string& word);
 
 // In milliseconds, rounded up; a plain number is seconds. Throws Failure.
 std::uint64_t ttl_from(const Setting& setting);

@@ -30,7 +30,7 @@ void add_conditions(Value::Map& request, const Options& options) {
     if (revision) request.emplace_back("if_revision", *revision);
     if (options.on("if-absent")) request.emplace_back("if_revision", std::uint64_t(0));
     if (const Setting* value = options.find("if-value")) {
-        request.emplace_back("if_value", Blob{value_from(value->value)});
+        request.emplace_back("if_value", Blob{value_from(options, value->value)});
     }
 }
 
@@ -62,7 +62,7 @@ Exit run_set(Session& session) {
         throw Failure(Exit::refused, "--keep-ttl cannot be used with --ttl, --lease or --sequence",
                       "--keep-ttl keeps the time to live or lease that an existing key has");
     Value::Map request = write_request("SET", options);
-    request.emplace_back("value", Blob{value_from(options.words[1])});
+    request.emplace_back("value", Blob{value_from(options, options.words[1])});
     if (const Setting* ttl = options.find("ttl")) request.emplace_back("ttl_ms", ttl_from(*ttl));
     if (const auto lease = options.number("lease")) request.emplace_back("lease", *lease);
     if (options.on("sequence")) request.emplace_back("sequence", true);
@@ -138,7 +138,7 @@ Exit run_increment(Session& session) {
 
 Exit run_append(Session& session) {
     Value::Map request = write_request("APPEND", session.options);
-    request.emplace_back("value", Blob{value_from(session.options.words[1])});
+    request.emplace_back("value", Blob{value_from(session.options, session.options.words[1])});
     const Value reply = write(session, std::move(request));
     print_written(session, reply, fmt::format(" size {}", reply["size"].number()));
     return Exit::done;
@@ -177,6 +177,7 @@ Verb set_verb() {
                     {.name = "sequence",
                      .help = "append the 16-digit revision to KEY, and print the resulting key"},
                     kPrevious,
+                    kLiteral,
                     kNoRetry},
         .examples = {{{"raftbus set colour red", "write one key"},
                       {"raftbus set lock me --if-absent --ttl 10s",
@@ -248,7 +249,7 @@ Verb append_verb() {
             .details =
                 "VALUE is interpreted as in raftbus set: - reads stdin and @FILE reads a file. A "
                 "missing key counts as empty. The key keeps its time to live or lease.",
-            .options = {kIfRevision, kIfValue, kNoRetry},
+            .options = {kIfRevision, kIfValue, kLiteral, kNoRetry},
             .examples = {{{"raftbus append guests ,ada", "append to a list"},
                           {"date | raftbus append visits -", "append a line from stdin"},
                           {"raftbus append notes @more.txt --if-revision 1043",

@@ -6,10 +6,10 @@
 
 #include <csignal>
 #include <filesystem>
-#include <iostream>
 
 #include "cli/runner.hpp"
 #include "cli/shell/line_editor.hpp"
+#include "cli/shell/shell.hpp"
 #include "cli/shell/words.hpp"
 #include "observe/page/client_page.hpp"
 #include "os/thread.hpp"
@@ -17,6 +17,7 @@
 #include "toolkit/child.hpp"
 #include "toolkit/files.hpp"
 #include "toolkit/interrupt.hpp"
+#include "toolkit/terminal/input.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -143,15 +144,19 @@ std::optional<Exit> run_demo_line(Session& session, const std::string& line, pag
 // From a pipe, the exit code is that of the first line that failed.
 Exit run_demo_prompt(Session& session, page::Faults& faults, const page::ClientPage& page) {
     std::optional<LineEditor> editor;
+    std::optional<ScriptInput> script;
     if (session.runner.terminal().in)
-        editor.emplace("",
-                       [](const std::string&, std::size_t&) { return std::vector<std::string>(); });
+        editor.emplace("");
+    else
+        script.emplace();
     Exit exit = Exit::done;
     while (interrupt_pending() == 0 || (editor && interrupt_pending() == SIGINT)) {
         clear_interrupt();
         session.output.out.flush();
-        std::optional<std::string> line = editor ? editor->read("demo> ") : "";
-        if (!line || (!editor && !std::getline(std::cin, *line))) break;
+        const LineInput input = editor ? editor->read("demo> ") : lines_of(*script)("");
+        if (std::holds_alternative<EndOfInput>(input)) break;
+        const std::string* line = std::get_if<std::string>(&input);
+        if (line == nullptr) continue;
         const std::optional<Exit> ended = run_demo_line(session, *line, faults, page);
         if (!ended) break;
         if (!editor && exit == Exit::done) exit = *ended;

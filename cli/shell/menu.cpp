@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <variant>
 
 #include "cli/shell/words.hpp"
 #include "toolkit/display.hpp"
@@ -27,7 +28,7 @@ struct MenuItem {
 const std::vector<MenuItem>& menu_items() {
     static const std::vector<MenuItem> items = {
         {"1", "start an election", {"elect", "--new-term"}},
-        {"2", "propose a value (SET)", {"set", "--"}, MenuInput::key_and_value},
+        {"2", "propose a value (SET)", {"set", "--literal", "--"}, MenuInput::key_and_value},
         {"3", "heartbeat", {"heartbeat"}},
         {"4", "print the log", {"log", "--limit", "20"}},
         {"5", "exit the menu", {}},
@@ -35,6 +36,16 @@ const std::vector<MenuItem>& menu_items() {
         {"7", "commit an empty entry (NO-OP)", {"no-op"}},
     };
     return items;
+}
+
+// Returns the completed line that answers the prompt for `subject`.
+Result<std::string> answer_to(Shell& shell, std::string_view subject) {
+    LineInput input = shell.ask(fmt::format("{}> ", subject));
+    if (std::holds_alternative<InterruptedInput>(input))
+        return Error{"cancelled; nothing was stored"};
+    if (std::holds_alternative<EndOfInput>(input))
+        return Error{fmt::format("the input ended before the {}, so nothing was stored", subject)};
+    return std::get<std::string>(std::move(input));
 }
 
 // Returns the item's arguments from `given`, and asks for those that it lacks.
@@ -45,27 +56,41 @@ Result<MenuWords> menu_arguments(Shell& shell, const MenuItem& item, std::string
                                  in_quotes(excerpt_of(given)))};
     }
     const bool with_value = item.input == MenuInput::key_and_value;
-    if (given.empty())
-        given = shell.next_line(with_value ? "key and value> " : "key> ").value_or("");
+    if (given.empty()) {
+        const Result<std::string> answer = answer_to(shell, with_value ? "key and value" : "key");
+        if (!answer) return answer.error();
+        given = *answer;
+    }
     if (given.find('\r') != std::string::npos)
         return Error{"the line contains a CR; end lines with LF or CRLF"};
     Result<MenuWords> words = split_words(given, with_value ? 2 : 1);
     if (!words) return words;
     if (words->empty()) return Error{fmt::format("choice {} needs a key", item.number)};
     if (!with_value || words->size() == 2) return words;
-    const auto value = shell.next_line("value> ");
-    if (!value) return Error{"the input ended before the value, so nothing was stored"};
+    const Result<std::string> value = answer_to(shell, "value");
+    if (!value) return value.error();
     words->push_back(*value);
     return words;
 }
 
-enum class AfterChoice { stay, leave_menu, leave_shell };
+void print_choices(const Shell& shell) {
+    std::ostream& out = shell.output().out;
+    for (const MenuItem& item : menu_items())
+        out << fmt::format("  {}  {}\n", item.number, item.label);
+    if (shell.interactive()) out << "Press Enter to see these choices again.\n";
+    out.flush();
+}
 
-AfterChoice take_choice(Shell& shell, std::string_view line) {
-    line = trim_blanks(line);
-    if (line.empty() || line.starts_with('#')) return AfterChoice::stay;
+enum class AfterChoice { stay, show_choices, leave_menu, leave_shell };
+
+AfterChoice take_choice(Shell& shell, std::string_view whole_line) {
+    const std::string_view line = trim_blanks(whole_line);
+    if (line.empty()) return AfterChoice::show_choices;
+    if (line.starts_with('#')) return AfterChoice::stay;
     const std::string_view typed = line.substr(0, line.find_first_of(" \t"));
-    const std::string rest(trim_blanks(line.substr(typed.size())));
+    std::string rest(trim_blanks(line.substr(typed.size())));
+    // trim_blanks() also removes Unicode spaces, but at the end of a value these are data.
+    if (!rest.empty()) rest.append(line.end(), whole_line.end());
     const Result<MenuWords> unquoted = split_words(typed);
     const std::string choice =
         to_lower_case(unquoted && !unquoted->empty() ? unquoted->front() : "");
@@ -77,7 +102,7 @@ AfterChoice take_choice(Shell& shell, std::string_view line) {
     if (item == menu_items().end()) {
         shell.refuse_line(fmt::format("{} is not a choice; type a number from 1 to {}, or exit",
                                       in_quotes(excerpt_of(typed)), menu_items().size()));
-        return AfterChoice::stay;
+        return AfterChoice::show_choices;
     }
     const Result<MenuWords> arguments = menu_arguments(shell, *item, rest);
     if (!arguments) {
@@ -93,14 +118,15 @@ AfterChoice take_choice(Shell& shell, std::string_view line) {
 
 }  // namespace
 
+// On a terminal, the choices are not repeated after a command, so that its output stays visible.
 bool run_menu(Shell& shell) {
-    AfterChoice after = AfterChoice::stay;
-    while (after == AfterChoice::stay) {
-        for (const MenuItem& item : menu_items())
-            shell.output().out << fmt::format("  {}  {}\n", item.number, item.label);
-        shell.output().out.flush();
-        const auto line = shell.next_line("choice> ");
-        after = line ? take_choice(shell, *line) : AfterChoice::leave_shell;
+    AfterChoice after = AfterChoice::show_choices;
+    while (after == AfterChoice::stay || after == AfterChoice::show_choices) {
+        if (after == AfterChoice::show_choices || !shell.interactive()) print_choices(shell);
+        const LineInput input = shell.ask("choice> ");
+        if (std::holds_alternative<EndOfInput>(input)) return false;
+        const std::string* line = std::get_if<std::string>(&input);
+        after = line != nullptr ? take_choice(shell, *line) : AfterChoice::stay;
     }
     return after == AfterChoice::leave_menu;
 }

@@ -3,7 +3,8 @@
 
 #include <fmt/format.h>
 
-#include <iostream>
+#include <csignal>
+#include <optional>
 
 #include "cli/runner.hpp"
 #include "cli/shell/completion.hpp"
@@ -13,6 +14,7 @@
 #include "toolkit/display.hpp"
 #include "toolkit/interrupt.hpp"
 #include "toolkit/parsing/values.hpp"
+#include "toolkit/terminal/input.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -27,12 +29,13 @@ std::string history_file(const Environment& environment) {
     return {};
 }
 
-std::vector<std::string> complete_line(const std::string& before, std::size_t& start,
-                                       Client* client) {
+// Inside an open quote, a Tab is text.
+std::optional<std::vector<std::string>> complete_line(const std::string& before, std::size_t& start,
+                                                      Client* client) {
     start = last_word_start(before);
     const auto words = split_words(before.substr(0, start));
     const auto last = split_words(before.substr(start));
-    if (!words || !last) return {};
+    if (!words || !last) return std::nullopt;
     const std::string word = last->empty() ? "" : last->front();
     std::vector<std::string> candidates = completions(*words, word, client);
     if (words->empty() && std::string_view("exit").starts_with(word))
@@ -43,22 +46,22 @@ std::vector<std::string> complete_line(const std::string& before, std::size_t& s
 
 // Gives `use` a shell that reads from the terminal or from the pipe.
 Exit with_shell(Session& session, const std::function<void(Shell&)>& use) {
-    const bool interactive = session.runner.terminal().in;
-    std::optional<LineEditor> editor;
-    if (interactive)
-        editor.emplace(history_file(session.runner.environment()),
-                       [client = session.client](const std::string& before, std::size_t& start) {
-                           return complete_line(before, start, client);
-                       });
-    const LineSource lines = [&](const std::string& prompt) -> std::optional<std::string> {
-        if (editor) return editor->read(prompt);
-        std::string line;
-        if (!std::getline(std::cin, line)) return std::nullopt;
-        return line;
+    const auto run = [&](const LineSource& commands, const LineSource& answers, bool interactive) {
+        Shell shell(session, commands, answers, interactive);
+        use(shell);
+        return shell.exit_code();
     };
-    Shell shell(session, lines, interactive);
-    use(shell);
-    return shell.exit_code();
+    if (!session.runner.terminal().in) {
+        ScriptInput script;
+        const LineSource lines = lines_of(script);
+        return run(lines, lines, false);
+    }
+    LineEditor editor(history_file(session.runner.environment()));
+    const auto completer = [&](const std::string& before, std::size_t& start) {
+        return complete_line(before, start, session.client);
+    };
+    return run([&](const std::string& prompt) { return editor.read(prompt, completer); },
+               [&](const std::string& prompt) { return editor.read(prompt); }, true);
 }
 
 Exit run_shell(Session& session) {
@@ -75,22 +78,38 @@ Exit run_menu_verb(Session& session) {
 
 }  // namespace
 
-Shell::Shell(Session& session, LineSource lines, bool interactive)
-    : session_(session), lines_(std::move(lines)), interactive_(interactive) {
+LineSource lines_of(ScriptInput& script) {
+    return [&script](const std::string& /*prompt*/) -> LineInput {
+        std::optional<std::string> line = script.next_line();
+        if (!line) return EndOfInput{};
+        return std::move(*line);
+    };
+}
+
+Shell::Shell(Session& session, LineSource commands, LineSource answers, bool interactive)
+    : session_(session),
+      commands_(std::move(commands)),
+      answers_(std::move(answers)),
+      interactive_(interactive) {
     session_.runner.enter_shell(session.options);
 }
 
-std::optional<std::string> Shell::next_line(const std::string& prompt) {
-    std::optional<std::string> line = lines_(interactive_ ? prompt : "");
-    if (!line) return line;
-    ++line_number_;
-    if (line->ends_with('\r')) line->pop_back();
-    return line;
+LineInput Shell::ask(const std::string& prompt) {
+    return counted(answers_(prompt));
+}
+
+LineInput Shell::counted(LineInput input) {
+    if (std::holds_alternative<std::string>(input)) ++line_number_;
+    return input;
 }
 
 void Shell::run() {
-    while (const auto line = next_line(interactive_ ? prompt() : ""))
-        if (!take(*line)) break;
+    for (;;) {
+        const LineInput input = counted(commands_(interactive_ ? prompt() : ""));
+        if (std::holds_alternative<EndOfInput>(input)) return;
+        const std::string* line = std::get_if<std::string>(&input);
+        if (line != nullptr && !take(*line)) return;
+    }
 }
 
 bool Shell::take(const std::string& line) {
@@ -132,7 +151,7 @@ void Shell::run_command(const std::vector<std::string>& words) {
                                          words.front(), static_cast<int>(exit)));
     }
     if (first_failure_ == Exit::done) first_failure_ = exit;
-    if (interactive_) clear_interrupt();
+    if (interactive_ && interrupt_pending() == SIGINT) clear_interrupt();
 }
 
 // "n1 leader t7> ", from the node that answered last, or else from any that answers.
@@ -143,7 +162,10 @@ std::string Shell::prompt() {
             return fmt::format("n{} {} t{}> ", status["node"].number(), status["role"].text(),
                                status["term"].number());
     } catch (const Failure&) {
-        clear_interrupt();
+        if (interrupt_pending() == SIGINT) {
+            clear_interrupt();
+            return prompt();
+        }
     }
     return "no node> ";
 }
@@ -157,7 +179,8 @@ Verb shell_verb() {
             "The prompt shows the connected node, its role and its term. Tab completes commands, "
             "options and keys. Quote arguments as in redis-cli: \"two words\", \"\\x41\". `menu` "
             "shows a numbered menu of common commands. The shell also reads commands from a pipe, "
-            "and then exits with the code of the first line that failed.",
+            "and then exits with the code of the first line that failed. Such a script cannot use "
+            "- to read from stdin.",
         .examples = {{{"raftbus shell", "open the shell; raftbus without arguments also opens it"},
                       {"raftbus shell -e 10.0.0.7 -o json", "apply these options to every command"},
                       {"printf 'set a 1\\nget a\\n' | raftbus shell",
@@ -174,7 +197,9 @@ Verb menu_verb() {
             "The choices are 1 (start an election), 2 (SET), 3 (heartbeat), 4 (print the log), 5 "
             "(exit), 6 (GET) and 7 (NO-OP). A key and a value may follow the number. The value is "
             "the rest of the line, so it needs no quotes. As in the shell, outer quotes are "
-            "removed, and \\xNN is a byte. The menu also reads choices from a "
+            "removed, and \\xNN is a byte. A value at the prompt value> is stored exactly as "
+            "typed. "
+            "@ and - are text. Ctrl-C cancels a choice. The menu also reads choices from a "
             "pipe, and then exits with the code of the first line that failed.",
         .examples = {{{"raftbus menu", "open the menu"},
                       {"printf '2 city New York\\n6 city\\n' | raftbus menu",

@@ -3,7 +3,6 @@
 
 #include <fmt/format.h>
 
-#include <cctype>
 #include <charconv>
 #include <optional>
 
@@ -12,8 +11,9 @@
 namespace raftbus::cli {
 namespace {
 
+// The locale must not decide which bytes separate words.
 bool is_blank(char c) {
-    return std::isspace(static_cast<unsigned char>(c)) != 0;
+    return c == ' ' || (c >= '\t' && c <= '\r');
 }
 
 class Splitter {

@@ -46,8 +46,10 @@ sim::RunOptions SimConsole::listened() {
 Exit SimConsole::run() {
     for (;;) {
         const std::string before = prompt();
-        const auto line = lines_(before);
-        if (!line) break;
+        const LineInput input = lines_(before);
+        if (std::holds_alternative<EndOfInput>(input)) break;
+        const std::string* line = std::get_if<std::string>(&input);
+        if (line == nullptr) continue;
         ++line_number_;
         if (!interactive_) output_.out << before << *line << '\n';
         if (!take(*line)) break;

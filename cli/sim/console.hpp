@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/shell/shell.hpp"
+#include "cli/shell/line_input.hpp"
 #include "cli/sim/listener.hpp"
 #include "cli/sim/settings.hpp"
 #include "cli/verb.hpp"

@@ -27,7 +27,9 @@ std::uint64_t draw_seed() {
     return std::uniform_int_distribution<std::uint64_t>(1, 999'999)(device);
 }
 
-std::vector<std::string> complete(const std::string& before, std::size_t& start) {
+// Inside an open quote, a Tab is text.
+std::optional<std::vector<std::string>> complete(const std::string& before, std::size_t& start) {
+    if (!split_words(before)) return std::nullopt;
     start = last_word_start(before);
     std::vector<std::string> names;
     if (start > 0) return names;
@@ -41,7 +43,7 @@ class ScriptLines {
 public:
     explicit ScriptLines(std::streambuf& input) : input_(input) {}
 
-    std::optional<std::string> operator()(const std::string& /*prompt*/) {
+    LineInput operator()(const std::string& /*prompt*/) {
         ++line_number_;
         std::string line;
         int c = input_.sbumpc();
@@ -54,7 +56,7 @@ public:
         }
         throw_if_interrupted();
         after_carriage_return_ = c == '\r';
-        if (c == EOF && line.empty()) return std::nullopt;
+        if (c == EOF && line.empty()) return EndOfInput{};
         if (line.starts_with(kByteOrderMark)) line.erase(0, kByteOrderMark.size());
         return line;
     }
@@ -80,8 +82,10 @@ Exit run_console(Session& session, const SimSettings& settings) {
     session.output.note(
         "virtual time advances only while a command runs, such as run 2s or set k v; type help for "
         "all commands");
-    LineEditor editor({}, complete);
-    const LineSource lines = [&](const std::string& prompt) { return editor.read(prompt); };
+    LineEditor editor("");
+    const LineSource lines = [&](const std::string& prompt) {
+        return editor.read(prompt, complete);
+    };
     return SimConsole(session, settings, lines, true).run();
 }
 

@@ -212,12 +212,11 @@ TEST_F(Commands, AShellOnAPipeFailsWithItsFirstFailure) {
     Client client({server.endpoint()}, std::chrono::seconds(5));
     Session session{options, output, &client, runner};
     std::size_t next = 0;
-    Shell shell(
-        session,
-        [&](const std::string&) -> std::optional<std::string> {
-            return next < lines.size() ? std::optional(lines[next++]) : std::nullopt;
-        },
-        false);
+    const LineSource source = [&](const std::string&) -> LineInput {
+        if (next == lines.size()) return EndOfInput{};
+        return lines[next++];
+    };
+    Shell shell(session, source, source, false);
     shell.run();
     EXPECT_EQ(shell.exit_code(), Exit::answered_no);
     EXPECT_EQ(out.str(), "OK revision 8\nv\n");

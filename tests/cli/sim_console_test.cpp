@@ -22,8 +22,8 @@ protected:
         SimSettings settings;
         settings.run = {.seed = 1, .nodes = 3, .clients = 0, .duration = 24h};
         settings.run.faults = sim::Faults();
-        const LineSource source = [&](const std::string&) -> std::optional<std::string> {
-            if (lines.empty()) return std::nullopt;
+        const LineSource source = [&](const std::string&) -> LineInput {
+            if (lines.empty()) return EndOfInput{};
             std::string line = std::move(lines.front());
             lines.pop_front();
             return line;

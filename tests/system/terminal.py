@@ -42,8 +42,17 @@ class Terminal:
     def resize(self, columns: int) -> None:
         fcntl.ioctl(self._fd, termios.TIOCSWINSZ, struct.pack("4H", 24, columns, 0, 0))
 
-    def type(self, text: str) -> None:
-        os.write(self._fd, text.encode())
+    def type(self, keys: str | bytes) -> None:
+        os.write(self._fd, keys.encode() if isinstance(keys, str) else keys)
+
+    def echoes(self) -> bool:
+        """Whether the terminal is in its normal mode, in which it shows what is typed."""
+        return bool(termios.tcgetattr(self._fd)[3] & termios.ECHO)
+
+    def hang_up(self) -> None:
+        """Closes the terminal, as a lost connection does."""
+        with open(os.devnull, "rb") as nothing:
+            os.dup2(nothing.fileno(), self._fd)
 
     def shows(self, text: str) -> bool:
         """Whether the unread output contains `text`. Does not wait."""
@@ -54,7 +63,7 @@ class Terminal:
         """Returns the unread output up to the end of `text`."""
         eventually(lambda: self.shows(text), lambda: f"{text!r} is in {self._shown[-2000:]!r}")
         before, _, self._shown = self._shown.partition(text.encode())
-        return before.decode().replace("\r\n", "\n") + text
+        return before.decode(errors="surrogateescape").replace("\r\n", "\n") + text
 
     def finish(self) -> tuple[int, str]:
         """Returns the exit code and the unread output."""

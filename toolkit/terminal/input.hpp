@@ -6,6 +6,7 @@
 #pragma once
 
 #include <array>
+#include <optional>
 #include <streambuf>
 #include <string>
 
@@ -26,9 +27,28 @@ protected:
 
 private:
     const int fd_;
+    const bool is_terminal_;  // isatty() no longer recognizes a terminal that has been closed.
     const std::string failure_, next_;
     std::string prompt_;  // empty once it was printed
     std::array<char, 64 << 10> bytes_;
+};
+
+// Reads a script from standard input. While the object exists, every other InputBuffer refuses to
+// read standard input, because it would consume the script's remaining lines. Objects that exist
+// at the same time continue the same script.
+class ScriptInput {
+public:
+    ScriptInput();
+    ~ScriptInput();
+    ScriptInput(const ScriptInput&) = delete;
+    ScriptInput& operator=(const ScriptInput&) = delete;
+
+    // Returns the next line without its LF or CRLF, or nullopt at the end. Throws Failure after a
+    // signal, and if a read fails.
+    std::optional<std::string> next_line();
+
+private:
+    InputBuffer& buffer_;
 };
 
 // Makes std::cin read through an InputBuffer, with a prompt that names `command`. Call it before
