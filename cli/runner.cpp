@@ -184,10 +184,14 @@ void Runner::enter_shell(const Options& options) {
 
 Exit Runner::run(const std::vector<std::string>& arguments) {
     Exit exit = Exit::fatal;
+    const std::uint64_t earlier_changes = changes_;
+    survive_closed_pipes(false);
     try {
         exit = dispatch(without_aliases(arguments));
-        if (!out_.flush()) throw_unwritten();
-        return exit;
+        if (out_.flush()) return exit;
+        const std::string unwritten = explain_unwritten();
+        if (changes_ == earlier_changes) throw Failure(Exit::refused, unwritten);
+        err_ << "raftbus: warning: " << unwritten << "\n  the change itself was made\n";
     } catch (const Failure& failure) {
         out_.flush();
         err_ << "raftbus: " << failure.text("\n  ") << '\n';
@@ -201,12 +205,17 @@ Exit Runner::run(const std::vector<std::string>& arguments) {
 }
 
 // The error of the failed write is no longer known: another write fails for the same reason.
-void Runner::throw_unwritten() {
+std::string Runner::explain_unwritten() {
     out_.clear();
     raw_out_.clear();
     errno = 0;
     raw_out_ << std::endl;
-    throw Failure(Exit::refused, with_reason("cannot write the output"));
+    return with_reason("cannot write the output");
+}
+
+void Runner::note_change() {
+    ++changes_;
+    survive_closed_pipes(true);
 }
 
 Exit Runner::dispatch(const std::vector<std::string>& arguments) {
@@ -325,7 +334,9 @@ Client& Runner::client_for(const Options& options) {
             client->key() == key)
             return *client;
     }
-    return *clients_.emplace_back(std::make_unique<Client>(*endpoints, timeout, key));
+    Client& client = *clients_.emplace_back(std::make_unique<Client>(*endpoints, timeout, key));
+    client.on_write([this] { note_change(); });
+    return client;
 }
 
 int run_program(int argc, char** argv, const MachineType* machine) {

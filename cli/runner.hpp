@@ -5,6 +5,7 @@
 // which are kept from one line of the shell to the next.
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <ostream>
 #include <string>
@@ -41,12 +42,17 @@ public:
     void enter_shell(const Options& options);
     bool in_shell() const { return in_shell_; }
 
+    // Records that the running command has changed something. From then on, output that cannot be
+    // written causes only a warning, because a failure would invite the caller to repeat the
+    // change. The clients of this runner call it for each write.
+    void note_change();
+
     const Environment& environment() const { return environment_; }
     const Terminal& terminal() const { return terminal_; }
     const MachineType* machine() const { return machine_; }
 
 private:
-    [[noreturn]] void throw_unwritten();
+    std::string explain_unwritten();
     Exit dispatch(const std::vector<std::string>& arguments);
     Exit run_verb(const Verb& verb, const std::vector<std::string>& arguments);
     Exit run_without_verb(const std::vector<std::string>& arguments);
@@ -62,6 +68,7 @@ private:
     Terminal terminal_;
     const MachineType* machine_;
     bool in_shell_ = false;
+    std::uint64_t changes_ = 0;  // It counts the calls of note_change().
     Options shell_options_;
     std::vector<std::unique_ptr<Client>>
         clients_;  // one per set of endpoints and timeout that was used

@@ -78,6 +78,20 @@ int take_signal_to_forward() {
     return 0;
 }
 
+void survive_closed_pipes(bool survive) {
+    static bool surviving = false;
+    static struct sigaction earlier = {};
+    if (survive == surviving) return;
+    surviving = survive;
+    if (!survive) {
+        sigaction(SIGPIPE, &earlier, nullptr);
+        return;
+    }
+    struct sigaction action = {};
+    action.sa_handler = ignore_signal;
+    sigaction(SIGPIPE, &action, &earlier);
+}
+
 int interrupt_pending() {
     return g_pending;
 }

@@ -19,6 +19,10 @@ void watch_signals_to_forward();
 // command has got them too.
 int take_signal_to_forward();
 
+// With true, a write to a closed pipe fails instead of ending the process. With false, SIGPIPE has
+// its earlier effect again.
+void survive_closed_pipes(bool survive);
+
 // The latest signal since the last call of clear_interrupt, else 0.
 int interrupt_pending();
 void clear_interrupt();

@@ -5,6 +5,7 @@
 #include <filesystem>
 
 #include "cli/auth/actions.hpp"
+#include "cli/runner.hpp"
 #include "messages/endpoint.hpp"
 #include "net/certificates.hpp"
 #include "toolkit/files.hpp"
@@ -91,6 +92,7 @@ void certificate(Session& session) {
     }
     issued.store(or_refuse(net::issue_certificate(authority.load(), request)),
                  SecretFile::Existing::replaced);
+    session.runner.note_change();
     const std::string option = request.hosts.empty() ? "etcdctl --" : "raftbus node --etcd-";
     print_list(session.output,
                {{"file", "use"},

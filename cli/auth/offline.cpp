@@ -6,6 +6,7 @@
 #include <filesystem>
 
 #include "cli/auth/actions.hpp"
+#include "cli/runner.hpp"
 #include "messages/raft/membership.hpp"
 #include "os/curve.hpp"
 #include "os/text_file.hpp"
@@ -73,6 +74,7 @@ void init(Session& session) {
     }
     write("admin.key", auth::ClientKey{server.public_key, admin}, "the admin",
           "RAFTBUS_KEY=FILE, or ~/.config/raftbus/key");
+    session.runner.note_change();
     print_list(session.output, written);
     session.output.note(fmt::format(
         "created the key files of cluster {}. Copy each file with scp -p, and keep it secret.\n"
@@ -96,6 +98,7 @@ void recover(Session& session) {
     }
     if (!auth::is_key(endorsed)) refuse("--public", endorsed, "is not 40 characters of Z85");
     SecretFile(options.text("node-file"), file_text(file), SecretFile::Existing::replaced).keep();
+    session.runner.note_change();
     print_record(
         session.output, {{"node", std::uint64_t{file.node.value}}, {"public_key", endorsed}},
         fmt::format(

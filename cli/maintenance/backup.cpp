@@ -6,6 +6,7 @@
 
 #include "cli/maintenance/backup_fetch.hpp"
 #include "cli/maintenance/state_copy.hpp"
+#include "cli/runner.hpp"
 #include "toolkit/display.hpp"
 #include "toolkit/progress.hpp"
 
@@ -67,6 +68,7 @@ Exit run_backup(Session& session) {
         session.output.note(line_of(kept, session.output.err_terminal));
         return Exit::done;
     }
+    session.runner.note_change();
     Value::Map record = record_of(kept);
     record.emplace_back("file", path);
     print_record(session.output, record,

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "cli/maintenance/offline.hpp"
+#include "cli/runner.hpp"
 #include "cli/verb.hpp"
 #include "messages/text.hpp"
 #include "os/clock.hpp"
@@ -132,6 +133,7 @@ Exit run_recover(Session& session) {
         move_survivor(plan, address);
         if (yes) {
             or_refuse(become_sole_survivor(*disk, found, plan));
+            session.runner.note_change();
             remember(*disk, found, address);
         }
         if (session.output.format == Format::json) {

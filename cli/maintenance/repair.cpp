@@ -8,6 +8,7 @@
 #include <filesystem>
 
 #include "cli/maintenance/offline.hpp"
+#include "cli/runner.hpp"
 #include "cli/verb.hpp"
 #include "clients/cpp/core/endpoints.hpp"
 #include "messages/text.hpp"
@@ -39,6 +40,7 @@ public:
         prove();
         mark();
         move_aside();
+        session_.runner.note_change();
         tell();
         return Exit::done;
     }

@@ -8,6 +8,7 @@
 #include "cli/maintenance/scheduled_backups.hpp"
 #include "cli/maintenance/state_copy.hpp"
 #include "cli/migrate/revision_floor.hpp"
+#include "cli/runner.hpp"
 #include "messages/peers/machine_cluster.hpp"
 
 namespace raftbus::cli {
@@ -48,6 +49,7 @@ Exit begin_after_volumes(Session& session) {
                                       : "nothing was changed",
                                   begun.error().message),
                       advice_on_raising(known));
+    session.runner.note_change();
     print_record(session.output, {{"restored", "volumes"}},
                  "revisions were raised; earlier sessions and watches end with an error that names "
                  "the restore");
@@ -113,8 +115,9 @@ Exit run_restore(Session& session) {
     if (moving::restore_machine(session, copy))
         session.output.note("restored " +
                             machine_text(machine_of_cluster(copy.head().cluster_name)));
-    print_restored(session.output, moving::write_restore(session, copy.view(), plan), plan,
-                   copy.revision());
+    const auto restored = moving::write_restore(session, copy.view(), plan);
+    session.runner.note_change();
+    print_restored(session.output, restored, plan, copy.revision());
     renew_scheduled_backups(session);
     return Exit::done;
 }

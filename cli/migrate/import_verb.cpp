@@ -10,6 +10,7 @@
 #include "cli/migrate/dumps.hpp"
 #include "cli/migrate/lanes.hpp"
 #include "cli/migrate/revision_floor.hpp"
+#include "cli/runner.hpp"
 #include "cli/verb.hpp"
 #include "toolkit/client/cluster_facts.hpp"
 #include "toolkit/display.hpp"
@@ -192,6 +193,7 @@ Exit run_import(Session& session) {
                               : session.options.on("if-absent")
                                   ? write_absent(session, intake, window)
                                   : write_all(session, intake, window);
+    if (!session.options.on("dry-run")) session.runner.note_change();
     print_imported(session, imported, intake, lines);
     if (!session.options.on("dry-run")) renew_scheduled_backups(session);
     return Exit::done;

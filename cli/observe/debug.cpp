@@ -7,6 +7,7 @@
 #include <sstream>
 #include <thread>
 
+#include "cli/runner.hpp"
 #include "cli/verb.hpp"
 #include "observe/health/diagnosis.hpp"
 #include "toolkit/child.hpp"
@@ -153,8 +154,10 @@ Exit run_debug(Session& session) {
     const std::vector<std::string>& words = session.options.words;
     if (words[0] != "bundle" && words[0] != "read")
         refuse("debug", words[0], "is not a subcommand", "use bundle or read");
-    print_bundle(session.output,
-                 words[0] == "read" ? read_bundle(words[1]) : make_bundle(session, words[1]));
+    const Value summary =
+        words[0] == "read" ? read_bundle(words[1]) : make_bundle(session, words[1]);
+    if (words[0] == "bundle") session.runner.note_change();
+    print_bundle(session.output, summary);
     return Exit::done;
 }
 

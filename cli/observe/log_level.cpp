@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 // log-level: shows and changes what running nodes log.
+#include "cli/runner.hpp"
 #include "cli/verb.hpp"
 #include "observe/health/questions.hpp"
 
@@ -23,6 +24,7 @@ Exit run_log_level(Session& session) {
             records.rows.push_back({node, answer.value});
         else
             session.output.note("n" + std::to_string(node) + ": " + answer.error);
+    if (!options.words.empty() && !records.rows.empty()) session.runner.note_change();
     print_list(session.output, records);
     return records.rows.size() == nodes.size() ? Exit::done : Exit::unreachable;
 }

@@ -205,6 +205,45 @@ class Scripts(WithOneNode):
         self.assertEqual(self.contents(self.node), {b"a": b"-@b", b"b": b"from a file", b"c": b"-", b"d": b"1"})
 
 
+class FailedOutput(WithOneNode):
+    def broken_outputs(self):
+        reader, writer = os.pipe()
+        os.close(reader)
+        self.addCleanup(os.close, writer)
+        return self.enterContext(open("/dev/full", "wb")).fileno(), writer
+
+    def run_into(self, output, *words):
+        return subprocess.run(self.command(self.node, *words), stdout=output, stderr=subprocess.PIPE, text=True,
+                              timeout=120, check=False)
+
+    def test_a_change_succeeds_with_a_warning(self):
+        exported = self.home / "keys.jsonl"
+        exported.write_text('{"key": "imported", "value": "1"}\n')
+        for output in self.broken_outputs():
+            for words in (["set", "k", "v"], ["set", "k", "v", "--trace"], ["append", "k", "w", "-o", "json"],
+                          ["delete", "k"], ["increment", "count"], ["no-op"], ["lease", "grant", "1h"], ["snapshot"],
+                          ["config", "set", "history-time", "1h"], ["backup", "--force", self.file],
+                          ["import", exported], ["log-level", "info"]):
+                with self.subTest(output=output, words=words):
+                    done = self.run_into(output, *words)
+                    self.assertEqual(done.returncode, 0, done.stderr)
+                    self.assertIn("warning: cannot write the output", done.stderr)
+        self.assertEqual(self.contents(self.node), {b"count": b"2", b"imported": b"1"})
+
+    def test_a_script_of_writes_succeeds(self):
+        full, _ = self.broken_outputs()
+        for verb, lines in ("shell", b"set a 1\nset b 2\n"), ("menu", b"2 c 3\n2 d 4\n"):
+            self.assertEqual(self.script(verb, lines, stdout=full).returncode, 0)
+        self.assertEqual(len(self.contents(self.node)), 4)
+
+    def test_a_read_still_fails(self):
+        self.store("k", "v")
+        full, closed_pipe = self.broken_outputs()
+        for words in ["get", "k"], ["backup", "-"], ["export"]:
+            self.assertEqual(self.run_into(full, *words).returncode, 2, words)
+        self.assertEqual(self.run_into(closed_pipe, "get", "k").returncode, -signal.SIGPIPE)
+
+
 class Typist:
     """Draws keys, and knows the text that they leave on the line."""
 

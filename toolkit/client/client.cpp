@@ -104,6 +104,7 @@ const std::string& Client::preferred() const {
 Reply Client::call(Value::Map request, Effect effect) {
     if (observer_ != nullptr) observer_->prepare(request);
     Reply reply = reply_to(request, effect);
+    if (on_write_ && effect != Effect::reads && reply.ok()) on_write_();
     if (observer_ != nullptr) observer_->replied(reply);
     return reply;
 }

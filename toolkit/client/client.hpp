@@ -10,6 +10,7 @@
 #pragma once
 
 #include <chrono>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -87,6 +88,8 @@ public:
 
     // The observer must outlive its use. Null removes it.
     void set_observer(CallObserver* observer) { observer_ = observer; }
+    // call() runs `notify` whenever the cluster has acknowledged a write.
+    void on_write(std::function<void()> notify) { on_write_ = std::move(notify); }
 
     const std::vector<std::string>& endpoints() const { return endpoints_; }
     // The endpoint that is asked first: the last that answered.
@@ -109,6 +112,7 @@ private:
     SharedContext context_;
     std::unique_ptr<Core> core_;
     CallObserver* observer_ = nullptr;
+    std::function<void()> on_write_;
     bool knows_sessions_ = true;  // whether the cluster has sessions, as far as is known
 };
 
