@@ -7,6 +7,7 @@
 
 #include "clients/cpp/core/user_files.hpp"
 #include "node/config/table.hpp"
+#include "node/config/timing.hpp"
 #include "os/text_file.hpp"
 #include "toolkit/failure.hpp"
 #include "toolkit/files.hpp"
@@ -96,11 +97,23 @@ void resolve_cluster_name(Options& options, const std::string& data) {
         options.replace(name, {found->verbatim, found->where, found->verbatim});
 }
 
+// In a file, LEASE_DURATION = 5 means five seconds. A number that works as milliseconds keeps that
+// meaning.
+void resolve_lease_unit(Options& options) {
+    if (!lease_is_too_short_for_milliseconds(options)) return;
+    const std::string_view name = node_config::Name("lease-duration").text;
+    Setting setting = *options.find(name);
+    setting.value += 's';
+    setting.where += " (read as seconds)";
+    options.replace(name, std::move(setting));
+}
+
 }  // namespace
 
 Options read_node_options(Options flags, const Environment& environment) {
     Options options = std::move(flags);
     add_environment(options, node_option_specs(), environment);
+    const bool file_may_set_lease = !options.given(node_config::Name("lease-duration").text);
     if (const Setting* config = options.find("config"))
         add_config_file(options, Setting(*config), environment);
     // The systemd unit supplies a directory that the configuration file can override.
@@ -114,6 +127,7 @@ Options read_node_options(Options flags, const Environment& environment) {
     resolve_cluster_name(options, data);
     // An ambiguity may be the cause of other errors, such as a missing option, so it comes first.
     refuse_on_first_start(options.ambiguities, data);
+    if (file_may_set_lease) resolve_lease_unit(options);
     return options;
 }
 

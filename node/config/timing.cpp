@@ -96,4 +96,22 @@ void derive_timing(const Options& options, NodeSettings& settings) {
     TimingDerivation(options, settings).run();
 }
 
+bool lease_is_too_short_for_milliseconds(const Options& options) {
+    using node_config::Name;
+    constexpr Duration kPlausibleLease = 30ms;
+    const std::string text = options.text(Name("lease-duration").text);
+    if (text.find_first_not_of("0123456789.") != std::string::npos) return false;
+    const Duration lease = duration_from(text, 1ms).value_or(0s);
+    if (lease == 0s || lease >= kPlausibleLease) return false;
+
+    NodeSettings settings;
+    for (const Name name : {Name("heartbeat"), Name("election-timeout"), Name("lease-duration"),
+                            Name("clock-drift"), Name("storage-stall")}) {
+        const auto* row = std::ranges::find(node_config::kRows, name.text, &node_config::Row::name);
+        if (const Setting* setting = options.find(name.text)) read_row(*row, *setting, settings);
+    }
+    derive_timing(options, settings);
+    return lease <= settings.raft.heartbeat;
+}
+
 }  // namespace raftbus::cli

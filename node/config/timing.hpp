@@ -12,4 +12,9 @@ namespace raftbus::cli {
 // Adjusts `settings.raft`, and lists the changed options in `settings.derived`.
 void derive_timing(const Options& options, NodeSettings& settings);
 
+// Returns whether the option lease-duration is a number without a unit, below 30, that is not
+// longer than the heartbeat when read as milliseconds. No node can run with such a lease.
+// Throws Failure{refused} for an invalid timing option.
+bool lease_is_too_short_for_milliseconds(const Options& options);
+
 }  // namespace raftbus::cli

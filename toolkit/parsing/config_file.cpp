@@ -86,6 +86,14 @@ bool is_option_name(std::string_view name) {
     return !name.empty() && name.front() >= 'a' && name.find_first_of(":#") == name.npos;
 }
 
+// Returns the offset of the character that ends the name, or npos. Files written for Python's
+// configparser set the lease with a colon. Any other line with a colon is probably YAML.
+std::size_t separator_offset(std::string_view line) {
+    const std::size_t colon = line.find(':');
+    const bool sets_lease = canonical_option_name(line.substr(0, colon)) == "lease-duration";
+    return sets_lease ? colon : line.find('=');
+}
+
 std::string advice_for_line(std::string_view line, const std::vector<ConfigLine>& earlier) {
     if (!earlier.empty() &&
         (earlier.back().value.ends_with(',') || earlier.back().value.ends_with('\\')))
@@ -110,7 +118,7 @@ std::vector<ConfigLine> parse_config_lines(std::string_view text, const std::str
             in_section = true;
             continue;
         }
-        const std::size_t equals = content.find('=');
+        const std::size_t equals = separator_offset(content);
         ConfigLine line{.number = number,
                         .name = canonical_option_name(content.substr(0, equals)),
                         .in_section = in_section};
