@@ -329,13 +329,15 @@ Client& Runner::client_for(const Options& options) {
                "use a duration such as 500ms or 5s");
     const auth::ClientKey key =
         or_refuse(client_key_for(options.text("key-file"), environment_, endpoints->front()));
+    const bool is_default = !options.given("timeout");
     for (const auto& client : clients_) {
         if (client->endpoints() == *endpoints && client->timeout() == timeout &&
-            client->key() == key)
+            client->outlasts_failover() == is_default && client->key() == key)
             return *client;
     }
     Client& client = *clients_.emplace_back(std::make_unique<Client>(*endpoints, timeout, key));
     client.on_write([this] { note_change(); });
+    client.set_outlasts_failover(is_default);
     return client;
 }
 

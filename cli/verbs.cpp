@@ -65,7 +65,8 @@ const std::vector<OptionSpec>& common_options() {
                  "~/.config/raftbus/key)"},
         {.name = "timeout",
          .value = "TIME",
-         .help = "total time limit including retries, for example 500ms (default 5s)",
+         .help = "total time limit including retries, for example 500ms (default 5s, or "
+                 "longer if a failover takes longer)",
          .letter = 't',
          .from_surroundings = true},
         {.name = "wait-ready",

@@ -17,7 +17,7 @@ import sys
 import tempfile
 import unittest
 
-from cluster import ROOT, Cluster
+from cluster import ROOT, Cluster, eventually
 from long_count_proxy import long_count_proxy
 from lossy_proxy import lossy_proxy
 from machines import with_machine
@@ -55,6 +55,20 @@ class Package:
             (cls.app / f"example{number}.{cls.SUFFIX}").write_text(code)
             cls.examples[f"example{number}.{cls.SUFFIX}"] = output
         cls.install()
+        cls.start_during_a_long_election()
+
+    @classmethod
+    def start_during_a_long_election(cls):
+        """The first example waits beyond the usual default timeout, while the other tests run."""
+        command = cls.command(f"example0.{cls.SUFFIX}")
+        cluster = cls.enterClassContext(Cluster(options=["--lease-duration", "15s"]))
+        eventually(lambda: cluster.ask(1, "ELECT")["ok"], "a node leads")
+        cluster.node(cluster.wait_until_ready()).kill()
+        endpoints = ",".join(node.client for node in cluster.nodes.values())
+        cls.waiting = cls.enterClassContext(subprocess.Popen(
+            command, cwd=cls.app, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True,
+            env={**cls.environment, "RAFTBUS_ENDPOINTS": endpoints, "RAFTBUS_KEY": "none"}))
+        cls.addClassCleanup(cls.waiting.kill)
 
     @classmethod
     def call(cls, *command, folder=None, **variables):
@@ -66,9 +80,10 @@ class Package:
         assert done.returncode == 0, f"{command}: {done.returncode}\n{done.stdout}{done.stderr}"
         return done
 
-    def command(self, file):
+    @classmethod
+    def command(cls, file):
         """What runs this file of `app`."""
-        return [self.RUNNER, file]
+        return [cls.RUNNER, file]
 
     def start_cluster(self):
         cluster = self.enterContext(Cluster())
@@ -126,6 +141,10 @@ class Package:
             for name in "six", "db1":  # The node does not listen on the IPv4 address of db1.
                 self.call(*network.on(WORKSTATION), "env", "-C", self.app, *program,
                           RAFTBUS_ENDPOINTS=f"{name}:7238", RAFTBUS_KEY="none")
+
+    def test_with_the_default_timeout_a_call_outlasts_an_election(self):
+        output, _ = self.waiting.communicate(timeout=LIMIT)
+        self.assertEqual((self.waiting.returncode, output), (0, self.examples[f"example0.{self.SUFFIX}"]))
 
     def test_torture(self):
         print(torture(self.command(f"torture.{self.SUFFIX}"), cwd=self.app, env=self.environment))

@@ -56,32 +56,39 @@ class Library(Package):
         cls.environment["ASAN_OPTIONS"] = "quarantine_size_mb=16"  # the torture watches memory
         cls.environment["LD_LIBRARY_PATH"] = str(cls.libraries)
 
-    def command(self, file):
-        program = self.app / f"{file}.bin"
+    @classmethod
+    def command(cls, file):
+        program = cls.app / f"{file}.bin"
         if not program.exists():
-            self.call(*self.COMPILER, *STRICT, *FLAGS, file, "-o", program, *self.linked_by(file))
+            cls.call(*cls.COMPILER, *STRICT, *FLAGS, file, "-o", program, *cls.linked_by(file))
         return [program]
 
     def test_the_calls_of_cluster_versions_9_to_11(self):
         self.call(*self.command(f"versions_test.{self.SUFFIX}"),
                   RAFTBUS_ENDPOINTS=",".join(self.start_cluster()))
 
-    def linked_by(self, _file, *options):
-        return self.call("pkg-config", "--cflags", "--libs", *options, "raftbus").stdout.split()
+    @classmethod
+    def linked_by(cls, _file, *options):
+        return cls.pkg_config(*options)
 
-    def statically(self):
-        return [word.replace("-lraftbus", "-l:libraftbus.a")
-                for word in Library.linked_by(self, None, "--static")]
+    @classmethod
+    def pkg_config(cls, *options):
+        return cls.call("pkg-config", "--cflags", "--libs", *options, "raftbus").stdout.split()
+
+    @classmethod
+    def statically(cls):
+        return [word.replace("-lraftbus", "-l:libraftbus.a") for word in cls.pkg_config("--static")]
 
 
 class Cpp(Library, unittest.TestCase):
     NAME, PAGE, SUFFIX, COMPILER = "cpp", "cpp.md", "cpp", ["g++", "-std=c++20"]
 
-    def linked_by(self, file, *options):
+    @classmethod
+    def linked_by(cls, file, *options):
         gtest = ["-lgtest_main", "-lgtest"] if file.endswith("_test.cpp") else []
         if file == "vectors_test.cpp":  # it looks inside, as those of the other packages do
             return [f"-I{ROOT}", "-Wno-missing-field-initializers",
-                    f"-I{ROOT / 'clients/cpp/include'}", *self.statically(), *gtest]
+                    f"-I{ROOT / 'clients/cpp/include'}", *cls.statically(), *gtest]
         return [*super().linked_by(file, *options), *gtest]
 
     def test_vectors(self):
@@ -131,8 +138,9 @@ class C(Library, unittest.TestCase):
     NAME, PAGE, SUFFIX, COMPILER = "c", "c.md", "c", ["gcc", "-std=c99"]
     test_vectors = test_lowered_limits = None  # the tests of Cpp cover both interfaces
 
-    def linked_by(self, file, *options):
-        return self.statically() if file == "event_loop.c" else super().linked_by(file, *options)
+    @classmethod
+    def linked_by(cls, file, *options):
+        return cls.statically() if file == "event_loop.c" else super().linked_by(file, *options)
 
     def test_the_example_files_print_their_results(self):
         outputs = {"event_loop.c": "taken: 1\n", "versions.c": "version 2\nall done: 1\n"}

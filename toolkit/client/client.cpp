@@ -143,7 +143,8 @@ Value Client::ask(Value::Map request, Effect effect) {
 
 Client::Fate Client::fate_of(Value::Map fields, Effect effect) {
     Fate fate;
-    core::Request request(kind_of(effect), body_for(std::move(fields), effect), timeout_);
+    core::Request request(kind_of(effect), body_for(std::move(fields), effect),
+                          {timeout_, outlasts_failover_});
     const std::size_t bytes = request.body.bytes().size();
     request.last = &fate.last;
     core_->loop.turn({});  // connections may have broken since the last call
@@ -172,7 +173,9 @@ void Client::throw_unanswered(const Fate& fate, Effect effect) const {
     if (fate.code == Code::other && fate.last.for_session)
         throw Failure(Exit::not_executed, fate.why + ": the write was not sent",
                       "is " + short_form(fate.last.endpoint) + " a raftbus node?");
-    const std::string late = "no answer within " + in_words(timeout_);
+    const Duration waited =
+        outlasts_failover_ ? std::max(timeout_, core_->nodes.failover_wait()) : timeout_;
+    const std::string late = "no answer within " + in_words(waited);
     if (fate.last.for_session)
         throw Failure(Exit::not_executed, late + ": the write was not sent", kMoreTime);
     if (effect == Effect::reads) throw Failure(Exit::unknown, late, kMoreTime);

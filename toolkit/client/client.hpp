@@ -91,6 +91,10 @@ public:
     // call() runs `notify` whenever the cluster has acknowledged a write.
     void on_write(std::function<void()> notify) { on_write_ = std::move(notify); }
 
+    // Lets call() wait longer than timeout() if the nodes report that a failover takes longer.
+    void set_outlasts_failover(bool outlasts) { outlasts_failover_ = outlasts; }
+    bool outlasts_failover() const { return outlasts_failover_; }
+
     const std::vector<std::string>& endpoints() const { return endpoints_; }
     // The endpoint that is asked first: the last that answered.
     const std::string& preferred() const;
@@ -113,6 +117,7 @@ private:
     std::unique_ptr<Core> core_;
     CallObserver* observer_ = nullptr;
     std::function<void()> on_write_;
+    bool outlasts_failover_ = false;
     bool knows_sessions_ = true;  // whether the cluster has sessions, as far as is known
 };
 

@@ -17,8 +17,10 @@ public:
         Core& core = *client.core_;
         // A renewal gives up on a node early enough to try another one.
         holder.emplace(core.loop, core.nodes, core.calls, *this, claim,
-                       core::LockHolder::Terms{ttl / std::chrono::milliseconds(1), wait,
-                                               client.timeout(), ttl / 8});
+                       core::LockHolder::Terms{ttl / std::chrono::milliseconds(1),
+                                               wait,
+                                               {client.timeout(), client.outlasts_failover()},
+                                               ttl / 8});
     }
 
     // Returns the reply to the last attempt, or throws the Failure for its absence.

@@ -56,7 +56,7 @@ void mark_earlier_doubt(Failure& refusal) {
 
 }  // namespace
 
-Request::Request(Value::Map fields, Duration timeout, std::string endpoint)
+Request::Request(Value::Map fields, TimeLimit timeout, std::string endpoint)
     : kind(kind_of(field_of(fields, "op"))),
       in_session(kind == Kind::write && !field_of(fields, "session") && !field_of(fields, "seq")),
       has_timeout_ms(field_of(fields, "timeout_ms") != nullptr),
@@ -69,7 +69,8 @@ Calls::Pending::Pending(Calls& calls, Request&& asked, Finish&& then)
       bare(request.body.mark()),
       finish(std::move(then)),
       search(steady_now()),
-      deadline(search + request.timeout),
+      began(search),
+      deadline(began + request.timeout.time),
       patience(kQuickPatience),
       pause(kFirstPause),
       exchange(calls.loop_, Exchange::Replies::one,
@@ -93,10 +94,21 @@ void Calls::start(Request&& request, Finish&& finish) {
         window.enter(bytes, [this, &call] { attempt(call); });
     window.admit();
     if (window.admitted(number)) return;  // and `call` may have ended
-    call.timer.start(call.request.timeout, [this, &call] {
-        this->finish(call,
-                     Failure{Code::busy, "too many earlier calls of this client are waiting"});
-    });
+    await_admission(call, call.request.timeout.time);
+}
+
+// Extends the deadline first. Only a call that is delayed needs this.
+Duration Calls::time_left(Pending& call) const {
+    if (call.request.timeout.outlasts_failover)
+        call.deadline = std::max(call.deadline, call.began + nodes_.failover_wait());
+    return call.deadline - steady_now();
+}
+
+void Calls::await_admission(Pending& call, Duration left) {
+    if (left <= 0s)
+        return finish(call,
+                      Failure{Code::busy, "too many earlier calls of this client are waiting"});
+    call.timer.start(left, [this, &call] { await_admission(call, time_left(call)); });
 }
 
 bool Calls::in_doubt() const {
@@ -139,7 +151,7 @@ void Calls::attempt(Pending& call) {
 }
 
 void Calls::await_link(Pending& call) {
-    const Duration left = call.deadline - steady_now();
+    const Duration left = time_left(call);
     if (left > 0s && !nodes_.exhausted(call.search))
         return call.timer.await_news(std::min(left, kNextNodeAfter),
                                      [this, &call] { attempt(call); });
@@ -149,7 +161,7 @@ void Calls::await_link(Pending& call) {
 }
 
 void Calls::await_session(Pending& call) {
-    const Duration left = call.deadline - steady_now();
+    const Duration left = time_left(call);
     if (left <= 0s)
         return give_up(call, {Code::timeout, "no session could be opened before the timeout"});
     call.timer.await_news(left, [this, &call] {
@@ -163,6 +175,7 @@ void Calls::ask(Pending& call, Link& link, Body& body) {
     const Duration time = std::clamp(call.deadline - call.sent, {}, call.patience);
     if (!call.request.has_timeout_ms || &call == opener_) body.add("timeout_ms", to_ms(time));
     link.set_reading(call.request.kind == Request::Kind::read);
+    if (call.request.timeout.outlasts_failover) link.ask_status_if_delayed();
     call.exchange.begin(link, body, time + kSlack, call.sent);
 }
 
@@ -197,7 +210,7 @@ void Calls::on_reply(Pending& call, Outcome<Reply>&& reply) {
 }
 
 void Calls::on_failure(Pending& call, Failure failure) {
-    if (!may_repeat(call, failure) || steady_now() + call.pause >= call.deadline)
+    if (!may_repeat(call, failure) || call.pause >= time_left(call))
         return give_up(call, std::move(failure));
     call.failure = std::make_unique<Failure>(std::move(failure));
     call.search = steady_now() + call.pause;

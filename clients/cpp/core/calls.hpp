@@ -7,6 +7,7 @@
 #include <list>
 
 #include "clients/cpp/core/nodes.hpp"
+#include "clients/cpp/core/time_limit.hpp"
 #include "clients/cpp/core/window.hpp"
 
 namespace raftbus::v1::detail {
@@ -32,16 +33,16 @@ struct Request {
     };
 
     // A write is numbered in the client's session.
-    Request(Kind kind, Body body, Duration timeout)
+    Request(Kind kind, Body body, TimeLimit timeout)
         : kind(kind), in_session(kind == Kind::write), body(std::move(body)), timeout(timeout) {}
     // Takes its kind from the op. `endpoint` is in ZeroMQ's form; empty: any node.
-    Request(Value::Map fields, Duration timeout, std::string endpoint = {});
+    Request(Value::Map fields, TimeLimit timeout, std::string endpoint = {});
 
     Kind kind;
     bool in_session;              // false for a write, too, if its caller numbers it
     bool has_timeout_ms = false;  // its caller has set the field
     Body body;
-    Duration timeout;
+    TimeLimit timeout;
     std::string at;
     // The endpoint that is asked first; it becomes that of the node that answers. May be null.
     std::shared_ptr<std::string> favourite;
@@ -71,7 +72,8 @@ private:
         const Body::Mark bare;  // the end of its body without the numbers of an attempt
         const Finish finish;
         Moment search;  // when it began to look for a node for this attempt
-        const Moment deadline;
+        const Moment began;
+        Moment deadline;  // It never moves to an earlier time.
         std::pmr::list<Pending>::iterator place;
         Window* window = nullptr;
         std::uint64_t number = 0;          // in its window, and in the session
@@ -84,6 +86,8 @@ private:
         Timer timer;
     };
 
+    Duration time_left(Pending& call) const;
+    void await_admission(Pending& call, Duration left);
     void attempt(Pending& call);
     void await_link(Pending& call);
     void await_session(Pending& call);

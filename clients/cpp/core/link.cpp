@@ -13,7 +13,8 @@
 namespace raftbus::v1::detail {
 namespace {
 
-constexpr Duration kStatusEvery = 1s;  // it also keeps the link's watches alive
+constexpr Duration kStatusEvery = 1s;      // it also keeps the link's watches alive
+constexpr Duration kDelayedAfter = 500ms;  // less than the time for a first attempt
 constexpr Duration kReconnectAfter = 100ms, kResolveAfter = 500ms;
 constexpr Duration kConnectPatience = 2s;      // of a standing link; others wait for their callers
 constexpr Duration kHandshakePatience = 1s;    // of those others
@@ -100,7 +101,8 @@ Link::Link(Loop& loop, const LinkRules& rules, std::string endpoint,
       asking_(loop, Exchange::Replies::one,
               [this](const Outcome<Reply>& reply) { this->on_status(reply); }),
       next_(loop),
-      soon_(loop) {
+      soon_(loop),
+      delayed_(loop) {
     if (rules_.standing) next_.start({}, [this] { connect(); });
 }
 
@@ -240,6 +242,7 @@ void Link::disconnect() {
     status_ = {};
     takes_parcels_ = false;
     next_.stop();
+    delayed_.stop();
     unsent_.clear();
     parcel_.clear();
     unsent_bytes_ = 0;
@@ -370,7 +373,18 @@ void Link::ask_status() {
     asking_.begin(*this, Body::of("STATUS").add("timeout_ms", to_ms(kStatusEvery)), kSilence);
 }
 
+void Link::ask_status_if_delayed() {
+    if (rules_.standing || !status_.empty() || delayed_.running()) return;
+    delayed_.start(kDelayedAfter, [this] {
+        if (!exchanges_.empty() && !asking_.open()) ask_status();
+    });
+}
+
 void Link::on_status(const Outcome<Reply>& reply) {
+    if (!rules_.standing) {
+        if (reply) status_ = reply->whole();
+        return;
+    }
     if (!reply && reply.failure().reply.empty()) return fail("the node does not respond");
     if (!reply && reply.failure().code == Code::bad_request) return fail(reply.failure().message);
     next_.start(kStatusEvery, [this] { ask_status(); });

@@ -93,6 +93,10 @@ public:
     // Whether its client is reading, as far as the last request shows. Only a matter of speed.
     void set_reading(bool reading) { reading_ = reading; }
 
+    // Makes status() available on a link that is not standing, but only if a reply is still
+    // missing after a moment. A request that is answered in time costs no further request.
+    void ask_status_if_delayed();
+
     const std::string& endpoint() const { return endpoint_; }
     bool up() const { return state_ == State::up; }
     bool down() const { return state_ == State::down; }
@@ -154,8 +158,9 @@ private:
     bool takes_parcels_ = false;  // the node has said so on this connection
     Exchange asking_;             // for STATUS
 
-    Timer next_;  // the next connection, STATUS or KEEPALIVE
-    Timer soon_;  // sends and reads in the next turn
+    Timer next_;     // the next connection, STATUS or KEEPALIVE
+    Timer soon_;     // sends and reads in the next turn
+    Timer delayed_;  // for ask_status_if_delayed()
 };
 
 }  // namespace raftbus::v1::detail

@@ -90,7 +90,7 @@ void LockHolder::wait_for(std::uint64_t revision) {
                             {"progress_ms", 1'000},
                             {"keepalive_ms", 5'000}});
     watch_.emplace(loop_, nodes_, static_cast<Watch::Listener&>(*this), std::move(request),
-                   WatchPlace{revision + 1}, terms_.timeout);
+                   WatchPlace{revision + 1}, terms_.timeout.time);
     watch_->resume();
 }
 

@@ -26,8 +26,8 @@ public:
     struct Terms {
         std::int64_t ttl_ms = 0;
         std::optional<Duration>
-            wait;            // The longest wait for another holder; nullopt means no limit.
-        Duration timeout{};  // The time limit of one attempt to take the lock.
+            wait;  // The longest wait for another holder; nullopt means no limit.
+        TimeLimit timeout = Duration();  // The time limit of one attempt to take the lock.
         Duration renewal_timeout{};
     };
 

@@ -2,8 +2,29 @@
 #include "clients/cpp/core/nodes.hpp"
 
 #include <algorithm>
+#include <charconv>
 
 namespace raftbus::v1::detail {
+namespace {
+
+// Returns MAX of the option election-timeout, which has a form such as "5110ms-6s". Returns zero
+// if the node does not report the option.
+Duration longest_election_timeout(const Value& status) {
+    for (const Value& option : status["options"].list()) {
+        if (option["name"].text() != "election-timeout") continue;
+        const std::string_view range = option["value"].text();
+        const std::string_view longest = range.substr(range.find('-') + 1);
+        const char* const end = longest.data() + longest.size();
+        std::uint32_t number = 0;
+        const std::string_view unit(std::from_chars(longest.data(), end, number).ptr, end);
+        if (unit == "s") return std::chrono::seconds(number);
+        if (unit == "ms") return std::chrono::milliseconds(number);
+        if (unit == "us") return std::chrono::microseconds(number);
+    }
+    return {};
+}
+
+}  // namespace
 
 Nodes::Nodes(Loop& loop, Cluster cluster)
     : loop_(loop), cluster_(std::move(cluster)), update_(loop) {
@@ -35,6 +56,13 @@ bool Nodes::exhausted(Moment since) const {
     return !cluster_.rules.standing && std::ranges::all_of(links_, [since](const Link& link) {
         return link.down() && link.opened() >= since;
     });
+}
+
+Duration Nodes::failover_wait() const {
+    Duration longest{};
+    for (const Link& link : links_)
+        if (works(link)) longest = std::max(longest, longest_election_timeout(link.status()));
+    return longest > 0s ? 2 * longest + 1s : 0s;
 }
 
 Trouble Nodes::trouble(std::string_view at) {

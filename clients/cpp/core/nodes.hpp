@@ -39,6 +39,10 @@ public:
     zmq::context_t& context() const { return *cluster_.rules.context; }
     const std::string& preferred() const { return links_.front().endpoint(); }
 
+    // The time that a call needs to outlast a failover: two of the longest election timeouts that
+    // the connected nodes report, because a vote can be split, and a second. Zero if none is known.
+    Duration failover_wait() const;
+
     // Why no link works: "db1:7238 (connection refused), …". It may block, as Link::trouble().
     Trouble trouble(std::string_view at = {});
     // The same as a failure: Code::unreachable; without standing links, Code::unauthorized for

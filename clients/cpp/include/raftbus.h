@@ -68,7 +68,8 @@ enum { RAFTBUS_NO_DISCOVERY = 1 }; /* use only the endpoints that are given, as 
 
 /* Begins to connect, and does not wait for a node. `endpoints` is "host:port,…"; NULL:
  * $RAFTBUS_ENDPOINTS, or the local cluster. `key_file` is a path or "none"; NULL: $RAFTBUS_KEY, or
- * ~/.config/raftbus/key if it exists. `timeout_ms` is for a call with all its attempts; 0: 10 s. */
+ * ~/.config/raftbus/key if it exists. `timeout_ms` is for a call with all its attempts; 0: 10 s.
+ * A limit of 10 s, and no other, is extended if the nodes report that a failover can take longer. */
 raftbus_code raftbus_open(const char* endpoints, const char* key_file, uint32_t timeout_ms,
                           unsigned flags, raftbus_client** client, raftbus_error* error);
 /* Runs all callbacks that are left, with RAFTBUS_CLOSED if they have no outcome yet, and frees the

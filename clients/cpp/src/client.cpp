@@ -126,8 +126,9 @@ Outcome<Client> Client::open(const Settings& settings) {
     if (!cluster) return cluster.failure();
     try {
         cluster->rules.context = std::make_shared<zmq::context_t>();
-        return Client(
-            detail::Engine::start(std::move(cluster).value(), detail::bounded(settings.timeout)));
+        const detail::TimeLimit limit(detail::bounded(settings.timeout),
+                                      settings.timeout == Settings().timeout);
+        return Client(detail::Engine::start(std::move(cluster).value(), limit));
     } catch (const std::exception& error) {
         return Failure{Code::no_resources, std::string("cannot start a client: ") + error.what()};
     }

@@ -36,13 +36,13 @@ std::shared_ptr<Activity> Activity::leave() {
     return self;
 }
 
-Engine::Engine(Duration timeout) : timeout_(timeout), fork_depth_(fork_depth()), wakeup_([] {}) {}
+Engine::Engine(TimeLimit timeout) : timeout_(timeout), fork_depth_(fork_depth()), wakeup_([] {}) {}
 
 bool Engine::inherited() const {
     return fork_depth_ != fork_depth();
 }
 
-SharedEngine Engine::start(Cluster cluster, Duration timeout) {
+SharedEngine Engine::start(Cluster cluster, TimeLimit timeout) {
     auto engine = std::make_shared<Engine>(timeout);
     auto core = std::make_unique<Core>(std::move(cluster));
     engine->thread_ = std::thread([engine, core = std::move(core)] { engine->run(*core); });

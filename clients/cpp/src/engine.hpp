@@ -60,8 +60,8 @@ public:
     using Job = std::function<void(Core*)>;
 
     // The thread keeps the engine until close(). Throws if the system lacks resources.
-    static std::shared_ptr<Engine> start(Cluster cluster, Duration timeout);
-    explicit Engine(Duration timeout);
+    static std::shared_ptr<Engine> start(Cluster cluster, TimeLimit timeout);
+    explicit Engine(TimeLimit timeout);
 
     // All of these are safe in any thread.
     void post(Job job);
@@ -71,7 +71,7 @@ public:
     // Whether this process is a fork of the one that started the engine. The thread does not exist
     // here, so the engine counts as closed.
     bool inherited() const;
-    Duration time_for(Timeout timeout) const { return timeout ? bounded(*timeout) : timeout_; }
+    TimeLimit time_for(Timeout timeout) const { return timeout ? bounded(*timeout) : timeout_; }
 
 private:
     struct Start {
@@ -86,7 +86,7 @@ private:
     void run(Core& core);
     void run_jobs(Core& core);
 
-    const Duration timeout_;
+    const TimeLimit timeout_;
     const std::uint32_t fork_depth_;
     Wakeup wakeup_;
     std::mutex mutex_;

@@ -36,9 +36,10 @@ private:
         state_.loss = {Code::lease_expired,
                        "lease " + std::to_string(state_.id) + " was lost in use",
                        Executed::unknown};
-        renewal_.emplace(core_.loop, core_.calls, static_cast<Renewal::Listener&>(*this),
-                         Renewal::Terms{Body(Value::Map{{"op", "RENEW"}, {"lease", state_.id}}),
-                                        state_.gone, bounded(ttl_), state_.engine->time_for({})});
+        renewal_.emplace(
+            core_.loop, core_.calls, static_cast<Renewal::Listener&>(*this),
+            Renewal::Terms{Body(Value::Map{{"op", "RENEW"}, {"lease", state_.id}}), state_.gone,
+                           bounded(ttl_), state_.engine->time_for({}).time});
         if (renewal_->begin(sent)) return acquired();
         stop(Failure{Code::lease_expired,
                      "granting the lease took longer than it lasts: raise its ttl"});

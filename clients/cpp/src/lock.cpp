@@ -18,8 +18,8 @@ public:
     LockRenewer(Core& core, const std::shared_ptr<LockState>& state, const LockOptions& options,
                 Callback taken)
         : Renewer(core, state, std::move(taken)), state_(*state) {
-        const Duration timeout = state->engine->time_for({});
-        LockHolder::Terms terms{options.ttl.count(), std::nullopt, timeout, timeout};
+        const TimeLimit timeout = state->engine->time_for({});
+        LockHolder::Terms terms{options.ttl.count(), std::nullopt, timeout, timeout.time};
         if (options.wait) terms.wait = bounded(*options.wait);
         holder_.emplace(core.loop, core.nodes, core.calls,
                         static_cast<LockHolder::Listener&>(*this), state->claim, terms);

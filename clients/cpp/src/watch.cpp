@@ -26,7 +26,7 @@ public:
           watch_(core.loop, core.nodes, *this, std::move(request),
                  {.from = options.after ? std::optional(*options.after + 1) : std::nullopt,
                   .incarnation = options.incarnation},
-                 engine->time_for(options.timeout)) {}
+                 engine->time_for(options.timeout).time) {}
 
     void produce() override { watch_.resume(); }
 

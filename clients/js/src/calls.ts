@@ -20,6 +20,8 @@ export const REPEATABLE = new Set([...QUICK, "SNAPSHOT", "ADD", "REMOVE", "PROMO
 // attempt of a write. Any other refusal, such as TOO_LARGE, applies to one attempt only.
 export const SETTLING = new Set(["CONDITION_FAILED", "LEASE_EXPIRED", "QUOTA_EXCEEDED"]);
 
+export const DEFAULT_TIMEOUT_MS = 10_000; // extended if a failover takes longer
+
 const REQUEST_BYTES_MAX = (16 << 20) - 100; // leaves room for id, timeout_ms, session and seq
 const TTL_FIELDS_VERSION = 9; // nodes of older cluster versions ignore keep_ttl and with_ttl
 const SLACK_MS = 250; // for the reply that a node sends at the deadline
@@ -32,7 +34,9 @@ export interface Favourite { at?: string }
 
 interface Call {
   request: Fields;
+  began: number;
   deadline: number;
+  outlastsFailover: boolean; // the caller has chosen no timeout
   patience: number; // milliseconds for one attempt
   at?: string;
   favourite: Favourite;
@@ -72,12 +76,16 @@ export class Calls {
 
   /** The reply if it is `ok`; throws a RaftbusError otherwise. */
   async call(
-    request: Fields, ms: number, at?: string, signal?: AbortSignal, favourite: Favourite = {},
+    request: Fields, timeoutMs: number | undefined, at?: string, signal?: AbortSignal,
+    favourite: Favourite = {},
   ): Promise<Fields> {
     if (usesTtlField(request)) {
       request.needs_version = Math.max(request.needs_version ?? 0, TTL_FIELDS_VERSION);
     }
-    const call: Call = { request, deadline: now() + ms, patience: 1000, at, favourite, signal };
+    const began = now();
+    const ms = timeoutMs ?? DEFAULT_TIMEOUT_MS;
+    const call: Call = { request, began, deadline: began + ms,
+      outlastsFailover: timeoutMs === undefined, patience: 1000, at, favourite, signal };
     const size = pack(request).length;
     if (size > REQUEST_BYTES_MAX) {
       const message = `the request has ${size} bytes; the limit is 16 MiB`;
@@ -89,6 +97,9 @@ export class Calls {
     const [number, turn] = window.enter(size);
     try {
       if (number > window.admitted) await turn.wait(ms, signal);
+      if (number > window.admitted && call.outlastsFailover) {
+        await turn.wait(Math.max(this.#timeLeft(call), 0), signal);
+      }
       if (number > window.admitted) throw new RaftbusError(signal?.aborted ? ABORTED : CROWDED);
       call.inSession = WRITES.has(request.op) && request.session == null && request.seq == null;
       if (call.inSession) request.seq = number;
@@ -98,11 +109,19 @@ export class Calls {
     }
   }
 
+  /** Extends the deadline first. Only a call that is delayed needs this. */
+  #timeLeft(call: Call): number {
+    if (call.outlastsFailover) {
+      call.deadline = Math.max(call.deadline, call.began + this.nodes.failoverWaitMs());
+    }
+    return call.deadline - now();
+  }
+
   async #persist(call: Call): Promise<Fields> {
     for (let pause = FIRST_PAUSE_MS; ; pause = Math.min(2 * pause, LONGEST_PAUSE_MS)) {
       const reply = call.signal?.aborted ? ABORTED : await this.#attempt(call);
       if (reply.ok) return reply;
-      const again = this.#mayRepeat(call, reply.error) && now() + pause < call.deadline;
+      const again = this.#mayRepeat(call, reply.error) && pause < this.#timeLeft(call);
       if (again) await sleep(pause, call.signal);
       // A busy event loop may end the pause after the deadline.
       if (!again || now() >= call.deadline) throw new RaftbusError(verdict(call, reply));

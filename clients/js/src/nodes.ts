@@ -9,6 +9,15 @@ import { failure, type Fields, type Member } from "./values.js";
 /** After these failures another node, or a later attempt, may succeed. */
 export const PASSING = new Set(["BUSY", "DAMAGED", "NO_LEADER", "TIMEOUT", "UNREACHABLE"]);
 
+const UNIT_MS: Record<string, number> = { s: 1000, ms: 1, us: 0.001 };
+
+/** MAX of the option election-timeout, such as "5110ms-6s"; 0 if the node does not report it. */
+function longestElectionMs(status: Fields): number {
+  const option = status.options?.find(({ name }: Fields) => name === "election-timeout");
+  const found = /-(\d+)(s|ms|us)$/.exec(option?.value ?? "");
+  return found ? Number(found[1]) * UNIT_MS[found[2]] : 0;
+}
+
 /** Connects at its first use. Prefers the leader, and then the nodes that have not failed. */
 export class Nodes {
   #links: Link[] = []; // the best one first
@@ -25,6 +34,16 @@ export class Nodes {
 
   putLast(link: Link): void {
     this.#links.sort((a, b) => Number(a === link) - Number(b === link));
+  }
+
+  /**
+   * The time that a call needs to outlast a failover; 0 if no node has reported it. The wait covers
+   * two elections, because a vote can be split.
+   */
+  failoverWaitMs(): number {
+    const working = this.#links.filter((link) => this.#works(link));
+    const longest = Math.max(0, ...working.map((link) => longestElectionMs(link.status)));
+    return longest > 0 ? 2 * longest + 1000 : 0;
   }
 
   /** The failure that says why `pick` has found nothing. */

@@ -6,7 +6,7 @@
 import {
   CALL, checked, checkedRange, leaseId, nodeId, toMs, toNumber, toValue,
 } from "./arguments.js";
-import { Calls, type Favourite } from "./calls.js";
+import { Calls, DEFAULT_TIMEOUT_MS, type Favourite } from "./calls.js";
 import { Nodes } from "./nodes.js";
 import type {
   AuditOptions, ClientOptions, KeyChange, NodeOptions, QuotaOptions, ReadOptions, ScanOptions,
@@ -39,13 +39,13 @@ const KEY_VERSIONS = 11; // Nodes of older cluster versions ignore with_version 
 /** The base of Client, on which locks and leases are built. */
 export class Operations {
   #calls: Calls;
-  #timeoutMs: number;
+  #timeoutMs?: number;
 
   constructor(options?: ClientOptions);
   constructor(endpoints: string | string[] | undefined, options?: Omit<ClientOptions, "endpoints">);
   constructor(first?: ClientOptions | string | string[], second?: ClientOptions) {
     const positional = typeof first === "string" || Array.isArray(first) || second !== undefined;
-    const { endpoints, key, timeoutMs = 10_000, discover = true }: ClientOptions = positional
+    const { endpoints, key, timeoutMs, discover = true }: ClientOptions = positional
       ? { ...checked("new Client", second, CLIENT), endpoints: first as string }
       : checked("new Client", first, ["endpoints", ...CLIENT]);
     const given = readEndpoints(endpoints);
@@ -252,7 +252,7 @@ export class Operations {
     const keys: Fields = checked("watch", target, ["key", "prefix", "start", "end"]);
     if ("start" in keys && !("end" in keys)) keys.no_end = true;
     const fields = { ...keys, from, incarnation, prev, only, ...versionFields(given) };
-    return watch(this.#calls, fields, timeoutMs, signal);
+    return watch(this.#calls, fields, timeoutMs ?? DEFAULT_TIMEOUT_MS, signal);
   }
 
   // ---- leases

@@ -10,7 +10,7 @@ export interface ClientOptions {
   endpoints?: string | string[];
   /** The path of a key file. Default: $RAFTBUS_KEY, or ~/.config/raftbus/key if it exists. */
   key?: string;
-  /** For calls that name no other. Default: 10,000. */
+  /** For calls that name no other. Default: 10,000, or more if a failover takes longer. */
   timeoutMs?: number;
   /** Whether the other members are used, too. Default: true. */
   discover?: boolean;

@@ -26,6 +26,7 @@ REPEATABLE = QUICK | {"SNAPSHOT", "ADD", "REMOVE", "PROMOTE", "DEMOTE", "UPDATE"
 SETTLING = {"CONDITION_FAILED", "LEASE_EXPIRED", "QUOTA_EXCEEDED"}
 TTL_FIELDS_VERSION = 9  # nodes of older cluster versions ignore keep_ttl and with_ttl
 
+DEFAULT_TIMEOUT = 10.0  # seconds; extended if a failover takes longer
 REQUEST_BYTES_MAX = (16 << 20) - 100  # leaves room for id, timeout_ms, session and seq
 SLACK = 0.25  # seconds for the reply that a node sends at the deadline
 FIRST_PAUSE, LONGEST_PAUSE = 0.002, 0.2
@@ -43,6 +44,8 @@ class _Call:
     deadline: float
     at: str | None
     favourite: Favourite
+    began: float
+    outlasts_failover: bool  # the caller has chosen no timeout
     in_session: bool = False
     doubtful: bool = False  # an attempt may have been executed
     patience: float = 1.0  # seconds for one attempt
@@ -76,23 +79,24 @@ class Calls:
         self._session: int | None = None
         self._opening = False
 
-    async def call(self, request: Fields, timeout: float, at: str | None,
+    async def call(self, request: Fields, timeout: float | None, at: str | None,
                    favourite: Favourite | None = None) -> Fields:
-        """The reply if it is `ok`; raises Error otherwise."""
+        """The reply if it is `ok`; raises Error otherwise. A timeout of None is the default."""
         if _uses_ttl_field(request):
             request["needs_version"] = max(request.get("needs_version") or 0, TTL_FIELDS_VERSION)
-        call = _Call(request, monotonic() + timeout, at, favourite or Favourite())
+        began, seconds = monotonic(), DEFAULT_TIMEOUT if timeout is None else timeout
+        call = _Call(request, began + seconds, at, favourite or Favourite(), began, timeout is None)
         op, size = request["op"], len(pack(request))
         if size > REQUEST_BYTES_MAX:
             raise Error(failure("TOO_LARGE", f"the request has {size} bytes; the limit is 16 MiB"))
         if op not in QUICK:  # it would hold up a window
-            call.patience = min(timeout, 600)
+            call.patience = min(seconds, 600)
             return await self._persist(call)
         window = self._writes if op in WRITES else self._reads
         number, turn = window.enter(size)
         try:
             if number > window.admitted:
-                await wait(turn, timeout)
+                await wait(turn, self._time_left(call))
             if number > window.admitted:
                 raise Error(failure("BUSY", "too many earlier requests of this client are waiting"))
             if op in WRITES and request.get("session") is None and request.get("seq") is None:
@@ -101,10 +105,16 @@ class Calls:
         finally:
             window.leave(number)
 
+    def _time_left(self, call: _Call) -> float:
+        """Extends the deadline first. Only a call that is delayed needs this."""
+        if call.outlasts_failover:
+            call.deadline = max(call.deadline, call.began + self._nodes.failover_wait)
+        return call.deadline - monotonic()
+
     async def _persist(self, call: _Call) -> Fields:
         pause = FIRST_PAUSE
         while not (reply := await self._attempt(call))["ok"]:
-            again = self._may_repeat(call, reply["error"]) and monotonic() + pause < call.deadline
+            again = self._may_repeat(call, reply["error"]) and pause < self._time_left(call)
             if again:
                 await asyncio.sleep(pause)
             if not again or monotonic() >= call.deadline:  # a busy loop may wake it late

@@ -16,8 +16,8 @@ class Client(Operations):
 
     `endpoints` names one node or more (default: $RAFTBUS_ENDPOINTS, or the local cluster); with
     `discover` the other members are used, too. `key` is the path of a key file (default:
-    $RAFTBUS_KEY, or ~/.config/raftbus/key if it exists). `timeout` is for calls that name no other.
-    Times are seconds or timedeltas.
+    $RAFTBUS_KEY, or ~/.config/raftbus/key if it exists). `timeout` is for calls that name no other
+    (default: 10 s, or longer if a failover takes longer). Times are seconds or timedeltas.
     """
 
     def lease(self, ttl: Duration = 10) -> Lease:

@@ -4,6 +4,7 @@
 Owns: which nodes there are, and which one is asked next. Must not know: what is asked.
 """
 
+import re
 from collections.abc import Container
 
 from ._link import Link
@@ -12,6 +13,16 @@ from ._values import Fields, failure
 
 # After these failures another node, or a later attempt, may succeed.
 PASSING = {"BUSY", "DAMAGED", "NO_LEADER", "TIMEOUT", "UNREACHABLE"}
+UNIT_SECONDS = {"s": 1.0, "ms": 1e-3, "us": 1e-6}
+
+
+def _longest_election_timeout(status: Fields) -> float:
+    """MAX of the option election-timeout, such as "5110ms-6s", in seconds; 0 if it is absent."""
+    for option in status.get("options", ()):
+        if option["name"] == "election-timeout":
+            if found := re.search(r"-(\d+)(s|ms|us)$", option["value"]):
+                return int(found[1]) * UNIT_SECONDS[found[2]]
+    return 0.0
 
 
 class Nodes:
@@ -22,6 +33,9 @@ class Nodes:
         self._links: list[Link] = []  # the best one first
         self._cluster = ""
         self._closed = False
+        # The seconds that a call needs to outlast a failover; 0 until a node has reported them.
+        # The wait covers two elections, because a vote can be split.
+        self.failover_wait = 0.0
 
     def pick(self, at: str | None = None, avoid: Container[Link] = ()) -> Link | None:
         """The best link that works, or the one to the endpoint `at` if that works."""
@@ -55,6 +69,9 @@ class Nodes:
     def _on_status(self, link: Link) -> None:
         if link.endpoint in self._seeds:
             self._cluster = link.status["cluster"]
+        longest = max((_longest_election_timeout(other.status) for other in self._links
+                       if self._works(other)), default=0.0)
+        self.failover_wait = 2 * longest + 1 if longest else 0.0
         if link.status["role"] == "leader":
             self._links.sort(key=lambda other: other is not link)
         if self._discover and link is self.pick():

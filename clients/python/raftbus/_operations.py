@@ -10,7 +10,7 @@ from typing import Any, Literal, Self
 
 from ._arguments import (Duration, LeaseLike, NodeLike, Value, lease_id, node_id, to_ms, to_seconds,
                          to_value)
-from ._calls import Favourite
+from ._calls import DEFAULT_TIMEOUT, Favourite
 from ._connection import Connection
 from ._nodes import Nodes
 from ._settings import Endpoints, KeyPath, read_endpoint, read_endpoints, read_key
@@ -28,11 +28,11 @@ Seconds = Duration | None
 class Operations:
     """The base of Client, on which locks and leases are built."""
 
-    def __init__(self, endpoints: Endpoints = None, *, key: KeyPath = None, timeout: Duration = 10,
+    def __init__(self, endpoints: Endpoints = None, *, key: KeyPath = None, timeout: Seconds = None,
                  discover: bool = True) -> None:
         self._seeds = read_endpoints(endpoints)
         self._key, self._discover = read_key(key, self._seeds[0]), discover
-        self._timeout = to_seconds("timeout", timeout)
+        self._timeout = None if timeout is None else to_seconds("timeout", timeout)
         self._connection: Connection | None = None
         self._discard_connection: Any = None  # runs by itself when this client is collected
         self._closed = False
@@ -63,7 +63,7 @@ class Operations:
         return await self._connect().calls.call({"op": op, **fields}, self._time_for(timeout), None,
                                                 favourite)
 
-    def _time_for(self, timeout: Seconds) -> float:
+    def _time_for(self, timeout: Seconds) -> float | None:
         return self._timeout if timeout is None else to_seconds("timeout", timeout)
 
     def _connect(self) -> Connection:
@@ -272,7 +272,8 @@ class Operations:
                   **version_fields(with_version)}
         if start is not None or end is not None:
             fields |= {"start": start, "end": end, "no_end": end is None}
-        return watch(self._connect, fields, self._time_for(timeout))
+        seconds = self._time_for(timeout)
+        return watch(self._connect, fields, DEFAULT_TIMEOUT if seconds is None else seconds)
 
     # ---- leases
 

@@ -40,8 +40,8 @@ class SyncClient:
     """A Client whose methods block, with the same arguments. Threads, greenlets, signal handlers
     and the children of a fork may share it."""
 
-    def __init__(self, endpoints: Endpoints = None, *, key: KeyPath = None, timeout: Duration = 10,
-                 discover: bool = True) -> None:
+    def __init__(self, endpoints: Endpoints = None, *, key: KeyPath = None,
+                 timeout: Duration | None = None, discover: bool = True) -> None:
         self._client = Client(endpoints, key=key, timeout=timeout, discover=discover)
         self._runner = Runner(self._client.close)
 

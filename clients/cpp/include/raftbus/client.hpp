@@ -29,8 +29,10 @@ struct Settings {
     std::string endpoints = {};
     // The path of a key file, or "none". Empty: $RAFTBUS_KEY, or ~/.config/raftbus/key.
     std::string key_file = {};
-    Milliseconds timeout{10'000};  // for a call with all its attempts, unless it names another
-    bool discover = true;          // also use the members that the nodes name; not behind a proxy
+    // For a call with all its attempts, unless it names another. This default value, and no other,
+    // is extended if the nodes report that a failover can take longer.
+    Milliseconds timeout{10'000};
+    bool discover = true;  // also use the members that the nodes name; not behind a proxy
 };
 
 // The time for a call with all its attempts. nullopt: that of the Settings.
