@@ -16,7 +16,7 @@ mark_as_etcd() {
 # exec_as_etcd I: the end of exec_node, whose arrays `options` and `paths` it uses. The command takes
 # raftbus's options only as variables.
 exec_as_etcd() {
-    local i at name members=()
+    local i at name founders=()
     for ((at = 0; at < ${#paths[@]}; at += 2)); do
         name=${paths[at]#--}
         name=${name//-/_}
@@ -27,13 +27,13 @@ exec_as_etcd() {
     RAFTBUS_ELECTION_TIMEOUT=$(election_timeout)
     unset "${!ETCD_@}"
     for ((i = 1; i <= size; i++)); do
-        members+=("n$i=http://127.0.0.1:$(peer_port "$i")")
+        founders+=("n$i=http://127.0.0.1:$(peer_port "$i")")
     done
     exec setsid "$bin" etcd --name "n$1" --data-dir "$home/n$1" \
         --listen-client-urls "http://127.0.0.1:$(client_port "$1")" \
         --listen-peer-urls "http://127.0.0.1:$(peer_port "$1")" \
         --initial-advertise-peer-urls "http://127.0.0.1:$(peer_port "$1")" \
-        --initial-cluster "$(IFS=, && echo "${members[*]}")"
+        --initial-cluster "$(IFS=, && echo "${founders[*]}")"
 }
 
 refuse_options_as_etcd() {
@@ -43,21 +43,24 @@ refuse_options_as_etcd() {
             "set variables such as RAFTBUS_LOG_LEVEL instead, and repeat this command"
 }
 
-# greet_as_etcd LEADER PROGRAM
+# greet_as_etcd PROGRAM
 greet_as_etcd() {
     local i urls=()
-    for ((i = 1; i <= size; i++)); do
+    for i in "${members[@]}"; do
         urls+=("http://127.0.0.1:$(client_port "$i")")
         printf 'n%d  clients %s  peers http://127.0.0.1:%d%s\n' "$i" "${urls[-1]}" "$(peer_port "$i")" \
-            "$( ((i == $1)) && echo '  leads')"
+            "$( ((i == leader)) && echo '  leads')"
     done
-    echo
+    optional 9 ''
     describe_options
     describe_paths
     describe_failover
-    printf '\nThe cluster is ready, and runs raftbus etcd. With etcdctl (Debian: etcd-client), try:\n'
-    printf '  %s\n' "export ETCDCTL_ENDPOINTS=$(IFS=, && echo "${urls[*]}")" \
-        "etcdctl put greeting hello" "etcdctl member list" "curl ${urls[0]}/metrics" \
-        "export RAFTBUS_ENDPOINTS=$(quoted "$(endpoints)")" "$2 status" "$2 trace" \
-        "$(advice page)" "$(advice kill "$1")" "$(advice start "$1")" "$(advice down)"
+    optional 9 ''
+    if $on_terminal; then printf 'The cluster runs'; else printf '%s, and runs' "$(readiness)"; fi
+    echo " raftbus etcd. With etcdctl (Debian: etcd-client), try:"
+    printf '  %s\n' "export ETCDCTL_ENDPOINTS=$(IFS=, && echo "${urls[*]}")" "etcdctl put greeting hello"
+    optional 6 "  etcdctl member list" "  curl ${urls[0]}/metrics"
+    optional 7 "  export RAFTBUS_ENDPOINTS=$(quoted "$(endpoints)")" "  $1 status" "  $1 trace"
+    optional 8 "  $(advice page)"
+    suggest_launcher_commands
 }

@@ -18,57 +18,6 @@ set -euo pipefail
 [[ -e /proc/self/fd/1 ]] || exec >/dev/null
 [[ -e /proc/self/fd/2 ]] || exec 2>/dev/null
 
-usage() {
-    cat <<'END'
-usage: launch/cluster.sh COMMAND
-
-  up [N]      install and build what is missing, start N nodes (default 3), wait for a leader
-              with --config FILE: read node options from FILE, such as LEASE_DURATION = 5s
-              with --defaults: forget the options of an earlier `up`
-              with --secure: enable encryption and authentication; raftbus finds the key file
-              with --etcd: also serve etcd's v3 API, for etcdctl, Kubernetes and other programs
-              with --as-etcd: run `raftbus etcd`, which serves only that API, on the client ports
-              with --machine PROGRAM: run your own program, which has a state machine
-  down        stop all nodes; their data is kept
-  status      show the nodes and their options; exit with 0 if there is a leader, otherwise 1
-  kill I      kill -9 node I, as in a crash
-  stop I      shut down node I gracefully; a leader transfers leadership first
-  start I     restart node I
-  pause I     freeze node I, as if it hung
-  resume I    resume a paused node
-  page        serve the web UI, with controls for writes and fault injection
-  logs I      show the end of node I's log; `logs I -f` follows it
-  wipe        delete the data and logs of a stopped cluster
-  help        show this help
-
-Every command can safely be repeated. Exit codes: 0 success, 1 failure (the last lines give the
-cause and the next step), 2 usage error. If `up` fails, it stops the nodes that it has started,
-and removes a cluster that it has created.
-
-Node I listens on 127.0.0.1. Its client port is 7238+10(I-1), and the next four ports are for
-peers, HTTP, traces and etcd's API.
-  RAFTBUS_HOME          directory for data, logs and pids (default: .cluster in the checkout)
-  RAFTBUS_PORT          the first port (default: 7238)
-  RAFTBUS_BIN           program to run, instead of installing packages and building build/raftbus
-  RAFTBUS_NODE_OPTIONS  additional options for `raftbus node`, for example '--log-level debug'
-
-A cluster remembers the options of `up`: the file, RAFTBUS_NODE_OPTIONS, and variables such as
-RAFTBUS_LOG_LEVEL. To change them, or to apply an edit of the file, run `down` and then `up`. The
-nodes read a copy of the file, so they still start if the file is moved or deleted. Variables that
-are set for `start` apply to that start only. The launcher always sets the options id, data, peers,
-client, http, trace and allow-faults itself.
-
-Nodes cannot share some paths, so each node gets its own. With archive = DIR or audit = DIR, node 2
-uses DIR/n2, unless its files are already in DIR. `wipe` keeps those files, and renames DIR/n2 to
-DIR/n2.old-1. If there are several nodes, log-file and an ipc:// address of plain-client get the
-node's number, as in server.n2.log. All nodes share backup-dir.
-
-For the etcd port, `up` makes the cluster settings key-versions = on, history = 4GiB and
-value-bytes-max = 1536KiB. Your own values of the last two take precedence, whether they come from
-the options or from `raftbus config set`.
-END
-}
-
 self=${BASH_SOURCE[0]}
 top=$(dirname "$(dirname "$(realpath -- "$self")")")
 home=${RAFTBUS_HOME:-$top/.cluster}
@@ -79,6 +28,10 @@ beside_link=$(realpath -ms -- "$(dirname -- "$self")/../.cluster")
 home=$(realpath -m -- "$home")
 bin=${RAFTBUS_BIN:-$top/build/raftbus}
 [[ $bin == /* ]] || bin=$PWD/$bin
+# shellcheck source=launch/screen.sh
+source "$top/launch/screen.sh"
+# shellcheck source=launch/help.sh
+source "$top/launch/help.sh"
 # shellcheck source=launch/messages.sh
 source "$top/launch/messages.sh"
 # shellcheck source=launch/rollback.sh
@@ -105,11 +58,17 @@ source "$top/launch/paths.sh"
 source "$top/launch/timing.sh"
 # shellcheck source=launch/nodes.sh
 source "$top/launch/nodes.sh"
+# shellcheck source=launch/members.sh
+source "$top/launch/members.sh"
+# shellcheck source=launch/resize.sh
+source "$top/launch/resize.sh"
+# shellcheck source=launch/status.sh
+source "$top/launch/status.sh"
 # shellcheck source=launch/up.sh
 source "$top/launch/up.sh"
 readonly default_port=7238
 readonly nodes_max=9 # each has ten ports; more are of no use on one machine
-size=0               # nodes of this cluster; 0: there is none
+size=0               # nodes that formed this cluster; 0: there is none
 port=0               # the first node's, for clients
 
 # ---- the size and the first port of the cluster, in $home/cluster
@@ -152,36 +111,16 @@ need_cluster() {
 
 cmd_down() {
     if ! any_runs; then
-        echo "no node is running"
+        say "no node is running"
     elif ((size)); then
+        refresh_members # Only a running cluster can report them to the next `up`.
         stop_nodes "${!node_pids[@]}"
-        echo "all nodes are down; their data is kept in $home"
+        say "all nodes are down; their data is kept in $home"
     else
         stop_nodes "${!node_pids[@]}"
-        echo "all nodes are down; their cluster in $home was deleted"
+        say "all nodes are down; their cluster in $home was deleted"
     fi
     unlink_keys
-}
-
-cmd_status() {
-    local i pid table lead
-    need_cluster
-    for ((i = 1; i <= size; i++)); do
-        if ! pid=$(running_pid "$i"); then
-            printf 'n%d  down     %s\n' "$i" "$(advice start "$i")"
-        elif is_paused "$i"; then
-            printf 'n%d  paused   pid %d   %s\n' "$i" "$pid" "$(advice resume "$i")"
-        else
-            printf 'n%d  running  pid %d   127.0.0.1:%d\n' "$i" "$pid" "$(client_port "$i")"
-        fi
-    done
-    describe_options
-    describe_paths
-    any_runs || fail "no node is running" "$(advice up)"
-    need_program
-    if table=$(node_table); then echo "$table"; fi
-    lead=$(leader_in_table <<<"$table") || fail_without_leader "there is no leader"
-    echo "node $lead leads"
 }
 
 cmd_kill() {
@@ -205,6 +144,7 @@ cmd_stop() {
 }
 
 cmd_start() {
+    need_member "$1"
     if is_paused "$1"; then
         fail "node $1 is paused, not down" "$(advice resume "$1")"
     fi
@@ -212,21 +152,16 @@ cmd_start() {
         echo "node $1 is already running"
         return 0
     fi
-    need_program
-    local overridden=false
-    if override_options; then overridden=true; fi
-    check_options "$1"
-    refuse_taken_ports "$1"
-    choose_paths "$(assignments "${given_variables[@]}")$(advice start "$1")" "$1"
-    prepare_paths "$1"
-    spawn "$1"
-    keep_changes # A node that is slow to answer may be recovering a large log.
-    wait_answering "$1"
-    echo "node $1 is running: clients 127.0.0.1:$(client_port "$1")"
-    describe_paths "$1"
-    ! $overridden || note "only this start of node $1 uses ${given_variables[*]}"
-    note_options_overridden_for_etcd
-    describe_config_change >&2
+    check_start "$1"
+    start_node "$1"
+}
+
+# The node keeps running if it would refuse its options.
+cmd_restart() {
+    need_member "$1"
+    check_start "$1"
+    cmd_stop "$1"
+    start_node "$1"
 }
 
 cmd_pause() {
@@ -248,6 +183,7 @@ cmd_resume() {
 cmd_page() {
     need_cluster
     need_program
+    refresh_members
     RAFTBUS_HOME=$home exec "$bin" page -e "$(endpoints)" --write --control "$top/launch/cluster.sh"
 }
 
@@ -269,14 +205,14 @@ cmd_wipe() {
     for ((i = 1; i <= nodes_max; i++)); do
         wipe_paths "$i"
         rm -rf "$home/n$i"
-        rm -f "$home/n$i.log" "$home/n$i.pid" "$home/n$i.ran"
+        rm -f "$home/n$i".{log,pid,ran,ports,removed}
     done
     wipe_keys
     wipe_etcd
     wipe_options
     rm -f "$home/cluster" "$home/as-etcd" "$home/machine" "$home/build.log" "$home/lock"
     rmdir "$home" 2>/dev/null || true
-    echo "wiped: there is no cluster in $home now"
+    say "wiped: there is no cluster in $home now"
 }
 
 # ---- the command line
@@ -307,13 +243,26 @@ lock() {
     [[ -e $home/cluster || -s $home/lock ]] || created_paths+=("$home/lock")
 }
 
-need_node() {
+# node_id WORD: prints 2 for 2 and for n2, and fails for any other kind of word.
+node_id() { [[ $1 =~ ^[nN]?([1-9])$ ]] && echo "${BASH_REMATCH[1]}"; }
+
+# choose_node COMMAND [WORD]: sets `node` to the ID of the node that the word names.
+choose_node() {
     local command=$1
-    shift
-    (($#)) || fail_usage "$command needs a node: $command 1"
-    [[ $1 =~ ^[1-9]$ ]] || fail_usage "'$1' is not a node ID: give a number, as in $command 1"
+    (($# > 1)) || fail_usage "$command needs a node: $command 1"
+    if [[ $2 == leader ]]; then
+        [[ ! $command =~ ^(start|resume)$ ]] ||
+            fail_usage "a node that is down or paused does not lead: give $command its ID, which status shows"
+        need_cluster
+        need_leader
+        node=$leader
+        return 0
+    fi
+    node=$(node_id "$2") || fail_usage "'$2' is not a node: give an ID such as 1 or n1, or leader"
     need_cluster
-    (($1 <= size)) || fail_usage "there is no node $1: this cluster has $size"
+    is_known "$node" || refresh_members
+    is_known "$node" ||
+        fail_usage "there is no node $node: this cluster has $(node_names "${members[@]}"), and add creates another"
 }
 
 no_more() {
@@ -323,35 +272,44 @@ no_more() {
 }
 
 main() {
-    local command=${1:-help}
+    local command=${1:-help} node
     (($#)) && shift
-    case $command in
-    help | -h | --help)
-        usage
+    if [[ $command =~ ^(help|-h|--help)$ ]]; then
+        show_help "${1:-help}"
         return
-        ;;
-    up | down | status | kill | stop | start | pause | resume | page | logs | wipe) ;;
-    *) fail_usage "'$command' is not a command" ;;
-    esac
+    fi
+    need_command "$command"
+    if asks_for_help "$@"; then
+        show_help "$command"
+        return
+    fi
     roll_back_at_exit
     [[ $command =~ ^(logs|status|page)$ ]] || lock "$command"
     load_cluster "$command" "$@"
+    load_members
     find_nodes
     use_machine
     use_keys
     load_options
-    [[ ! $command =~ ^(down|kill|stop)$ ]] || save_adopted_options
+    [[ ! $command =~ ^(down|kill|stop|restart|remove)$ ]] || save_adopted_options
+    # Without a node, `restart` is an `up` that first stops all nodes.
+    if [[ $command == restart && ${1:---} == --* ]]; then
+        need_cluster
+        command=up up_restarts=true
+    fi
     case $command in
     up) cmd_up "$@" ;;
     down | status | page | wipe) no_more "$command" 0 "$@" && "cmd_$command" ;;
-    kill | stop | start | pause | resume)
-        need_node "$command" "$@"
+    add) no_more add 1 "$@" && cmd_add "$@" ;;
+    kill | stop | start | restart | pause | resume | remove)
         no_more "$command" 1 "$@"
-        "cmd_$command" "$1"
+        choose_node "$command" "$@"
+        [[ ! $command =~ ^(kill|stop|start|restart)$ ]] || refresh_members
+        "cmd_$command" "$node"
         ;;
     logs)
-        need_node logs "$@"
-        cmd_logs "$@"
+        choose_node logs "$@"
+        cmd_logs "$node" "${@:2}"
         ;;
     esac
 }

@@ -20,7 +20,7 @@ etcd_port() { echo $((port + 10 * ($1 - 1) + 4)); }
 enable_etcd() {
     local said
     serves_etcd && return 0
-    any_runs && fail "the nodes are running without the etcd port" \
+    any_keeps_running && fail "the nodes are running without the etcd port" \
         "$(advice down) && $(up_advice "${up_arguments[@]}")"
     will_create "$home/etcd"
     if is_secure; then
@@ -104,7 +104,7 @@ note_etcd_option() {
 
 note_overridden() {
     note "your option $1 has no effect while the cluster has a setting $1. To remove the setting:"
-    echo "  $(quoted "$bin" config unset "$1" -e "$(endpoints)")" >&2
+    say "  $(quoted "$bin" config unset "$1" -e "$(endpoints)")" >&2
 }
 
 # For `start`, which changes no cluster setting.
@@ -123,12 +123,13 @@ greet_etcd() {
         scheme=https
         etcdctl+=(--cacert "$home/tls/ca.pem" --cert "$home/tls/admin.pem" --key "$home/tls/admin-key.pem")
     fi
-    for ((i = 1; i <= size; i++)); do
+    for i in "${members[@]}"; do
         urls+=("$scheme://127.0.0.1:$(etcd_port "$i")")
     done
-    printf "\nThe cluster also serves etcd's API. With etcdctl (Debian: etcd-client), try:\n  "
-    printf '%q ' "${etcdctl[@]}"
-    (IFS=, && echo "--endpoints ${urls[*]} put greeting hello")
+    optional 9 ''
+    optional 2 "The cluster also serves etcd's API. With etcdctl (Debian: etcd-client), try:"
+    ! $on_terminal || urls=("${urls[0]}")
+    optional 1 "  $(quoted "${etcdctl[@]}" --endpoints "$(IFS=, && echo "${urls[*]}")" put greeting hello)"
 }
 
 wipe_etcd() {

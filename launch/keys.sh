@@ -14,6 +14,14 @@ make_keys() {
         fail "could not create the key files" "$said"
 }
 
+# make_node_key I: registers a key for a node that joins a secure cluster. Needs `leader`.
+make_node_key() {
+    local said
+    is_secure && [[ ! -e $home/keys/n$1.key ]] || return 0
+    said=$(ask keys add "n$1" --node-file "$home/keys/n$leader.key" --out "$home/keys/n$1.key" \
+        -e "$(endpoints)" 2>&1) || fail "could not create the key file of node $1" "$said"
+}
+
 # For the commands that cluster.sh runs itself.
 use_keys() {
     export RAFTBUS_KEY=none
@@ -34,7 +42,7 @@ link_key() {
     [[ -L $link && ! -e $link ]] && rm -f "$link"
     is_own_link "$link" ||
         { make_directory "${link%/*}" && will_create "$link" && ln -s "$home/keys/admin.key" "$link"; } 2>/dev/null ||
-        echo "cannot create $link; instead: export RAFTBUS_KEY=$(quoted "$home/keys/admin.key")" >&2
+        say "cannot create $link; instead: export RAFTBUS_KEY=$(quoted "$home/keys/admin.key")" >&2
 }
 
 # The ports are unknown if the home was deleted, so this function examines every link.

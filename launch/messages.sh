@@ -4,19 +4,26 @@
 #
 # Owns: their form. Must not know: the state of the nodes.
 
+# fail WHY [NEXT...]: each NEXT is a sentence or a command line.
 fail() {
-    printf 'cluster.sh: %s\n' "$1" >&2
+    note "$1"
     shift
-    (($#)) && printf '  %s\n' "$@" >&2
+    (($# == 0)) || say "${@/#/  }" >&2
     exit 1
 }
 
 fail_usage() {
-    printf 'cluster.sh: %s\n  %s\n' "$1" "$(RAFTBUS_HOME='' advice help)" >&2
+    say "cluster.sh: $1" "  $(RAFTBUS_HOME='' advice help)" >&2
     exit 2
 }
 
-note() { printf 'cluster.sh: %s\n' "$1" >&2; }
+note() { say "cluster.sh: $1" >&2; }
+
+# node_names I...: prints "n1, n3".
+node_names() {
+    local names="${*/#/n}"
+    echo "${names// /, }"
+}
 
 # quoted WORD...: prints the words as a shell must read them.
 quoted() {
@@ -37,7 +44,7 @@ quoted() {
 advice() {
     local variables='' script=$self
     [[ -z ${RAFTBUS_HOME:-} ]] || variables+="RAFTBUS_HOME=$(quoted "$home") "
-    if [[ -n ${RAFTBUS_BIN:-} && $1 =~ ^(up|start|status|page)$ ]]; then
+    if [[ -n ${RAFTBUS_BIN:-} && ($1 =~ ^(up|start|restart|status|page|add|remove)$ || ${2:-} == leader) ]]; then
         variables+="RAFTBUS_BIN=$(quoted "$bin") "
     fi
     [[ $script == */* && $script != *=* ]] || script=$top/launch/cluster.sh

@@ -19,19 +19,58 @@ need_program() {
 # The node outlives this script, so it gets its own session, and inherits no open files, in
 # particular not the lock (9).
 exec_node() {
-    local i=$1 options=() paths=()
+    local i=$1 options=() paths=() cluster=()
     apply_options
     add_path_options "$i"
     [[ ! -e $home/n$i.ran ]] || options+=(--expect-existing)
     ! is_secure || options+=(--keys "$home/keys/n$i.key")
     add_etcd_options "$i"
+    add_cluster_options "$i"
     close_inherited_files
     # Only `raftbus node` has --print-config, which checks the variables of both commands.
     if is_as_etcd && (($# == 1)); then exec_as_etcd "$i"; fi
-    exec setsid "$bin" node --id "$i" --data "$home/n$i" --peers "$(peers)" \
+    exec setsid "$bin" node --id "$i" --data "$home/n$i" "${cluster[@]}" \
         --client "tcp://127.0.0.1:$(client_port "$i")" --http "127.0.0.1:$(http_port "$i")" \
         --trace "tcp://127.0.0.1:$(trace_port "$i")" "${paths[@]}" --allow-faults \
         "${@:2}" "${options[@]}"
+}
+
+# add_cluster_options I: appends to the caller's array `cluster`. A node that was added joins through
+# the leader in its first start, and ignores --join afterwards.
+add_cluster_options() {
+    if (($1 <= size)); then
+        cluster+=(--peers "$(peers)")
+    else
+        cluster+=(--peer "tcp://127.0.0.1:$(peer_port "$1")"
+            --join "tcp://127.0.0.1:$(client_port "${leader:-${members[0]}}")")
+    fi
+}
+
+# check_start I: lets the caller's variables override the remembered options, and checks the result.
+start_has_own_options=false
+check_start() {
+    need_program
+    if override_options; then start_has_own_options=true; fi
+    if ! has_joined "$1"; then
+        need_leader
+        make_node_key "$1"
+    fi
+    check_options "$1"
+}
+
+# start_node I: starts a node that is down, and reports the result. Needs check_start.
+start_node() {
+    refuse_taken_ports "$1"
+    choose_paths "$(assignments "${given_variables[@]}")$(advice start "$1")" "$1"
+    prepare_paths "$1"
+    spawn "$1"
+    keep_changes # A node that is slow to answer may be recovering a large log.
+    wait_answering "$1"
+    say "node $1 is running: clients 127.0.0.1:$(client_port "$1")"
+    describe_paths "$1" | show_screen
+    ! $start_has_own_options || note "only this start of node $1 uses ${given_variables[*]}"
+    note_options_overridden_for_etcd
+    describe_config_change | show_screen >&2
 }
 
 # Starts node I, which must not be running.
@@ -101,12 +140,12 @@ fail_with_log() {
 # fail_without_leader WHY: advises whatever the missing nodes need.
 fail_without_leader() {
     local i steps='' any_down=false
-    for ((i = 1; i <= size; i++)); do
+    for i in "${members[@]}"; do
         runs "$i" || any_down=true
         ! is_paused "$i" || steps+="${steps:+ && }$(advice resume "$i")"
     done
     if $any_down || ((${#started_nodes[@]})); then steps+="${steps:+ && }$(advice up)"; fi
-    [[ -z $steps ]] || fail "$1: a quorum of the $size nodes must be running" "$steps"
+    [[ -z $steps ]] || fail "$1: a quorum of the ${#members[@]} nodes must be running" "$steps"
     fail "$1, although all nodes are running" "$(advice up)   # waits for an election"
 }
 
@@ -131,7 +170,7 @@ wait_answering() {
 # program has that node's port.
 node_table() {
     local i own=() foreign=' '
-    for ((i = 1; i <= size; i++)); do
+    for i in "${members[@]}"; do
         if holds_port "$i"; then
             own+=("$i")
         elif is_taken "$(client_port "$i")"; then
@@ -148,14 +187,40 @@ leader_in_table() {
     awk '$2 == "leader" && $3 >= term { term = $3; node = $1 } END { if (node) print node; exit !node }'
 }
 
-# wait_leader: prints the leader's number; fails if there is none in time, or a node has ended.
+leader='' # the ID of the leader that this command has found last
+
+# Looks once, and sets `leader`. A leader that has lost its quorum keeps its role for an election
+# timeout, so a quorum must confirm the claim.
+find_leader() {
+    local claimed
+    claimed=$(node_table 2>/dev/null | leader_in_table) || return 1
+    ask heartbeat -e "$(endpoints "$claimed")" -t 1s >/dev/null 2>&1 || return 1
+    leader=$claimed
+}
+
+# wait_leader I...: sets `leader`. Fails if there is no leader in time, or one of these nodes has ended.
 wait_leader() {
     local deadline=$((SECONDS + leader_seconds)) i
-    until node_table 2>/dev/null | leader_in_table; do
-        for ((i = 1; i <= size; i++)); do
+    until find_leader; do
+        for i; do
             runs "$i" || return 1
         done
         ((SECONDS < deadline)) || return 1
         if ((election_ms > 3000 || promise_ms > 3000)); then sleep 0.5; else sleep 0.1; fi
     done
+}
+
+# Sets `leader`, or ends the script. Waits for an election only if enough nodes run to hold one.
+need_leader() {
+    local i awake=()
+    [[ -z $leader ]] || return 0
+    any_runs || fail "no node is running" "$(advice up)"
+    need_program
+    find_leader && return 0
+    for i in "${members[@]}"; do
+        if runs "$i" && ! is_paused "$i"; then awake+=("$i"); fi
+    done
+    ((2 * ${#awake[@]} > ${#members[@]})) || fail_without_leader "there is no leader"
+    note "waiting for a leader"
+    wait_leader "${awake[@]}" || fail_without_leader "no leader within $leader_seconds s"
 }

@@ -5,8 +5,8 @@
 #
 # Owns: $home/saved-options and $home/saved-config. Must not know: what an option means.
 #
-# The remembered options change only in an `up` that finds no node running. The nodes read a copy of
-# the configuration file, so a restarted node matches the others whatever happens to the original.
+# The remembered options change only while no node is running. The nodes read a copy of the
+# configuration file, so a restarted node matches the others whatever happens to the original.
 
 config_copy=                  # the file that the nodes read; empty if the cluster has no file
 config_source=                # absolute path of the original; empty if the original was a pipe
@@ -149,12 +149,12 @@ choose_options() {
     take_given_variables
     if [[ -n $file ]]; then
         copy_config "$file"
-    elif [[ -n $config_copy && -f $config_source ]] && ! any_runs; then
+    elif [[ -n $config_copy && -f $config_source ]] && ! any_keeps_running; then
         copy_config "$config_source"
     fi
     local changed=false
     [[ $(options_fingerprint) == "$before" ]] || changed=true
-    if $changed && any_runs; then
+    if $changed && any_keeps_running; then
         fail "the running nodes have other options, and take new ones only in a restart" \
             "$(advice down) && $(up_advice "${up_arguments[@]}")   # keeps the data"
     fi
@@ -221,8 +221,8 @@ describe_config_change() {
 }
 
 describe_options() {
-    [[ -z $config_copy ]] || echo "Configuration file: ${config_source:-$config_copy}"
+    [[ -z $config_copy ]] || optional 3 "Configuration file: ${config_source:-$config_copy}"
     ((${#node_variables[@]} == 0)) ||
-        echo "Node options: $(assignments "${!node_variables[@]}" | sed 's/ $//')"
+        optional 3 "Node options: $(assignments "${!node_variables[@]}" | sed 's/ $//')"
     describe_config_change
 }

@@ -56,7 +56,7 @@ choose_log_file() {
     [[ -n $file ]] || return 0
     file=$(absolute_path "$file")
     [[ ! $file =~ ^/(dev/(std|fd/)|proc/) && (-f $file || ! -e $file) ]] || return 0
-    if ((size > 1)); then
+    if ((size > 1 || $1 > 1)); then
         file=$(numbered_file "$1" "$file")
         path_flags[$1 log-file]=$file
     fi
@@ -70,7 +70,7 @@ choose_socket() {
     socket=$(configured plain-client)
     [[ $socket == ipc://* ]] || return 0
     socket=${socket#ipc://}
-    if ((size > 1)); then
+    if ((size > 1 || $1 > 1)); then
         socket=$(numbered_file "$1" "$socket")
         path_flags[$1 plain-client]=ipc://$socket
     fi
@@ -196,15 +196,15 @@ describe_paths() {
     local option i path list
     for option in "${path_options[@]}"; do
         list=''
-        for i in ${1:-$(seq "$size")}; do
+        for i in ${1:-${members[*]}}; do
             path=$(used_path "$i" "$option")
             [[ -z $path ]] || list+="${list:+, }$path"
         done
         [[ -n $list ]] || continue
-        if (($# || size == 1)); then
-            echo "Node ${1:-1} uses this path for $option: $list"
+        if (($# || ${#members[@]} == 1)); then
+            echo "Node ${1:-${members[0]}} uses this path for $option: $list"
         else
-            echo "Each node uses a path of its own for $option: $list"
+            optional 5 "Each node uses a path of its own for $option: $list"
         fi
     done
 }
@@ -219,7 +219,7 @@ wipe_paths() {
         owns_directory "$1" "$directory" || continue
         kept=$(unused_name "$directory")
         [[ $directory == */n$1 ]] && mv -T -- "$directory" "$kept" || kept=$directory
-        echo "the $option files of node $1 are kept in $kept"
+        say "the $option files of node $1 are kept in $kept"
     done
     rm -f "$home/n$1".paths{,.old}
 }

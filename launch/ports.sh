@@ -5,12 +5,16 @@
 #
 # Owns: the port numbers. Must not know: what a node answers.
 
+# By node ID: the ports of a member that was added with other ports than the launcher's.
+client_ports=() peer_ports=()
+
 # client_port I, peer_port I, http_port I, trace_port I
-client_port() { echo $((port + 10 * ($1 - 1))); }
-peer_port() { echo $((port + 10 * ($1 - 1) + 1)); }
+client_port() { echo "${client_ports[$1]:-$((port + 10 * ($1 - 1)))}"; }
+peer_port() { echo "${peer_ports[$1]:-$((port + 10 * ($1 - 1) + 1))}"; }
 http_port() { echo $((port + 10 * ($1 - 1) + 2)); }
 trace_port() { echo $((port + 10 * ($1 - 1) + 3)); }
 
+# Prints the nodes that formed the cluster. The list never changes.
 peers() {
     local i list=()
     for ((i = 1; i <= size; i++)); do
@@ -19,10 +23,10 @@ peers() {
     (IFS=, && echo "${list[*]}")
 }
 
-# endpoints [I...]: the client addresses of these nodes, or of all nodes.
+# endpoints [I...]: the client addresses of these nodes, or of all members.
 endpoints() {
     local i ids=("$@") list=()
-    (($#)) || mapfile -t ids < <(seq "$size")
+    (($#)) || ids=("${members[@]}")
     for i in "${ids[@]}"; do
         if ! is_as_etcd; then
             list+=("127.0.0.1:$(client_port "$i")")

@@ -19,12 +19,12 @@ check_options() {
     output=$(exec_node "$1" --print-config 2>&1 </dev/null) || code=$?
     output=${output//"$copy"/"$original"}
     if ((code)); then
-        printf '%s\n' "$output" >&2
+        say "$output" >&2
         refuse_options "node $1 refuses its options (above)"
     fi
     effective_config=$output
     scale_waits
-    grep '^raftbus: warning: ' <<<"$output" >&2 || true
+    grep '^raftbus: warning: ' <<<"$output" | show_screen >&2 || true
 }
 
 # Refuses options that are valid for one node, but not for the launcher's cluster.
@@ -33,10 +33,11 @@ check_cluster_options() {
     if ! is_secure && [[ -n $(configured keys) ]]; then
         refuse_options "the launcher cannot use the option keys: remove it; up --secure creates key files"
     fi
-    ((size > 1)) || return 0
+    ((${#members[@]} > 1)) || return 0
     for name in peer peer-bind client-bind trace-bind plain-client metrics etcd; do
+        [[ $name != peer || -z $(configured join) ]] || continue # The launcher sets both for an added node.
         if [[ $(configured "$name") == *:[1-9]* ]] && ! { [[ $name == etcd ]] && serves_etcd; }; then
-            refuse_options "all $size nodes would listen on the address of the option $name: remove it"
+            refuse_options "all ${#members[@]} nodes would listen on the address of the option $name: remove it"
         fi
     done
 }

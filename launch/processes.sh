@@ -14,17 +14,19 @@ node_pids=()
 
 # Adds the processes that are nodes of this home to node_pids.
 find_nodes() {
-    local file pid i directories
+    local pid i directories
     mapfile -d '' directories < <(
         for ((i = 1; i <= nodes_max; i++)); do printf '%s\0' "$home/n$i"; done | xargs -0 realpath -mz
     )
-    while read -r file; do
-        pid=${file//[!0-9]/}
+    for pid in $(node_processes); do
         if i=$(node_of "$pid" "${directories[@]}") && [[ " ${node_pids[i]:-} " != *" $pid "* ]]; then
             node_pids[i]+=" $pid"
         fi
-    done < <(LC_ALL=C grep -lsxz -e node -e etcd /proc/[0-9]*/cmdline)
+    done
 }
+
+# Prints the pids of all processes that may be nodes, of any cluster.
+node_processes() { LC_ALL=C grep -lsxz -e node -e etcd /proc/[0-9]*/cmdline | cut -d/ -f3; }
 
 # data_argument PID: prints the value of --data or --data-dir. Fails unless the process runs a node.
 data_argument() {

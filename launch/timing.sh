@@ -94,11 +94,15 @@ describe_failover() {
     timeout="$(with_unit "$(milliseconds "${range%-*}")") to $(with_unit "$(milliseconds "${range#*-}")")"
     printf 'Failover time: %s (the election timeout)' "$timeout"
     if [[ -n $lease ]]; then
-        echo ", because a leader's lease lasts $(with_unit "$(milliseconds "$lease")")."
+        lease=$(with_unit "$(milliseconds "$lease")")
+        if $on_terminal; then echo ,; else printf ', '; fi
+        echo "because a leader's lease lasts $lease."
+        ! grep -q '^lease-duration = .* (read as seconds)$' <<<"$effective_config" ||
+            optional 2 "The file's LEASE_DURATION has no unit, so it counts seconds."
     elif [[ ${fast,,} =~ ^(off|false|no|0)$ ]]; then
         echo ", because fast-failover is off."
     else
         echo " if the leader hangs; a crashed leader is replaced at once."
     fi
-    ((size >= 3)) || echo "A failover needs at least 3 nodes, and this cluster has $size."
+    ((${#members[@]} >= 3)) || echo "A failover needs at least 3 nodes, and this cluster has ${#members[@]}."
 }

@@ -8,6 +8,10 @@ up_arguments=() # as typed, for advice that repeats the command
 up_size=''      # empty if not given, as are the next two
 up_config='' up_machine=''
 up_secure=false up_etcd=false up_as_etcd=false up_defaults=false
+up_restarts=false # The command is `restart`. The nodes stop once their new options have been checked.
+
+# True if a node keeps running, with its present options, during this command.
+any_keeps_running() { ! $up_restarts && any_runs; }
 
 build() {
     if [[ -n ${RAFTBUS_BIN:-}$up_machine ]] || has_machine; then return 0; fi
@@ -43,7 +47,7 @@ announce_new_cluster() {
     done
 }
 
-# The number of nodes, --secure, --as-etcd and the use of --machine are fixed when a cluster is created.
+# The first nodes, --secure, --as-etcd and the use of --machine are fixed when a cluster is created.
 refuse_other_shape() {
     local why
     if $up_secure && ! is_secure; then
@@ -54,8 +58,8 @@ refuse_other_shape() {
         why="this cluster was created with --as-etcd"
     elif [[ -n $up_machine ]] && ! has_machine; then
         why="this cluster was created without --machine"
-    elif ((${up_size:-$size} != size)); then
-        why="this cluster was created with $size nodes"
+    elif ((${up_size:-$size} != size && ${up_size:-0} != ${#members[@]})); then
+        why="this cluster was created with $size nodes; add and remove change its members"
     else
         return 0
     fi
@@ -109,91 +113,198 @@ read_up_arguments() {
 }
 
 cmd_up() {
-    local i lead stopped=()
     read_up_arguments "$@"
     refuse_nodes_without_cluster
     [[ -z $up_machine ]] || choose_machine "$up_machine"
     build
     need_program
-    if ((size)); then refuse_other_shape; else size=${up_size:-3}; fi
+    if ((size)); then
+        refresh_members
+        refuse_other_shape
+    else
+        size=${up_size:-3}
+        load_members
+    fi
+    bring_up
+}
+
+# Starts the members that are down. The leader may then report other members than the launcher knew.
+bring_up() {
+    local i stopped=() joined=()
     choose_options "$up_config" "$up_defaults"
     announce_new_cluster
     if $up_secure; then make_keys && use_keys; fi
     if $up_etcd; then enable_etcd; fi
     if $up_as_etcd; then mark_as_etcd; fi
-    check_options 1
+    for i in "${members[@]}"; do
+        ! has_joined "$i" || joined+=("$i")
+    done
+    check_options "${joined[0]}"
     allow_for_promises # before the nodes start and store the promise of their new options
     check_cluster_options
     note_ignored_settings
-    for ((i = 1; i <= size; i++)); do
-        runs "$i" || stopped+=("$i")
-    done
-    for i in "${stopped[@]}"; do
-        refuse_taken_ports "$i"
-    done
-    choose_paths "$(up_advice "${up_arguments[@]}")" "${stopped[@]}"
-    prepare_paths "${stopped[@]}"
+    if $up_restarts; then stop_nodes "${!node_pids[@]}"; fi
+    mapfile -t stopped < <(stopped_among "${joined[@]}")
+    prepare_nodes "${stopped[@]}"
     save_options
     save_cluster
-    for i in "${stopped[@]}"; do
-        spawn "$i"
-    done
-    for ((i = 1; i <= size; i++)); do
+    start_nodes "${stopped[@]}"
+    for i in "${joined[@]}"; do
         is_paused "$i" || wait_answering "$i"
     done
-    explain_wait $((${#started_nodes[@]} == size))
-    if ! lead=$(wait_leader); then
-        for ((i = 1; i <= size; i++)); do
-            runs "$i" || fail_with_log "$i" "node $i exited immediately after starting"
-        done
-        is_paused_any && fail_without_leader "no leader within $leader_seconds s"
-        fail_with_log 1 "no leader within $leader_seconds s"
-    fi
-    configure_for_etcd "$lead"
+    explain_wait $((${#stopped[@]} == ${#joined[@]}))
+    need_leader_among "${joined[@]}"
+    follow_leaders_members
+    configure_for_etcd "$leader"
     [[ -z $up_machine ]] || keep_machine
     keep_changes
-    greet "$lead"
+    start_added_members
+    refuse_missing_members
+    greet | show_screen
 }
 
-is_paused_any() {
+# stopped_among I...: prints those of the nodes that are down, one per line.
+stopped_among() {
     local i
-    for ((i = 1; i <= size; i++)); do
-        is_paused "$i" && return 0
+    for i; do
+        runs "$i" || echo "$i"
     done
-    return 1
+}
+
+# prepare_nodes I...: fails unless all of these nodes can have their ports and paths.
+prepare_nodes() {
+    local i
+    for i; do
+        refuse_taken_ports "$i"
+    done
+    choose_paths "$(up_advice "${up_arguments[@]}")" "$@"
+    prepare_paths "$@"
+}
+
+start_nodes() {
+    local i
+    for i; do
+        spawn "$i"
+    done
+}
+
+# need_leader_among I...: waits for a leader, and explains a failure with the log of one of the nodes.
+need_leader_among() {
+    local i
+    wait_leader "$@" && return 0
+    for i; do
+        runs "$i" || fail_with_log "$i" "node $i exited immediately after starting"
+    done
+    [[ -z $(paused_members) ]] || fail_without_leader "no leader within $leader_seconds s"
+    fail_with_log "$1" "no leader within $leader_seconds s"
+}
+
+follow_leaders_members() {
+    local i
+    read_members || fail "node $leader did not report the cluster's members" \
+        "$(up_advice "${up_arguments[@]}")   # tries again"
+    for i in "${!node_pids[@]}"; do
+        if was_removed "$i" && runs "$i"; then
+            stop_nodes "$i"
+            note "node $i was removed from the cluster, and is stopped now"
+        fi
+    done
+}
+
+# Starts the members that still have to join. The cluster stays up if one of them fails.
+start_added_members() {
+    local i
+    for i in $(stopped_among "${members[@]}"); do
+        make_node_key "$i"
+        prepare_nodes "$i"
+        spawn "$i"
+        keep_changes
+        wait_answering "$i"
+    done
+}
+
+refuse_missing_members() {
+    local missing
+    ((${#unmanaged_members[@]})) || return 0
+    missing=$(node_table 2>/dev/null | awk -v ids=" ${unmanaged_members[*]} " \
+        '$2 == "unreachable" && index(ids, " " $1 " ") { print $1; exit }')
+    [[ -n $missing ]] || return 0
+    fail "node $leader leads, but the member n$missing is down, and the launcher does not have its data" \
+        "start that node yourself, or remove it:" \
+        "$(quoted "$bin" members remove "$missing" -e "$(endpoints)")"
+}
+
+paused_members() {
+    local i
+    for i in "${members[@]}"; do
+        ! is_paused "$i" || echo "$i"
+    done
+}
+
+# Prints the state of a cluster that has a leader, as a sentence without its period.
+readiness() {
+    local paused
+    mapfile -t paused < <(paused_members)
+    if ((${#paused[@]})); then
+        echo "The cluster is running without $(node_names "${paused[@]}") (paused)"
+    else
+        echo "The cluster is ready"
+    fi
 }
 
 greet() {
     local i shown=${bin#"$PWD"/}
     [[ $shown == */* ]] || shown=./$shown
     shown=$(quoted "$shown")
+    ! $on_terminal || echo "$(readiness). Node $leader is the leader."
     if is_as_etcd; then
-        greet_as_etcd "$1" "$shown"
+        greet_as_etcd "$shown"
         return
     fi
-    for ((i = 1; i <= size; i++)); do
+    for i in "${members[@]}"; do
         printf 'n%d  clients 127.0.0.1:%d  peers 127.0.0.1:%d  trace 127.0.0.1:%d%s\n' "$i" \
             "$(client_port "$i")" "$(peer_port "$i")" "$(trace_port "$i")" \
-            "$( ((i == $1)) && echo '  leads')"
+            "$( ((i == leader)) && echo '  leads')"
     done
-    echo
+    describe_unmanaged_members
+    optional 9 ''
     describe_options
     describe_paths
     describe_failover
-    printf 'Web UI, /metrics and /readyz: http://127.0.0.1:%d/\n' "$(http_port 1)"
-    is_secure && printf '\nAll ports are encrypted. The command line uses %s.\n' "$RAFTBUS_KEY"
-    is_secure && printf 'That web UI shows no data. To open one that does:\n  %s\n' "$(advice page)"
-    printf '\nThe cluster is ready. Try:\n'
-    [[ $(endpoints) == 127.0.0.1:7238,127.0.0.1:7248,127.0.0.1:7258 ]] ||
-        printf '  export RAFTBUS_ENDPOINTS=%s\n' "$(endpoints)"
-    ! has_machine || printf '  %s\n' "$shown apply COMMAND" "$shown query QUESTION"
-    printf '  %s\n' "$shown "{'set greeting hello','get greeting',no-op,status} \
-        "$shown log      # the Raft log" \
-        "$shown trace    # the actors' messages, until Ctrl-C" \
-        "$shown top      # the load on the cluster, until Ctrl-C" \
-        "$shown menu     # a numbered menu" \
-        "$shown shell    # a prompt for all commands" \
-        "$(advice kill "$1")    # the leader; then try set and get again" \
-        "$(advice start "$1")" "$(advice down)"
+    optional 3 "Web UI, /metrics and /readyz: http://127.0.0.1:$(http_port "${members[0]}")/"
+    if is_secure; then
+        optional 9 ''
+        optional 2 "All ports are encrypted. The command line uses $RAFTBUS_KEY."
+        optional 6 "That web UI shows no data. To open one that does:" "  $(advice page)"
+    fi
+    optional 9 ''
+    if $on_terminal; then echo "Try:"; else echo "$(readiness). Try:"; fi
+    suggest_client_commands "$shown"
+    suggest_launcher_commands
     greet_etcd
+}
+
+# suggest_client_commands PROGRAM
+suggest_client_commands() {
+    local addresses
+    addresses=$(endpoints)
+    if [[ $addresses != 127.0.0.1:7238,127.0.0.1:7248,127.0.0.1:7258 ]]; then
+        ! $on_terminal || addresses=${addresses//,127.0.0.1:/,}
+        echo "  export RAFTBUS_ENDPOINTS=$addresses"
+    fi
+    ! has_machine || printf '  %s\n' "$1 apply COMMAND" "$1 query QUESTION"
+    echo "  $1 set greeting hello"
+    optional 3 "  $1 get greeting"
+    optional 4 "  $1 no-op"
+    optional 6 "  $1 status"
+    optional 4 "  $1 log      # the Raft log" "  $1 trace    # the actors' messages, until Ctrl-C"
+    optional 7 "  $1 top      # the load on the cluster, until Ctrl-C"
+    optional 4 "  $1 menu     # a numbered menu"
+    optional 7 "  $1 shell    # a prompt for all commands"
+}
+
+suggest_launcher_commands() {
+    optional 5 "  $(advice kill "$leader")    # the leader; then try set and get again"
+    optional 8 "  $(advice start "$leader")"
+    optional 4 "  $(advice down)"
 }

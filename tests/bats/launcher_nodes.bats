@@ -50,9 +50,10 @@ released_up() {
     mkdir home
     ln -s home link
     released_up "$scratch/link/"
+    kill -STOP "$(pid_of 1)" # A running node would soon notice that its path is gone, and stop.
     rm link home/n1.pid home/n1.log
-    run -0 cluster status
-    says "n1  running"
+    run -1 cluster status
+    says "n1  paused"
     run -1 cluster wipe
     run -0 cluster down
     no_process_runs

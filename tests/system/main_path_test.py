@@ -80,7 +80,7 @@ class MainPath(unittest.TestCase):
 
     def test_from_the_launch_to_a_restart(self):
         config = self.home / "config.ini"
-        config.write_text("LEASE_DURATION = 5s\n")
+        config.write_text("[DEFAULT]\nLEASE_DURATION = 5\n")
         greeting = self.launcher("up", "--config", config)
         for words in "Failover time:", "no-op", "log", "trace", "menu":
             self.assertIn(words, greeting)
@@ -92,7 +92,7 @@ class MainPath(unittest.TestCase):
         self.read_the_log()
 
         killed, _ = self.leader()
-        self.launcher("kill", killed)
+        self.launcher("kill", "leader")
         self.assertIn("OK revision", self.raftbus("set", "colour", "red"))
         self.assertNotEqual(self.leader()[0], killed)
         self.launcher("start", killed)
