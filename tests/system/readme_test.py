@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MPL-2.0
-"""Types the blocks of the README and the quickstart that are marked "on the local cluster", and
+"""Types the blocks of the README and the manual that are marked "on the local cluster", and
 compares their output with what the pages show.
 
 Owns: how a reader types them. Their ports are fixed, so the replay has a network of its own; it is
@@ -17,7 +17,6 @@ import sys
 import tempfile
 import unittest
 
-from client import Client
 from cluster import PATIENCE, PROGRAM, ROOT, eventually
 from pages import LOCAL_CLUSTER, blocks_of, missing, pages
 
@@ -26,7 +25,8 @@ ALONE = ["unshare", "--map-root-user", "--net", "--pid", "--fork", "--kill-child
 
 def steps():
     """(command, the lines that it shows) of all marked blocks."""
-    for block in (block for page in pages() for block in blocks_of(page)):
+    in_order = sorted(pages(), key="docs/start/launcher.md".__eq__)  # That page leaves a long lease on.
+    for block in (block for page in in_order for block in blocks_of(page)):
         for command, shown in block.steps() if block.mark == LOCAL_CLUSTER else ():
             yield command, [line for line in shown if line.strip() != "…"]
 
@@ -44,15 +44,8 @@ def output_of(command, exits=(0,)):
 
 
 def replay(command, shown):
-    if command.endswith("&"):  # the reader waits until the new node votes, as the text says
-        subprocess.run(["bash", "-c", command], check=True, stdout=subprocess.DEVNULL)
-        eventually(lambda: output_of("build/raftbus members").count("voter") == 4, "it votes")
-        for port in 7238, 7248, 7258, 7268:  # A restarted node learns the others' endpoints as they reconnect.
-            with Client(f"tcp://127.0.0.1:{port}") as node:
-                eventually(lambda: all(one["client"] for one in node.done("MEMBERS")["members"]), "it knows all")
-        return
     if command.endswith(" status"):  # a reader types more slowly than news spreads
-        eventually(lambda: not missing(shown, output_of(command, (0, 1))),
+        eventually(lambda: not missing(shown, output_of(command, (0, 1)), in_order=False),
                    lambda: output_of(command, (0, 1)))
         return
     printed = output_of(command)
@@ -70,8 +63,6 @@ def replay_all():
         fcntl.ioctl(any_socket, set_flags, struct.pack("16sH22x", b"lo", up))
     output_of("launch/cluster.sh up")  # the README's first command
     for command, shown in steps():
-        if command == "launch/cluster.sh kill 1":  # in the quickstart it is the leader
-            output_of("build/raftbus elect 1")
         replay(command, shown)
         print(f"$ {command}")
 
@@ -90,7 +81,7 @@ class Readme(unittest.TestCase):
                               env=environment, stdin=subprocess.DEVNULL, capture_output=True,
                               check=False)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        for command in "build/raftbus get colour", "raftbus members remove 2":
+        for command in "build/raftbus get colour", "launch/cluster.sh kill leader":
             self.assertIn(f"$ {command}", done.stdout)
 
     def test_another_word_or_port_is_a_difference(self):
