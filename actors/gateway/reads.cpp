@@ -18,7 +18,12 @@ using client::ErrorCode;
 constexpr Duration kHold = 10ms;                   // between a refusal and the next question
 constexpr Duration kConfirmationPatience = 100ms;  // for the first confirmation; doubles each time
 constexpr std::uint64_t kAnswerBytes = 4 << 20;    // of one ReadState's answers
-constexpr std::size_t kReadingMax = 256;           // groups of reads that the state machine has
+// Groups of plain reads of one kind that the state machine has not answered yet. Confirmed reads
+// wait for a state that lags, and must not take the places of local reads.
+constexpr std::size_t kReadingMax = 256;
+// drop_abandoned() looks at every group, so it runs only once per this many groups and expired
+// read.
+constexpr std::size_t kGroupsPerExpiry = 1'024;
 // Groups of scans of one kind that the state machine has, and the scans in one group. Another read
 // waits for at most one turn of each group.
 constexpr std::size_t kScanGroupsMax = 4, kScansInGroup = 32;
@@ -128,7 +133,7 @@ void GatewayReads::note(Group& group, RequestKey key) {
 }
 
 void GatewayReads::send_waiting() {
-    if (std::exchange(abandoned_, false)) drop_abandoned();
+    if (abandoned_ > 0 && abandoned_ * kGroupsPerExpiry >= reading_.size()) drop_abandoned();
     if (!local_.empty()) read(std::exchange(local_, {}), LogIndex(), ReadKind::local);
     send_scans(ReadKind::confirmed);
     send_scans(ReadKind::local);
@@ -162,7 +167,7 @@ void GatewayReads::send(Reading reading, bool resumed) {
     CHECK(reading.reads.size() == reading.queries.size());
     if (std::ranges::any_of(reading.queries, ScanQueue::takes)) queue_scans(reading, resumed);
     if (reading.reads.empty()) return;
-    if (reading_.size() >= kReadingMax) return put_off(std::move(reading));
+    if (places_taken(reading.kind, Place::plain) >= kReadingMax) return put_off(std::move(reading));
     tell(std::move(reading));
 }
 
@@ -186,8 +191,8 @@ void GatewayReads::queue_scans(Reading& reading, bool resumed) {
 // connection.
 void GatewayReads::send_scans(ReadKind kind) {
     ScanQueue& queue = scans_[static_cast<std::size_t>(kind)];
-    while (!queue.empty() && scans_reading_[static_cast<std::size_t>(kind)] < kScanGroupsMax) {
-        Reading group{.kind = kind, .scans = true};
+    while (!queue.empty() && places_taken(kind, Place::scans) < kScanGroupsMax) {
+        Reading group{.kind = kind, .place = Place::scans};
         std::string first_client;
         while (group.reads.size() < kScansInGroup) {
             std::optional<ScanQueue::Scan> scan = queue.take(in_flight_);
@@ -207,12 +212,16 @@ void GatewayReads::send_scans(ReadKind kind) {
 void GatewayReads::tell(Reading reading) {
     if (replies_.unread().bytes() > 0) park_if_full(reading);
     if (reading.reads.empty()) return;
-    scans_reading_[static_cast<std::size_t>(reading.kind)] += reading.scans;
     last_read_ = last_read_.next();
     ReadState read{last_read_, reading.at, reading.queries, kAnswerBytes};
     const Cause cause = context_.cause_for(reading.request);
-    reading_.emplace(last_read_, std::move(reading));
+    await_answer(last_read_, std::move(reading));
     context_.tell(ActorName::state_machine, std::move(read), cause);
+}
+
+void GatewayReads::await_answer(ReadNumber number, Reading reading) {
+    ++places_taken(reading.kind, reading.place);
+    reading_.emplace(number, std::move(reading));
 }
 
 // The state may lag behind for a long time, for instance on a full disk. Further reads wait here,
@@ -229,17 +238,21 @@ void GatewayReads::put_off(Reading reading) {
 }
 
 void GatewayReads::send_put_off() {
-    for (Reading& waiting : put_off_)
-        if (!waiting.reads.empty() && reading_.size() < kReadingMax)
-            send(std::exchange(waiting, {}));
+    for (Reading& waiting : put_off_) {
+        if (waiting.reads.empty() || places_taken(waiting.kind, Place::plain) >= kReadingMax)
+            continue;
+        prune(waiting.reads, waiting.queries);
+        send(std::exchange(waiting, {}));
+    }
 }
 
-// A slow disk must not stay busy with reads whose deadlines have passed.
+// Reads whose deadlines have passed must neither keep their places nor keep a slow disk busy.
 void GatewayReads::drop_abandoned() {
+    abandoned_ = 0;
     const auto awaited = [this](RequestKey key) { return in_flight_.has(key); };
     for (auto& [number, reading] : reading_) {
-        if (!reading.on_disk || std::ranges::any_of(reading.reads, awaited)) continue;
-        reading.on_disk = false;
+        if (reading.dropped || std::ranges::any_of(reading.reads, awaited)) continue;
+        reading.dropped = true;
         context_.tell(ActorName::state_machine, DropRead{number});
     }
 }
@@ -360,7 +373,7 @@ void GatewayReads::on_answers(const StateRead& state) {
     const auto found = reading_.extract(state.read);
     CHECK(!found.empty(), "the state machine answers each read once");
     Reading& reading = found.mapped();
-    scans_reading_[static_cast<std::size_t>(reading.kind)] -= reading.scans;
+    --places_taken(reading.kind, reading.place);
     const std::size_t count = state.answers.size();
     CHECK(count <= reading.reads.size() && (count > 0 || reading.reads.empty()));
     Reading later{{}, {}, reading.at, reading.kind, reading.request}, rest = later, again = later;
@@ -381,12 +394,19 @@ void GatewayReads::on_answers(const StateRead& state) {
             give(reading.reads[i], state, state.answers[i], reading.kind);
         }
     }
-    later.on_disk = true;
-    if (!later.reads.empty()) reading_.emplace(state.read, std::move(later));
+    if (!later.reads.empty()) {
+        later.place = Place::slow;
+        // The clients that are left in the group may have given up already.
+        if (std::ranges::none_of(later.reads,
+                                 [this](RequestKey key) { return in_flight_.has(key); }))
+            ++abandoned_;
+        await_answer(state.read, std::move(later));
+    }
     for (std::size_t i = count; i < reading.reads.size(); ++i)
         repeat_in(rest, i, std::move(reading.queries.at(i)));
     send(std::move(again));
-    send(std::move(rest), /*resumed=*/reading.scans || count == reading.reads.size());
+    send(std::move(rest),
+         /*resumed=*/reading.place == Place::scans || count == reading.reads.size());
     send_put_off();
 }
 
@@ -445,7 +465,7 @@ void GatewayReads::prune(std::vector<RequestKey>& reads, std::vector<Query>& que
 }
 
 client::Failure GatewayReads::expired(bool local) {
-    abandoned_ = true;
+    ++abandoned_;
     if (local && leader_.leader)
         return {ErrorCode::timeout,
                 "the read timed out, because this node is still catching up after a restart or "

@@ -78,18 +78,31 @@ private:
         Moment again_at;  // when to ask again
         RAFTBUS_STATE(group, mode, again_at);
     };
+    // The limit against which a group counts while the state machine has it.
+    enum class Place : std::uint8_t {
+        plain,  // The group has had no answer yet.
+        scans,  // Likewise, but its reads come from a ScanQueue.
+        slow,   // The group waits for the disk or a deletion, and has no limit of its own.
+    };
     struct Reading {
         std::vector<RequestKey> reads;
         std::vector<Query> queries;  // one for each of `reads`
         LogIndex at;
         ReadKind kind = ReadKind::confirmed;
         RequestId request = {};  // that traces follow; 0: several groups were joined
-        bool scans = false;      // the reads come from a ScanQueue
-        bool on_disk = false;    // The reads wait for the disk, and no DropRead was sent.
-        RAFTBUS_STATE(reads, queries, at, kind, request, scans, on_disk);
+        Place place = Place::plain;
+        bool dropped = false;  // A DropRead was sent.
+        RAFTBUS_STATE(reads, queries, at, kind, request, place, dropped);
     };
 
+    static constexpr std::size_t kPlaceCount = 3;
+
     Group& waiting(ReadMode mode) { return waiting_[static_cast<std::size_t>(mode)]; }
+    std::size_t& places_taken(ReadKind kind, Place place) {
+        return places_taken_[static_cast<std::size_t>(kind) * kPlaceCount +
+                             static_cast<std::size_t>(place)];
+    }
+    void await_answer(ReadNumber number, Reading reading);
     void note(Group& group, RequestKey key);
     void ask(ReadMode mode);
     void read(Group group, LogIndex at, ReadKind kind);
@@ -120,16 +133,17 @@ private:
     std::array<Reading, 2> put_off_;         // until it has answered some; by ReadKind
     std::size_t prune_at_ = InFlight::kPruneFrom;
     ParkedReads parked_;
-    std::array<ScanQueue, 2> scans_;              // by ReadKind
-    std::array<std::size_t, 2> scans_reading_{};  // groups of them in reading_
+    std::array<ScanQueue, 2> scans_;  // by ReadKind
+    // The number of groups in reading_, by ReadKind and Place.
+    std::array<std::size_t, 2 * kPlaceCount> places_taken_{};
     ReadNumber last_read_;
-    std::size_t expired_ = 0;  // answered at their deadline since the last prune
-    bool abandoned_ = false;   // A read has expired since the last drop_abandoned().
-    bool held_ = false;        // after a refusal nothing is asked until the timer fires
-    Timer retry_;              // runs while held_, and while a confirmation is awaited
-    Moment retry_at_;          // when it fires, if it runs
+    std::size_t expired_ = 0;    // answered at their deadline since the last prune
+    std::size_t abandoned_ = 0;  // The reads that have expired since the last drop_abandoned().
+    bool held_ = false;          // after a refusal nothing is asked until the timer fires
+    Timer retry_;                // runs while held_, and while a confirmation is awaited
+    Moment retry_at_;            // when it fires, if it runs
     RAFTBUS_STATE(leader_, waiting_, local_, asked_, reading_, put_off_, prune_at_, parked_, scans_,
-                  scans_reading_, last_read_, expired_, abandoned_, held_, retry_, retry_at_);
+                  places_taken_, last_read_, expired_, abandoned_, held_, retry_, retry_at_);
 };
 
 }  // namespace raftbus

@@ -16,6 +16,9 @@ constexpr std::size_t kAnswersExpected = 512;
 // The number of queries whose keys are prefetched together.
 constexpr std::size_t kReadAhead = 16;
 static_assert(kReadAhead > 0, "every kReadAhead-th query announces the next ones");
+// The order in which a turn serves the queues, after the first long read.
+constexpr ReadWait kServingOrder[] = {ReadWait::keys, ReadWait::key_reader, ReadWait::history,
+                                      ReadWait::value_reader, ReadWait::index};
 
 std::span<const SharedBytes> keys_of(const LeaseAnswer& answer) {
     return answer.keys ? std::span(*answer.keys) : std::span<const SharedBytes>();
@@ -67,114 +70,122 @@ std::string ReadQueue::add(const ReadState& read, const Envelope& envelope, bool
         answer_or_hold(read, envelope);
         return std::exchange(damage_, {});
     }
-    by_index_.emplace(read.at, Waiting{envelope, read});
+    held_.add({envelope, read}, ReadWait::index);
     return due ? answer_due() : std::string();
 }
 
-// The first long read continues if the burst has most of its work left. Other reads queue behind it
-// only if they need many turns themselves.
+bool ReadQueue::awaits_disk() const {
+    return std::ranges::any_of(
+        std::array{ReadWait::key_reader, ReadWait::keys, ReadWait::history, ReadWait::deletion},
+        [this](ReadWait wait) { return held_.size(wait) > 0; });
+}
+
+bool ReadQueue::key_reader_full() const {
+    return held_.size(ReadWait::keys) >= kLoadingReadsMax || key_reader_.full();
+}
+
+// Returns the first read whose wait has ended, or null.
+const HeldRead* ReadQueue::first_due(ReadWait wait) const {
+    const HeldRead* const first = held_.first(wait);
+    if (first == nullptr) return nullptr;
+    bool due = false;
+    switch (wait) {
+        case ReadWait::index:
+            due = first->read.at <= state_.applied().index;
+            break;
+        case ReadWait::turn:
+            due = !awaits_skip_;
+            break;
+        case ReadWait::value_reader:
+            due = !reader_.full();
+            break;
+        case ReadWait::key_reader:
+            due = !key_reader_full();
+            break;
+        case ReadWait::keys:
+            return held_.first(wait, [](const HeldRead& read) { return read.keys->done(); });
+        case ReadWait::history:
+            due = searcher_.done(first->searches);
+            break;
+        case ReadWait::deletion:
+            due = !state_.parts().deletion;
+            break;
+    }
+    return due ? first : nullptr;
+}
+
 std::string ReadQueue::answer_due() {
-    if (!state_.parts().deletion)
-        for (Waiting& waiting : std::exchange(deletion_reads_, {}))
-            by_index_.emplace(waiting.read.at, std::move(waiting));
-    const auto long_due = [this] { return !long_reads_.empty() && !awaits_skip_; };
-    const auto disk_due = [this] { return !disk_reads_.empty() && !reader_.full(); };
-    const auto index_due = [this] {
-        return !by_index_.empty() && by_index_.begin()->first <= state_.applied().index;
-    };
-    if (long_due() && may_answer() && pacer_.work().fresh() &&
-        answer(long_reads_.front().read, long_reads_.front().envelope))
-        long_reads_.pop_front();
-    const bool loaded_due = !answer_loaded();
-    answer_searched();
-    while (disk_due() && may_answer()) {
-        const Waiting first = std::move(disk_reads_.front());
-        disk_reads_.pop_front();
-        answer_or_hold(first.read, first.envelope);
-    }
-    while (index_due() && may_answer()) {
-        const Waiting first = by_index_.extract(by_index_.begin()).mapped();
-        answer_or_hold(first.read, first.envelope);
-    }
+    if (held_.size() == 0) return {};
+    // These reads must leave their queue at once, or the next deletion would keep them there.
+    while (first_due(ReadWait::deletion))
+        held_.add(held_.take_first(ReadWait::deletion), ReadWait::index);
+    answer_long_read();
+    for (const ReadWait wait : kServingOrder) answer_due(wait);
+    search_history();
     // Reads that wait for a job get their turn when that job ends.
-    if (damage_.empty() &&
-        (loaded_due || history_reads_.due() || index_due() || disk_due() || long_due()))
+    const auto is_due = [this](ReadWait wait) { return first_due(wait) != nullptr; };
+    if (damage_.empty() && (is_due(ReadWait::turn) || std::ranges::any_of(kServingOrder, is_due)))
         pacer_.resume_later();
     return std::exchange(damage_, {});
 }
 
-// Answers the reads whose keys are loaded, and retries those for which the reader was full. Returns
-// false if the burst does not allow all of them.
-bool ReadQueue::answer_loaded() {
-    while (!key_reads_.empty()) {
-        const bool full = key_reader_.full();
-        const auto due = std::ranges::find_if(key_reads_, [full](const Loading& loading) {
-            return loading.keys ? loading.keys->done() : !full;
-        });
-        if (due == key_reads_.end()) break;
-        if (!may_answer()) return false;
-        const Loading loaded = std::move(*due);
-        key_reads_.erase(due);
-        key_reader_.release(loaded.keys);
-        answer_or_hold(loaded.read, loaded.envelope, loaded.searches, loaded.keys.get());
-    }
-    return true;
+// The first long read continues if the burst has most of its work left. Other reads queue behind it
+// only if they need many turns themselves.
+void ReadQueue::answer_long_read() {
+    if (!first_due(ReadWait::turn) || !may_answer() || !pacer_.work().fresh()) return;
+    HeldRead first = held_.take_first(ReadWait::turn);
+    if (!answer(first.read, first.envelope))
+        held_.add(std::move(first), ReadWait::turn, HeldReads::End::front);
 }
 
-void ReadQueue::answer_searched() {
-    while (history_reads_.due() && may_answer()) {
-        const Waiting first = history_reads_.take();
-        answer_or_hold(first.read, first.envelope, first.searches);
+void ReadQueue::answer_due(ReadWait wait) {
+    while (may_answer()) {
+        const HeldRead* const due = first_due(wait);
+        if (due == nullptr) return;
+        const HeldRead held = *held_.take(due->read.read);
+        if (held.keys) key_reader_.release(held.keys);
+        answer_or_hold(held.read, held.envelope, held.searches, held.keys.get());
     }
-    if (damage_.empty()) history_reads_.start_job();
 }
 
-void ReadQueue::hold(Waiting read, Awaited awaited, std::shared_ptr<KeySet> keys) {
-    switch (awaited) {
-        case Awaited::keys:
-            return load_keys(std::move(read), std::move(keys));
-        case Awaited::history:
-            history_reads_.add(std::move(read));
-            if (damage_.empty()) history_reads_.start_job();
-            return;
-        case Awaited::deletion:
-            return deletion_reads_.push_back({read.envelope, std::move(read.read)});
-    }
+void ReadQueue::search_history() {
+    const HeldRead* const first = held_.first(ReadWait::history);
+    if (first != nullptr && damage_.empty()) searcher_.advance(first->searches);
+}
+
+// `read.keys` holds the keys that the queries have missed, if any.
+void ReadQueue::hold(HeldRead read, ReadWait wait) {
+    if (wait == ReadWait::keys && key_reader_full()) wait = ReadWait::key_reader;
+    if (wait == ReadWait::keys)
+        key_reader_.load(read.keys);
+    else
+        read.keys.reset();
+    if (wait == ReadWait::deletion) read.searches.clear();
+    held_.add(std::move(read), wait);
+    if (wait == ReadWait::history) search_history();
 }
 
 void ReadQueue::forget_searches() {
     queries_.forget_searches();
-    for (Loading& loading : key_reads_) loading.searches.clear();
-    for (const Waiting& waiting : history_reads_.remove_all())
-        answer_all_with(AskAgain{}, waiting.read, waiting.envelope);
-}
-
-void ReadQueue::load_keys(Waiting read, std::shared_ptr<KeySet> keys) {
-    if (key_reader_.full())
-        keys.reset();
-    else
-        key_reader_.load(keys);
-    key_reads_.push_back({std::move(read), std::move(keys)});
+    while (held_.size(ReadWait::history) > 0) {
+        const HeldRead held = held_.take_first(ReadWait::history);
+        answer_all_with(AskAgain{}, held.read, held.envelope);
+    }
+    held_.forget_searches();
 }
 
 void ReadQueue::drop(ReadNumber number) {
-    if (const std::optional<Waiting> dropped = history_reads_.remove(number)) {
-        answer_all_with(AskAgain{}, dropped->read, dropped->envelope);
-        return pacer_.resume_later();
-    }
-    const auto found = std::ranges::find(key_reads_, number,
-                                         [](const Loading& loading) { return loading.read.read; });
-    if (found == key_reads_.end()) return;
-    answer_all_with(AskAgain{}, found->read, found->envelope);
-    key_reader_.release(found->keys);
-    key_reads_.erase(found);
-    if (awaits_disk()) pacer_.resume_later();  // The reader may have room for another read.
+    const std::optional<HeldRead> dropped = held_.take(number);
+    if (!dropped) return;
+    answer_all_with(AskAgain{}, dropped->read, dropped->envelope);
+    if (dropped->keys) key_reader_.release(dropped->keys);
+    if (held_.size() > 0) pacer_.resume_later();  // Another read may take its place.
 }
 
 void ReadQueue::answer_or_hold(const ReadState& read, const Envelope& envelope,
                                std::span<const SharedSearch> searches, const KeySet* loaded) {
     if (answer(read, envelope, searches, loaded)) return;
-    long_reads_.push_back({envelope, read});
+    held_.add({envelope, read}, ReadWait::turn);
     pacer_.resume_later();
 }
 
@@ -190,7 +201,8 @@ bool ReadQueue::answer(const ReadState& read, const Envelope& envelope,
     if (!takes_large_values && std::ranges::all_of(read.queries, [&](const Query& one) {
             return may_need_large_value(one);
         })) {
-        disk_reads_.push_back({envelope, read});
+        answer_all_with(LaterAnswer{}, read, envelope);
+        held_.add({envelope, read}, ReadWait::value_reader);
         return true;
     }
     StateRead reply;
@@ -198,8 +210,8 @@ bool ReadQueue::answer(const ReadState& read, const Envelope& envelope,
     reply.applied = state_.applied().index;
     StateRead later = reply;
     reply.answers.reserve(std::min(read.queries.size(), kAnswersExpected));
-    Waiting missed{envelope, {read.read, read.at, {}, read.bytes_max}};
-    Awaited awaited = Awaited::keys;  // by the missed queries
+    HeldRead missed{envelope, {read.read, read.at, {}, read.bytes_max}};
+    ReadWait awaited = ReadWait::keys;  // by the missed queries
     const KeyLookups::Pass pass(lookups_, KeyLookups::OnMiss::collect, loaded);
     std::uint64_t bytes = 0, misses = lookups_.misses();
     for (std::size_t i = 0; i < read.queries.size() && bytes < read.bytes_max; ++i) {
@@ -210,16 +222,16 @@ bool ReadQueue::answer(const ReadState& read, const Envelope& envelope,
         std::optional<Query> rest;
         SharedSearch search = i < searches.size() ? searches[i] : nullptr;
         const Query& query = read.queries[i];
-        std::optional<Awaited> needs;
-        if (state_.parts().deletion && queries_.awaits_deletion(query)) needs = Awaited::deletion;
+        std::optional<ReadWait> needs;
+        if (state_.parts().deletion && queries_.awaits_deletion(query)) needs = ReadWait::deletion;
         damage_ = damage_in([&] {
             if (needs) return;
             answer = !takes_large_values && may_need_large_value(query)
                          ? AskAgain{}
                          : queries_.answer(query, rest, search, pacer_.work());
         });
-        if (!answer && search && search->pending) needs = Awaited::history;
-        if (std::exchange(misses, lookups_.misses()) != lookups_.misses()) needs = Awaited::keys;
+        if (!answer && search && search->pending) needs = ReadWait::history;
+        if (std::exchange(misses, lookups_.misses()) != lookups_.misses()) needs = ReadWait::keys;
         if (needs && damage_.empty()) {
             takes_large_values = false;
             if (missed.read.queries.empty()) awaited = *needs;
@@ -255,7 +267,9 @@ bool ReadQueue::answer(const ReadState& read, const Envelope& envelope,
     answered_bytes_ += bytes;
     context_.reply(envelope, std::move(reply));
     reader_.fetch(std::move(later), envelope);
-    if (!missed.read.queries.empty()) hold(std::move(missed), awaited, pass.collected());
+    if (missed.read.queries.empty()) return true;
+    missed.keys = pass.collected();
+    hold(std::move(missed), awaited);
     return true;
 }
 
@@ -274,18 +288,13 @@ void ReadQueue::answer_all_with(const Answer& answer, const ReadState& read,
 
 void ReadQueue::refuse_all() {
     awaits_skip_ = false;
-    for (const auto& [index, waiting] : std::exchange(by_index_, {}))
-        refuse(waiting.read, waiting.envelope);
-    for (auto* reads : {&long_reads_, &disk_reads_, &deletion_reads_})
-        for (const Waiting& waiting : std::exchange(*reads, {}))
-            refuse(waiting.read, waiting.envelope);
-    for (const Waiting& waiting : history_reads_.remove_all())
-        refuse(waiting.read, waiting.envelope);
-    for (const Loading& loading : key_reads_)
-        if (loading.keys) loading.keys->stop_loading();
-    for (const Loading& loading : std::exchange(key_reads_, {})) {
-        refuse(loading.read, loading.envelope);
-        key_reader_.release(loading.keys);
+    const std::vector<HeldRead> reads = held_.take_all();
+    // Each release starts jobs for the remaining sets, unless those have been stopped.
+    for (const HeldRead& held : reads)
+        if (held.keys) held.keys->stop_loading();
+    for (const HeldRead& held : reads) {
+        refuse(held.read, held.envelope);
+        if (held.keys) key_reader_.release(held.keys);
     }
 }
 

@@ -5,13 +5,12 @@
 // (gateway). Must not know: how a query is evaluated, how entries are applied.
 #pragma once
 
-#include <deque>
-#include <map>
 #include <span>
 #include <string>
 #include <vector>
 
-#include "actors/state_machine/history/search_queue.hpp"
+#include "actors/state_machine/held_reads.hpp"
+#include "actors/state_machine/history/history_searcher.hpp"
 #include "actors/state_machine/lookups/key_reader.hpp"
 #include "actors/state_machine/pacer.hpp"
 #include "actors/state_machine/queries.hpp"
@@ -34,15 +33,13 @@ public:
     // Answers the reads that are due, as far as the burst allows. The state must be at one index.
     [[nodiscard]] std::string answer_due();
 
-    // Stops reading the disk for a read for which no client waits.
+    // Frees the place of a read for which no client waits, whatever the read itself waits for.
     void drop(ReadNumber number);
-    bool awaits_disk() const {
-        return !key_reads_.empty() || history_reads_.size() > 0 || !deletion_reads_.empty();
-    }
+    bool awaits_disk() const;
     // Discards what was found in the history of a state that has been replaced.
     void forget_searches();
     // Call answer_due() after each job of these readers.
-    HistoryReader& history_reader() { return history_reads_.reader(); }
+    HistoryReader& history_reader() { return searcher_.reader(); }
     KeyReader& key_reader() { return key_reader_; }
     const KeyReader& key_reader() const { return key_reader_; }
 
@@ -52,29 +49,23 @@ public:
 
     void tombstones_skipped() { awaits_skip_ = false; }
     void end_burst() { answered_bytes_ = 0; }
-    // The gateway's limit on requests in flight bounds this number.
-    std::size_t size() const {
-        return by_index_.size() + long_reads_.size() + disk_reads_.size() + key_reads_.size() +
-               history_reads_.size() + deletion_reads_.size();
-    }
+    std::size_t size() const { return held_.size(); }
 
 private:
-    using Waiting = HeldRead;
-    // What the queries of a read wait for, if it is not a large value.
-    enum class Awaited : std::uint8_t { keys, history, deletion };
-    // Queries that are evaluated again once their keys are loaded.
-    struct Loading : Waiting {
-        std::shared_ptr<KeySet> keys;  // Null if the reader was full.
-    };
+    // The keys of at most this many reads are loaded at a time, because each job's end looks at all
+    // of them.
+    static constexpr std::size_t kLoadingReadsMax = 256;
     // The keys of one read are loaded until their values reach this size.
     static constexpr std::uint64_t kLoadedBytesMax = 1 << 20;
 
     bool may_answer() const;
     bool may_need_large_value(const Query& query) const;
-    bool answer_loaded();
-    void load_keys(Waiting read, std::shared_ptr<KeySet> keys);
-    void answer_searched();
-    void hold(Waiting read, Awaited awaited, std::shared_ptr<KeySet> keys);
+    bool key_reader_full() const;
+    const HeldRead* first_due(ReadWait wait) const;
+    void answer_long_read();
+    void answer_due(ReadWait wait);
+    void search_history();
+    void hold(HeldRead read, ReadWait wait);
     void answer_or_hold(const ReadState& read, const Envelope& envelope,
                         std::span<const SharedSearch> searches = {},
                         const KeySet* loaded = nullptr);
@@ -91,12 +82,8 @@ private:
     Pacer& pacer_;
     ValueReader& reader_;
     Queries& queries_;
-    std::multimap<LogIndex, Waiting> by_index_;  // Ordered by awaited index, then by arrival.
-    std::deque<Waiting> long_reads_;             // These scans need a whole turn, or several.
-    std::deque<Waiting> disk_reads_;             // These reads wait until the reader has capacity.
-    std::vector<Loading> key_reads_;             // These reads wait for keys; oldest first.
-    std::deque<Waiting> deletion_reads_;         // These reads wait for the end of a long deletion.
-    SearchQueue history_reads_{context_, state_};
+    HistorySearcher searcher_{context_, state_};
+    HeldReads held_;
     bool awaits_skip_ = false;          // Long reads wait for the job that skips tombstones.
     std::uint64_t answered_bytes_ = 0;  // The size of the answers in this burst.
     std::string damage_;                // The damage that the current call has found.

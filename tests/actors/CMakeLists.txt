@@ -18,6 +18,7 @@ raftbus_test(actors_test
         gateway_watches_test.cpp
         gateway_writes_test.cpp
         identity_test.cpp
+        read_waits_test.cpp
         snapshot_test.cpp
         state_machine_bounds_test.cpp
         state_machine_deletion_test.cpp

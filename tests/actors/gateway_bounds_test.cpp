@@ -89,8 +89,8 @@ TEST(GatewayBounds, ReadsOfAStateThatStaysBehind) {
     EXPECT_EQ(node.count<ReadState>(), 0u);
     node.deliver(StateRead{asked[0].read, LogIndex(41), {GetAnswer{}}});
     const auto late = node.sent<ReadState>();
-    EXPECT_EQ(late.queries.size(), 45u) << "the reads that were put off";
-    node.deliver(StateRead{late.read, LogIndex(41), std::vector<Answer>(45, GetAnswer{})});
+    EXPECT_EQ(late.queries.size(), 1u) << "the reads that were put off, except the expired ones";
+    node.deliver(StateRead{late.read, LogIndex(41), {GetAnswer{}}});
     EXPECT_EQ(node.reply().at("id"), 7);
 }
 

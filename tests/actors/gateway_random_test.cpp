@@ -135,7 +135,7 @@ void World::collect() {
         asked.reply = reply;
     }
     for (Sent& sent : std::exchange(node.context.sent, {})) {
-        if (sent.message.is<Introduction>()) continue;
+        if (sent.message.is<Introduction>() || sent.message.is<DropRead>()) continue;
         if (auto* read = sent.message.get_if<ReadState>())
             reads_.push_back(std::move(*read));
         else

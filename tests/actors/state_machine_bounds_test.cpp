@@ -30,9 +30,9 @@ protected:
         const Envelope envelope{.from = {NodeId(1), ActorName::gateway}, .to = context_.self()};
         ASSERT_TRUE(actor_->receive(envelope, message));
     }
-    static ReadState gets_of(const std::string& key, std::size_t count) {
-        return {ReadNumber(1), LogIndex(),
-                std::vector<Query>(count, GetQuery{SharedBytes::copy(key)})};
+    ReadState gets_of(const std::string& key, std::size_t count) {
+        number_ = number_.next();
+        return {number_, LogIndex(), std::vector<Query>(count, GetQuery{SharedBytes::copy(key)})};
     }
     // Applies `count` transactions that read the key, in one batch. Returns the sizes of their
     // answers.
@@ -55,6 +55,7 @@ protected:
     FakeContext context_{{NodeId(1), ActorName::state_machine}};
     KvLayers state_{std::make_shared<sim::SimBase>(), {}};
     std::optional<StateMachine> actor_;
+    ReadNumber number_;
 };
 
 // The gateway tells the clients that their transactions were carried out all the same.

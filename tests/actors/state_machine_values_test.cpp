@@ -26,7 +26,7 @@ protected:
         actor.on_drained();
     }
     void read(std::initializer_list<const char*> keys) {
-        ReadState read;
+        ReadState read{number = number.next(), {}, {}};
         for (const char* key : keys) read.queries.emplace_back(GetQuery{SharedBytes::copy(key)});
         give(read);
     }
@@ -42,6 +42,7 @@ protected:
     testing::ValueStore store;
     testing::FakeContext node{{NodeId(1), ActorName::state_machine}};
     StateMachine actor{node, *store.state};
+    ReadNumber number;
 };
 
 TEST_F(StateMachineValues, NeitherSmallReadsNorWritesWaitForTheDisk) {
@@ -68,7 +69,7 @@ TEST_F(StateMachineValues, ReadsWaitWhileTooMuchIsBeingFetched) {
     for (int i = 0; i < 40; ++i) read({"huge"});
     EXPECT_EQ(node.jobs.size(), 32U);
     run_a_second();
-    EXPECT_EQ(node.take<StateRead>().size(), 80U);
+    EXPECT_EQ(node.take<StateRead>().size(), 88U) << "eight reads have waited twice";
 }
 
 TEST_F(StateMachineValues, SmallReadsPassThoseThatWait) {
