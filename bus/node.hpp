@@ -59,6 +59,7 @@ public:
     const NodeMeters& meters() const { return shared_.meters; }
     LoadMeter& load() { return shared_.load; }
     Journal& journal() { return shared_.journal; }
+    const RecentMarks& marks() const { return shared_.marks; }
     // Blocks until the actors have reported; null if they do not in time. From any other thread.
     std::shared_ptr<const Vitals> vitals(Duration patience) {
         return shared_.vitals.ask(patience, [this] { network_worker().wake(); });

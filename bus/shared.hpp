@@ -17,6 +17,7 @@
 #include "bus/metrics/meters.hpp"
 #include "bus/metrics/vitals.hpp"
 #include "bus/node_log.hpp"
+#include "bus/recent_marks.hpp"
 #include "bus/trace_outlet.hpp"
 #include "bus/workers/job_runner.hpp"
 #include "bus/workers/mailbox.hpp"
@@ -106,6 +107,7 @@ struct NodeShared {
     Mailboxes mailboxes{};
     const NodeLog log;
     TraceSwitch tracing;
+    RecentMarks marks;
     BusCounters counters;
     NodeMeters meters;
     Journal journal;

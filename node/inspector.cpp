@@ -108,6 +108,30 @@ Value journal_answer(const Journal& journal, bool with_keys) {
     return list;
 }
 
+// Without `with_keys`, a mark has only its first word, which is the name of the request.
+Value marks_answer(NodeId node, const RecentMarks::Contents& kept, bool with_keys) {
+    const Duration wall_ahead = Duration(wall_now().value) - steady_now().time_since_epoch();
+    Value::List marks;
+    for (const RecentMarks::Mark& mark : kept.marks) {
+        const Duration when = mark.when.time_since_epoch();
+        marks.emplace_back(Blob{
+            encode_trace({.node = node,
+                          .wall = WallTime((when + wall_ahead).count()),
+                          .steady_us = when.count(),
+                          .actor = ActorName::gateway,
+                          .other = {node, ActorName::gateway},
+                          .type = "Mark",
+                          .message = mark.handling,
+                          .cause = mark.handling,
+                          .request = mark.request,
+                          .text = with_keys ? mark.text : mark.text.substr(0, mark.text.find(' ')),
+                          .keys = with_keys ? mark.keys : ""})});
+    }
+    return Value::Map{{"marks", marks},
+                      {"with_keys", with_keys},
+                      {"complete_since_us", kept.complete_since.time_since_epoch().count()}};
+}
+
 // "0.0 replicator Propose, 0.1 storage Append, 201.3 replicator Appended, …": the messages that led
 // to the reply on this node, each with the milliseconds since the request was taken. `events`: the
 // recorded ones of that time.
@@ -307,6 +331,9 @@ Value Inspector::answer(const http::Observed& observed, const Value& question) {
     if (ask == "vitals") return vitals_answer(observed);
     if (ask == "options") return printed_config(options_);
     if (ask == "journal") return journal_answer(*journal_, shows_keys(observed));
+    if (ask == "marks")
+        return marks_answer(NodeId(settings_.id), observed.node.marks().contents(),
+                            shows_keys(observed));
     if (ask == "recording") {
         if (!settings_.recording_bytes)
             throw Failure(Exit::refused, "it runs with --recording-bytes 0");

@@ -129,6 +129,8 @@ void SystemContext::trace_message(TraceKind kind, const Envelope& envelope,
 
 void SystemContext::mark(RequestId request, std::string_view text, std::string_view keys) {
     if (parts_.trace == nullptr) return;
+    if (keeps_marks())
+        shared_.marks.add({now_, cause_.message, request, std::string(text), std::string(keys)});
     const auto publish = [&](std::uint64_t query, std::uint64_t sequence) {
         TraceEvent event = new_event(TraceKind::mark, sequence);
         event.other = self_;

@@ -53,13 +53,19 @@ public:
         shared_.journal.add(now_, incident, text);
     }
     void add_load(const LoadSample& sample) override { shared_.load.add(sample, now_); }
-    bool traced() const override { return shared_.tracing.taps_of(self_.actor, kMarkType) != 0; }
+    bool traced() const override {
+        return shared_.tracing.taps_of(self_.actor, kMarkType) != 0 || keeps_marks();
+    }
     void mark(RequestId request, std::string_view text, std::string_view keys) override;
 
 protected:
     void post(Address to, AnyMessage&& message, const Cause& cause) override;
 
 private:
+    bool keeps_marks() const {
+        return self_.actor == ActorName::gateway && parts_.trace != nullptr &&
+               shared_.marks.wants(now_);
+    }
     TraceEvent new_event(TraceKind kind, std::uint64_t sequence) const;
     void trace_message(TraceKind kind, const Envelope& envelope, const AnyMessage& message);
 

@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "bus/recent_marks.hpp"
+
+#include <algorithm>
+
+#include "messages/check.hpp"
+
+namespace raftbus {
+namespace {
+
+std::size_t cost_of_mark(const RecentMarks::Mark& mark) {
+    return sizeof mark + mark.text.size() + mark.keys.size();
+}
+
+}  // namespace
+
+void RecentMarks::add(Mark mark) {
+    if (!wants(mark.when)) return;
+    if (mark.when >= second_end_) {
+        second_end_ = mark.when + std::chrono::seconds(1);
+        spent_ = 0;
+    }
+    spent_ += cost_of_mark(mark);
+
+    const std::scoped_lock lock(mutex_);
+    if (spent_ >= kBytesPerSecond) complete_since_ = second_end_;
+    bytes_ += cost_of_mark(mark);
+    marks_.push_back(std::move(mark));
+    while (bytes_ > kBytesMax) {
+        CHECK(!marks_.empty());
+        complete_since_ = std::max(complete_since_, marks_.front().when);
+        bytes_ -= cost_of_mark(marks_.front());
+        marks_.pop_front();
+    }
+}
+
+RecentMarks::Contents RecentMarks::contents() const {
+    const std::scoped_lock lock(mutex_);
+    return {{marks_.begin(), marks_.end()}, complete_since_};
+}
+
+}  // namespace raftbus

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: MPL-2.0
+// recent_marks: the gateway's latest marks, which give `trace last` the names and keys of requests.
+#pragma once
+
+#include <deque>
+#include <mutex>
+#include <string>
+#include <vector>
+
+#include "messages/envelope.hpp"
+
+namespace raftbus {
+
+// Keeps the newest marks, also while nobody listens to the trace.
+//
+// Invariants: the kept marks cost at most kBytesMax. In each second, wants() is true only until
+// kBytesPerSecond are spent, so a busy gateway formats a few hundred marks and skips the rest.
+// One thread calls wants() and add(); any thread may call contents().
+class RecentMarks {
+public:
+    static constexpr std::size_t kBytesMax = 1 << 20;
+    static constexpr std::size_t kBytesPerSecond = 128 << 10;
+
+    struct Mark {
+        Moment when;
+        MessageId handling;  // The message that the gateway was handling.
+        RequestId request;
+        std::string text, keys;  // As in TraceEvent.
+    };
+    struct Contents {
+        std::vector<Mark> marks;  // The oldest comes first.
+        Moment complete_since;    // Earlier marks may be missing; 0 if no mark is missing.
+    };
+
+    bool wants(Moment now) const { return spent_ < kBytesPerSecond || now >= second_end_; }
+    // Ignores the mark unless wants(mark.when) is true.
+    void add(Mark mark);
+    Contents contents() const;
+
+private:
+    std::size_t spent_ = 0;  // The cost of the marks in the current second.
+    Moment second_end_;
+
+    mutable std::mutex mutex_;  // Guards the members below.
+    std::deque<Mark> marks_;
+    std::size_t bytes_ = 0;  // The cost of marks_.
+    Moment complete_since_;
+};
+
+}  // namespace raftbus
