@@ -12,20 +12,57 @@
 #include "toolkit/json.hpp"
 
 namespace raftbus::cli {
+namespace {
+
+bool uses_brief_form(const Session& session) {
+    const std::string view = session.options.text("view", "text");
+    return prefers_brief(session.output) && !session.options.on("all") &&
+           !session.options.given("write") &&
+           (view == "text" || view == "ladder" || view == "tree" || view == "path");
+}
+
+}  // namespace
+
+TraceFilter trace_filter_of(const Session& session) {
+    TraceFilter filter = TraceFilter::from(session.options);
+    if (uses_brief_form(session)) filter.include_heartbeats_of_requests();
+    return filter;
+}
+
 TraceSink::TraceSink(Session& session, std::uint64_t most)
     : output_(session.output),
-      filter_(TraceFilter::from(session.options)),
+      filter_(trace_filter_of(session)),
       view_(session.options.text("view", "text")),
-      request_(request_from_text(session.options.text("request")).value_or(RequestId())),
+      brief_(uses_brief_form(session)),
+      request_(session.options.given("request")
+                   ? RequestName::parse("--request", session.options.text("request"))
+                   : RequestName()),
       left_(session.options.number("count").value_or(most)) {
     if (session.options.on("values")) values_.emplace(*session.client);
     if (session.options.given("write")) file_.emplace(session.options.text("write"));
-    if (!filter_.hides_heartbeats() || session.options.given("type")) return;
+    const bool by_type = session.options.given("type");
+    const bool hides_housekeeping = filter_.hides_heartbeats() && !by_type;
+    if (brief_) {
+        if (hides_housekeeping) housekeeping_.emplace();
+        if (!by_type && !session.options.on("heartbeats"))
+            side_steps_.emplace(/*with_sessions=*/hides_housekeeping);
+        if (by_type && filter_.hides_heartbeats() && !filter_.wants_mark("Status") &&
+            !filter_.wants_mark("KeepAlive"))
+            polls_.emplace();
+        if (view_ == "text") repeated_.emplace();
+        if (view_ != "path")
+            output_.note(
+                hides_housekeeping
+                    ? "housekeeping and minor fields are hidden; use --all to show everything"
+                    : "minor fields are hidden; use --all to show everything");
+        return;
+    }
+    if (!hides_housekeeping) return;
     // Files, JSON and exports feed programs, which follow chains of causes through all messages.
     if (!file_ && output_.format != Format::json && (view_ == "text" || view_ == "ladder"))
-        hidden_.emplace();
+        housekeeping_.emplace();
     output_.note(fmt::format("heartbeats {}are hidden; use --heartbeats to show them",
-                             hidden_ ? "and other housekeeping messages " : ""));
+                             housekeeping_ ? "and other housekeeping messages " : ""));
 }
 
 void TraceSink::add(const OrderedEvent& ordered) {
@@ -41,9 +78,7 @@ void TraceSink::add(const OrderedEvent& ordered) {
             note_gap(event, event.text);
         return;
     }
-    // A path needs the causes, too, which may serve other requests.
-    if (view_ != "path" && !filter_.wants(event)) return;
-    if (hidden_ && hidden_->includes(event)) return;
+    if (!passes(event)) return;
     --left_;
     if (!values_) return show(event);
     TraceEvent with_values = event;
@@ -51,13 +86,27 @@ void TraceSink::add(const OrderedEvent& ordered) {
     show(with_values);
 }
 
+bool TraceSink::passes(const TraceEvent& event) {
+    // A path needs the causes, too, which may serve other requests.
+    if (view_ == "path") return true;
+    // These two must see the mark that begins a request, even if the filter rejects it.
+    if (polls_ && event.kind == TraceKind::mark && polls_->includes(event)) return false;
+    const bool is_side_step = side_steps_ && side_steps_->includes(event);
+    if (!filter_.wants(event)) return false;
+    if (housekeeping_ && housekeeping_->includes(event)) return false;
+    return !is_side_step && !(repeated_ && repeated_->includes(event));
+}
+
 void TraceSink::show(const TraceEvent& event) {
+    const bool first = !std::exchange(has_shown_, true);
     if (file_)
         file_->add(event);
     else if (view_ != "text")
         to_draw_.push_back(event);
     else if (output_.format == Format::json)
         output_.out << to_json(event_record(event)) << '\n';
+    else if (brief_)
+        output_.out << (first ? brief_heading(output_) : "") << brief_line(output_, event);
     else
         output_.out << event_line(output_, event) << '\n';
 }
@@ -79,28 +128,47 @@ void TraceSink::finish(std::uint64_t rate) {
             note_gap({.node = node},
                      "it reached --rate in the last second; later events of that second are not "
                      "counted");
-    if (view_ == "ladder")
-        output_.out << draw_diagram(
-            output_, to_draw_, [](const TraceEvent& event) { return time_of_day(event.wall); });
-    if (view_ == "tree") output_.out << as_tree(to_draw_);
+    if (brief_ && !has_shown_ && view_ != "path") output_.note("no event matched");
+    if (view_ == "ladder") {
+        const auto time = [](const TraceEvent& event) { return time_of_day(event.wall); };
+        const std::string ladder =
+            brief_ ? draw_brief_diagram(output_, to_draw_) : draw_diagram(output_, to_draw_, time);
+        if (brief_ && has_shown_ && ladder.empty())
+            output_.note("a ladder shows messages between nodes, but no such message matched");
+        output_.out << ladder;
+    }
+    if (view_ == "tree")
+        output_.out << (brief_ ? as_brief_tree(output_, to_draw_) : as_tree(to_draw_));
     if (view_ == "mermaid") output_.out << as_mermaid(to_draw_);
     if (view_ == "shiviz") output_.out << as_shiviz(to_draw_);
     if (view_ == "perfetto") output_.out << as_perfetto(to_draw_);
-    if (view_ == "otlp") {
-        if (to_draw_.empty())
-            throw Failure(Exit::answered_no, "there are no events for " + to_text(request_));
-        output_.out << as_otlp(to_draw_, request_);
-    }
-    if (view_ == "path") {
-        if (std::ranges::none_of(to_draw_, [&](const TraceEvent& event) {
-                return event.request == request_ && event.kind == TraceKind::mark;
-            }))
-            throw Failure(Exit::answered_no,
-                          "the file does not show how " + to_text(request_) + " began",
-                          "a path needs an unfiltered file from raftbus trace record");
-        output_.out << draw_path(output_, trace_path(to_draw_, request_));
-    }
+    if (view_ == "otlp" || view_ == "path") draw_request();
     flush();
+}
+
+// A short ID can match a request from each run of a node. The newest one is meant.
+RequestId TraceSink::drawn_request() const {
+    for (auto event = to_draw_.rbegin(); event != to_draw_.rend(); ++event)
+        if (request_.matches(event->request)) return event->request;
+    return {};
+}
+
+void TraceSink::draw_request() {
+    const RequestId request = drawn_request();
+    if (view_ == "otlp") {
+        if (!request)
+            throw Failure(Exit::answered_no, "there are no events for " + request_.text());
+        std::erase_if(to_draw_, [&](const TraceEvent& event) { return event.request != request; });
+        output_.out << as_otlp(to_draw_, request);
+        return;
+    }
+    if (!request || std::ranges::none_of(to_draw_, [&](const TraceEvent& event) {
+            return event.request == request && event.kind == TraceKind::mark;
+        }))
+        throw Failure(Exit::answered_no, "the file does not show how " + request_.text() + " began",
+                      "a path needs an unfiltered file from raftbus trace record");
+    const TracePath path = trace_path(to_draw_, request);
+    output_.out << (brief_ ? draw_brief_path(output_, path) : draw_path(output_, path));
 }
 
 }  // namespace raftbus::cli

@@ -8,7 +8,9 @@
 #include "cli/observe/sink.hpp"
 #include "cli/observe/why.hpp"
 #include "messages/text.hpp"
+#include "observe/health/questions.hpp"
 #include "observe/trace/draw.hpp"
+#include "observe/trace/past_marks.hpp"
 #include "observe/trace/source.hpp"
 #include "toolkit/client/survey.hpp"
 #include "toolkit/interrupt.hpp"
@@ -34,13 +36,13 @@ public:
         const auto began = Clock::now();
         // The mark that names a key may be on any node.
         if (!session.options.given("key")) wanted_ = TraceFilter::from(session.options).nodes();
-        const std::vector<NodeView> views =
-            survey(*session.client, std::min<Duration>(session.client->timeout(), 2s));
+        views = survey(*session.client, std::min<Duration>(session.client->timeout(), 2s));
         for (const NodeId node : wanted_)
             if (std::ranges::count(views, node.value, &NodeView::node) == 0)
                 refuse("--node", to_text(node), "is not a member",
                        "raftbus members lists the members");
         if (query.past_us) query.past_us += (Clock::now() - began) / 1us;
+        past_us = query.past_us;
         source.emplace(*session.client, query);
         connect(views);
         // The field `options` came with the release that traces the keys of all requests.
@@ -69,14 +71,16 @@ public:
         }
     }
 
+    std::vector<NodeView> views;  // The members, as the first survey found them.
+    std::uint64_t past_us = 0;    // As in the query that was sent.
     std::set<NodeId> connected;
     std::optional<TraceSource> source;
     std::vector<OrderedEvent> gaps;  // for the nodes that were missing at first
 
 private:
-    void connect(const std::vector<NodeView>& views) {
+    void connect(const std::vector<NodeView>& members) {
         missing_.clear();
-        for (const NodeView& view : views) {
+        for (const NodeView& view : members) {
             const NodeId node(static_cast<NodeId::rep>(view.node));
             if (!wanted_.empty() && !wanted_.contains(node)) continue;
             source->connect(view.trace());
@@ -106,8 +110,10 @@ void add_recordings(const Session& session, TraceSink& sink) try {
 
 void trace_live(Session& session) {
     const Options& options = session.options;
-    TraceQuery query = TraceFilter::from(options).query();
-    query.rate = options.number("rate").value_or(options.given("key") ? 0 : kDefaultRate);
+    const TraceFilter filter = trace_filter_of(session);
+    TraceQuery query = filter.query();
+    query.rate =
+        options.number("rate").value_or(filter.selects_requests_itself() ? 0 : kDefaultRate);
     const auto span = options.duration("for", 1s);
     TracedNodes nodes(session, query);
     const bool endless = span || options.given("write");
@@ -136,22 +142,59 @@ void trace_live(Session& session) {
     throw_if_interrupted();
 }
 
+using EventsByNode = std::map<NodeId, std::vector<TraceEvent>>;
+
+// The flight recorders hold only messages, so each node is asked for the marks of its requests.
+// `complete` has the nodes whose events end with a Progress event.
+void add_past_marks(Session& session, const TracedNodes& nodes, const std::set<NodeId>& complete,
+                    EventsByNode& events) {
+    const bool needed = session.options.given("key") || session.options.given("type");
+    std::vector<NodeView> asked = nodes.views;
+    std::erase_if(asked, [&](const NodeView& view) {
+        return !complete.contains(NodeId(static_cast<NodeId::rep>(view.node)));
+    });
+    for (const auto& [node, answer] :
+         ask_nodes(*session.client, asked, {{"ask", "marks"}}, session.client->timeout())) {
+        std::string lack = answer.error;
+        if (lack.empty()) {
+            if (!insert_past_marks(events[NodeId(static_cast<NodeId::rep>(node))], answer.value,
+                                   nodes.past_us))
+                lack = "it has not kept all of them";
+            if (!answer.value["with_keys"].is_true()) lack = "it hides keys without a quorum";
+        }
+        if (needed && !lack.empty())
+            session.output.note(fmt::format("n{}: requests may be missing: {}", node, lack));
+    }
+}
+
+bool asks_for_marks(const TraceQuery& query) {
+    const auto among = [](const std::vector<std::string>& names, std::string_view name) {
+        return names.empty() || std::ranges::count(names, name) > 0;
+    };
+    return !query.term && among(query.types, kMarkEventType) &&
+           among(query.actors, to_string(ActorName::gateway));
+}
+
 std::vector<OrderedEvent> recall_events(Session& session, const TraceQuery& query) {
     TracedNodes nodes(session, query);
-    std::set<NodeId> awaited = nodes.connected;
-    TraceMerge merge(0ms);
+    std::set<NodeId> awaited = nodes.connected, complete;
+    EventsByNode received;
     for (auto heard = Clock::now();
          !awaited.empty() && Clock::now() < heard + session.client->timeout();) {
         for (TraceEvent& event : nodes.source->receive(50ms)) {
             if (!awaited.contains(event.node)) continue;
-            if (event.type == kTraceProgress) awaited.erase(event.node);
+            if (event.type == kTraceProgress) complete.insert(awaited.extract(event.node));
             heard = Clock::now();
-            merge.add(std::move(event), heard);
+            received[event.node].push_back(std::move(event));
         }
         throw_if_interrupted();
     }
     for (const NodeId node : awaited)
         nodes.gaps.push_back(trace_gap(node, "it did not send all recorded events"));
+    if (asks_for_marks(query)) add_past_marks(session, nodes, complete, received);
+    TraceMerge merge(0ms);
+    for (auto& [node, events] : received)
+        for (TraceEvent& event : events) merge.add(std::move(event), Clock::now());
     std::vector<OrderedEvent> events = merge.take_all();
     events.insert(events.begin(), nodes.gaps.begin(), nodes.gaps.end());
     return events;
@@ -161,7 +204,7 @@ void trace_last(Session& session) {
     Options span;
     if (session.options.words.size() > 1)
         span.add("time", {.value = session.options.words[1], .where = "trace last"});
-    TraceQuery query = TraceFilter::from(session.options).query();
+    TraceQuery query = trace_filter_of(session).query();
     query.past_us = std::max<std::uint64_t>(span.duration("time", 1s).value_or(5s).count(), 1);
     const std::vector<OrderedEvent> events = recall_events(session, query);
     TraceSink sink(session);
@@ -172,13 +215,15 @@ void trace_last(Session& session) {
 
 void trace_around(Session& session) {
     const std::string& name = session.options.words[1];
-    const auto request = request_from_text(name);
-    if (!request)
-        refuse("trace around", name, "is not a request ID", "a request ID looks like n1-7f3a-42");
+    const RequestName wanted = RequestName::parse("trace around", name);
     const std::vector<OrderedEvent> events = recall_events(session, {.past_us = kIndexEnd});
+    // A short ID can match a request from each run of a node. The newest one is meant.
+    RequestId request;
+    for (const OrderedEvent& ordered : events)
+        if (wanted.matches(ordered.event.request)) request = ordered.event.request;
     std::set<std::int64_t> times;
     for (const OrderedEvent& ordered : events)
-        if (ordered.event.request == *request) times.insert(ordered.event.wall.value);
+        if (request && ordered.event.request == request) times.insert(ordered.event.wall.value);
     TraceSink sink(session);
     for (const OrderedEvent& ordered : events) {
         const TraceEvent& event = ordered.event;
@@ -248,12 +293,12 @@ struct TraceAction {
     void (*run)(Session&);
 };
 constexpr std::string_view kOnlyNodes =
-    "for rate count view write actor type term key request heartbeats values";
+    "for rate count view write actor type term key request heartbeats values all";
 constexpr TraceAction kTraceActions[] = {
     {"live", "", "", trace_live},
     {"record", "", "", trace_live},
-    {"last", "[TIME]", "for rate key values", trace_last},
-    {"around", "REQUEST", "for rate key values", trace_around},
+    {"last", "[TIME]", "for rate values", trace_last},
+    {"around", "REQUEST", "for rate values", trace_around},
     {"read", "FILE", "for rate values", trace_read},
     {"diff", "FILE FILE", "for rate count view write values", trace_diff},
     {"check", "[FILE]", kOnlyNodes, trace_check},
@@ -302,7 +347,9 @@ std::vector<OptionSpec> trace_options() {
     std::vector<OptionSpec> options = trace_filter_specs();
     options.insert(
         options.end(),
-        {{.name = "count",
+        {{.name = "all",
+          .help = "show everything: both events of each message, all fields, and housekeeping"},
+         {.name = "count",
           .value = "N",
           .help = "stop after this many events (live: default 1000)",
           .letter = 'n'},
@@ -310,7 +357,7 @@ std::vector<OptionSpec> trace_options() {
          {.name = "rate",
           .value = "N",
           .help = "maximum events per second from each node; excess events are only counted "
-                  "(default 2000; unlimited with 0 or with --key)"},
+                  "(default 2000; unlimited with 0, with --key, or with a short --request)"},
          {.name = "view",
           .value = "VIEW",
           .help = "text, ladder (one column per node), tree (by cause), path (where one --request "
@@ -335,18 +382,22 @@ Verb trace_verb() {
         .synopsis = "[SUBCOMMAND]",
         .summary = "show the messages between the actors of all nodes, in causal order",
         .details =
-            "Prints one line per event: time, node, actor, direction (-> sent, <- handled, * a "
-            "note by the actor), the other actor, the message, and the request ID. Causes precede "
-            "their effects; unrelated events are ordered by timestamp. Keys and values are shown "
-            "only as sizes, except in the gateway's notes and with --values. Nodes must run with "
-            "--trace.\n"
-            "Housekeeping (heartbeats, status requests, reports, digest checks and the replication "
-            "of tick entries) is hidden "
-            "unless you give --heartbeats, --type, --key or --request.\n"
+            "On a terminal, prints each step once: time, request, nodes, receiving actor, and the "
+            "message with the fields of the Raft paper. raftbus help messages explains the "
+            "messages. Every name in a trace works in the filters. Nodes must run with --trace.\n"
+            "With --all or -o text, and in a pipe, prints one line per event with all fields: "
+            "time, "
+            "node, actor, direction (-> sent, <- handled, * a note by the actor), the other actor, "
+            "the message, and the request ID. Causes precede their effects; unrelated events are "
+            "ordered by timestamp. Keys and values are shown only as sizes, except in the "
+            "gateway's notes and with --values.\n"
+            "Housekeeping (heartbeats, status requests, reports, digest checks, the replication of "
+            "tick entries, and on a terminal the opening of sessions) is hidden unless you give "
+            "--all, --heartbeats, --type, --key or --request.\n"
             "live (the default): stream events as they happen. The nodes apply all filters except "
             "--key.\n"
             "last [TIME]: show the events that running nodes recorded in the last TIME (default "
-            "5s). Recorded events contain only names, terms and causes.\n"
+            "5s). Recorded messages have no fields except the term.\n"
             "around REQUEST: show recorded events from 50 ms before a request to 50 ms after it.\n"
             "record -w FILE, read FILE: save a live trace, and display it later "
             "(docs/operations/tracing.md).\n"

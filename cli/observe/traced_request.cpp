@@ -9,6 +9,7 @@
 #include <streambuf>
 
 #include "messages/text.hpp"
+#include "observe/trace/brief.hpp"
 #include "observe/trace/draw.hpp"
 #include "observe/trace/merge.hpp"
 #include "observe/trace/path.hpp"
@@ -99,6 +100,14 @@ void print_as_json(const Output& output, const Reply& reply, const TracePath& pa
         Value::Map{{"reply", reply.body}, {"took_us", reply.took.count()}, {"events", events}});
 }
 
+void print_briefly(const Output& output, const std::string& outcome, const std::string& origin,
+                   const TracePath& path) {
+    const std::size_t columns = brief_columns(output);
+    const bool fits = width(outcome) + 3 + width(origin) <= columns;
+    output.out << outcome << (fits ? "   " : "\n") << origin << '\n'
+               << draw_brief_path(output, path);
+}
+
 // Prints the paths of a client's requests while it exists. It is subscribed to the nodes' traces
 // from before the first request until after the last traced one.
 class RequestTracer final : public CallObserver {
@@ -134,13 +143,15 @@ public:
 private:
     void print(const Reply& reply, RequestId id) {
         const TracePath path = trace_path(gather(*source_, id), id);
+        const std::string outcome =
+            fmt::format("{} in {} ms", outcome_text(reply), milliseconds_text(reply.took));
+        const std::string origin = fmt::format("request {}   {}", to_text(id), leader_text(views_));
         if (output_.format == Format::json)
             print_as_json(output_, reply, path);
+        else if (prefers_brief(output_))
+            print_briefly(output_, outcome, origin, path);
         else
-            output_.out << fmt::format("{} in {} ms   request {}   {}\n", outcome_text(reply),
-                                       milliseconds_text(reply.took), to_text(id),
-                                       leader_text(views_))
-                        << draw_path(output_, path);
+            output_.out << outcome << "   " << origin << '\n' << draw_path(output_, path);
         output_.out.flush();
     }
 

@@ -7,10 +7,12 @@
 #include <thread>
 
 #include "messages/text.hpp"
-#include "observe/trace/draw.hpp"
+#include "observe/trace/brief.hpp"
 #include "observe/why/chain.hpp"
 #include "os/clock.hpp"
+#include "toolkit/display.hpp"
 #include "toolkit/suggest.hpp"
+#include "toolkit/terminal/flow.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -43,8 +45,23 @@ Evidence gather_evidence(const Session& session, bool twice) {
     return evidence;
 }
 
+// A terminal gets the chain in the order of time: the root cause first, and its last effect last.
+void print_story(const Output& output, const Chain& chain, Duration wall_ahead) {
+    const std::string_view leads_to = output.unicode ? "→" : "->";
+    std::string_view joint;
+    for (auto link = chain.links.rbegin(); link != chain.links.rend(); ++link) {
+        const std::string time =
+            link->at ? brief_time(WallTime((*link->at + wall_ahead).time_since_epoch().count()))
+                     : "";
+        output.out << hanging_paragraph(fmt::format("{:12} {}", time, padded(joint, 3)), link->text,
+                                        brief_columns(output));
+        joint = link->besides ? "and" : leads_to;
+    }
+}
+
 void print_chain(const Output& output, const Chain& chain) {
     const Duration wall_ahead = Duration(wall_now().value) - steady_now().time_since_epoch();
+    if (prefers_brief(output)) return print_story(output, chain, wall_ahead);
     Value::List links;
     std::vector<std::string> lines;
     for (const auto& [at, text, besides] : chain.links) {
@@ -75,24 +92,23 @@ void trace_why(Session& session) {
                did_you_mean(question, questions,
                             fmt::format("there are {}", fmt::join(questions, ", "))));
     }
-    const RequestId request =
-        words.size() > 2 ? request_from_text(words[2]).value_or(RequestId()) : RequestId();
     if (words.size() > 2 && question != "refused" && question != "slow")
         throw Failure(Exit::refused, fmt::format("trace why {} takes no request", question),
                       "name a node with --node");
-    if (words.size() > 2 && !request)
-        refuse("trace why", words[2], "is not a request", "it looks like n1-7f3a-42");
+    const RequestName request =
+        words.size() > 2 ? RequestName::parse("trace why", words[2]) : RequestName();
 
     const Evidence evidence = gather_evidence(session, question == "commit");
     const NodeId node(NodeId::rep(node_from(session.options.text("node"))));
     if (session.options.given("node") && (!node || !evidence.look_of(node)))
         refuse("--node", session.options.text("node"), "is not a member",
                "pass one node ID; raftbus status lists them");
-    const Chain chain = question == "leader"    ? why_leader(evidence, node)
-                        : question == "term"    ? why_term(evidence, node)
-                        : question == "commit"  ? why_commit(evidence, node)
-                        : question == "refused" ? why_refused(evidence, node, request)
-                                                : why_slow(evidence, node, request);
+    Chain chain = question == "leader"    ? why_leader(evidence, node)
+                  : question == "term"    ? why_term(evidence, node)
+                  : question == "commit"  ? why_commit(evidence, node)
+                  : question == "refused" ? why_refused(evidence, node, request)
+                                          : why_slow(evidence, node, request);
+    chain.order_times();
     print_chain(session.output, chain);
     if (chain.cause == Chain::kUnknown)
         throw Failure(Exit::answered_no, "the root cause is unknown");

@@ -7,17 +7,21 @@
 #include <map>
 #include <set>
 
+#include "messages/text.hpp"
+#include "observe/trace/brief.hpp"
 #include "observe/trace/draw.hpp"
+#include "observe/trace/names.hpp"
 #include "toolkit/display.hpp"
+#include "toolkit/terminal/flow.hpp"
 
 namespace raftbus::cli {
 namespace {
 
 struct Strokes {
-    std::string_view life, departs_right, departs_left, crosses, line, right, left;
+    std::string_view life, departs_right, departs_left, crosses, line, right, left, mark;
 };
-constexpr Strokes kUnicodeStrokes{"│", "├", "┤", "┼", "─", "►", "◄"};
-constexpr Strokes kAsciiStrokes{"|", "|", "|", "+", "-", ">", "<"};
+constexpr Strokes kUnicodeStrokes{"│", "├", "┤", "┼", "─", "►", "◄", "●"};
+constexpr Strokes kAsciiStrokes{"|", "|", "|", "+", "-", ">", "<", "*"};
 
 bool is_arrival(const TraceEvent& event) {
     return event.kind == TraceKind::handled && event.other.node != event.node;
@@ -25,13 +29,17 @@ bool is_arrival(const TraceEvent& event) {
 
 class Diagram {
 public:
-    Diagram(const Output& output, const std::vector<TraceEvent>& arrivals)
-        : output_(output), strokes_(output.unicode ? kUnicodeStrokes : kAsciiStrokes) {
+    // With `labelled`, the arrows carry the names of the messages.
+    Diagram(const Output& output, const std::vector<TraceEvent>& events, bool labelled)
+        : output_(output),
+          strokes_(output.unicode ? kUnicodeStrokes : kAsciiStrokes),
+          gap_(labelled ? 8 : 3) {
         std::set<NodeId> nodes;
-        for (const TraceEvent& event : arrivals) {
-            nodes.insert({event.node, event.other.node});
-            gap_ = std::max(gap_, event.type.size() + 3);
+        for (const TraceEvent& event : events) {
+            nodes.insert({event.node, sender_of(event)});
+            if (labelled) gap_ = std::max(gap_, event.type.size() + 3);
         }
+        if (!labelled) gap_ = std::max(gap_, to_text(*nodes.rbegin()).size());
         for (const NodeId node : nodes) columns_.emplace(node, columns_.size());
     }
 
@@ -44,17 +52,41 @@ public:
     }
 
     std::string row(const TraceEvent& event) const {
-        const std::size_t from = columns_.at(event.other.node), to = columns_.at(event.node);
-        std::string text;
-        for (std::size_t column = 0; column < columns_.size(); ++column) {
-            text += node_stroke(column, from, to);
-            if (column + 1 < columns_.size()) text += gap(column, from, to, event.type);
-        }
-        return fmt::format("{}  {}\n", text, output_.painted(details_of(event), Colour::dim));
+        return fmt::format("{}  {}\n", lanes(event, event.type),
+                           output_.painted(details_of(event), Colour::dim));
+    }
+
+    std::string brief_row(const TraceEvent& event) const {
+        const std::string time = brief_time(event.wall);
+        const std::string start = fmt::format("{} {} ", time, lanes(event, ""));
+        std::string margin(time.size() + 1, ' ');
+        for (std::size_t column = 0; column < columns_.size(); ++column)
+            margin += padded(strokes_.life, gap_ + 1);
+        std::vector<std::string> words = brief_words(event);
+        if (event.kind == TraceKind::mark && event.request)
+            words.push_back(short_request_text(event.request));
+        const std::string_view name = step_name(event);
+        return start + output_.painted(name, Colour::bold) +
+               flowed(words, {brief_columns(output_), width(start) + width(name), margin}) + "\n";
     }
 
 private:
+    static NodeId sender_of(const TraceEvent& event) {
+        return event.kind == TraceKind::mark ? event.node : event.other.node;
+    }
+
+    std::string lanes(const TraceEvent& event, const std::string& label) const {
+        const std::size_t from = columns_.at(sender_of(event)), to = columns_.at(event.node);
+        std::string text;
+        for (std::size_t column = 0; column < columns_.size(); ++column) {
+            text += node_stroke(column, from, to);
+            if (column + 1 < columns_.size()) text += gap(column, from, to, label);
+        }
+        return text;
+    }
+
     std::string_view node_stroke(std::size_t column, std::size_t from, std::size_t to) const {
+        if (column == from && from == to) return strokes_.mark;
         if (column == from) return from < to ? strokes_.departs_right : strokes_.departs_left;
         const bool between = (from < column && column < to) || (to < column && column < from);
         return between ? strokes_.crosses : strokes_.life;
@@ -85,7 +117,7 @@ private:
     const Output& output_;
     const Strokes& strokes_;
     std::map<NodeId, std::size_t> columns_;
-    std::size_t gap_ = 8;  // between two columns
+    std::size_t gap_;  // between two columns
 };
 
 }  // namespace
@@ -95,10 +127,22 @@ std::string draw_diagram(const Output& output, const std::vector<TraceEvent>& ev
     std::vector<TraceEvent> arrivals;
     std::copy_if(events.begin(), events.end(), std::back_inserter(arrivals), is_arrival);
     if (arrivals.empty()) return {};
-    const Diagram diagram(output, arrivals);
+    const Diagram diagram(output, arrivals, /*labelled=*/true);
     std::string text = diagram.head(width(time(arrivals.front())) + 2);
     for (const TraceEvent& event : arrivals)
         text += fmt::format("{}  {}", time(event), diagram.row(event));
+    return text;
+}
+
+std::string draw_brief_diagram(const Output& output, const std::vector<TraceEvent>& events) {
+    std::vector<TraceEvent> rows;
+    std::ranges::copy_if(events, std::back_inserter(rows), [](const TraceEvent& event) {
+        return event.kind == TraceKind::mark || is_arrival(event);
+    });
+    if (rows.empty()) return {};
+    const Diagram diagram(output, rows, /*labelled=*/false);
+    std::string text = diagram.head(brief_time(rows.front().wall).size() + 1);
+    for (const TraceEvent& event : rows) text += diagram.brief_row(event);
     return text;
 }
 

@@ -20,4 +20,8 @@ using TimeText = std::function<std::string(const TraceEvent&)>;
 std::string draw_diagram(const Output& output, const std::vector<TraceEvent>& events,
                          const TimeText& time);
 
+// The form for terminals. The columns are narrow, the messages with their main fields are on the
+// right, and the requests of clients have rows too.
+std::string draw_brief_diagram(const Output& output, const std::vector<TraceEvent>& events);
+
 }  // namespace raftbus::cli

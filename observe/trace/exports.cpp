@@ -9,6 +9,7 @@
 
 #include "messages/check.hpp"
 #include "messages/text.hpp"
+#include "observe/trace/brief.hpp"
 #include "observe/trace/clock.hpp"
 #include "observe/trace/draw.hpp"
 #include "toolkit/display.hpp"
@@ -54,6 +55,31 @@ std::vector<Traced> messages_in(const std::vector<TraceEvent>& events) {
         }
     }
     return all;
+}
+
+// Joins the results of line_of(message, depth, branches) in the order of a tree.
+template <class LineOf>
+std::string tree_of(const std::vector<TraceEvent>& events, LineOf line_of) {
+    const std::vector<Traced> all = messages_in(events);
+    std::vector<std::vector<std::size_t>> effects(all.size());  // the last first
+    struct Line {
+        std::size_t place, depth;
+        bool branches;
+    };
+    std::vector<Line> due;
+    for (std::size_t place = all.size(); place-- > 0;)
+        all[place].cause ? effects[*all[place].cause].push_back(place)
+                         : due.push_back({place, 0, true});
+    std::string text;
+    while (!due.empty()) {
+        const auto [place, depth, branches] = due.back();
+        due.pop_back();
+        text += line_of(all[place], depth, branches);
+        const bool several = effects[place].size() > 1;
+        for (const std::size_t effect : effects[place])
+            due.push_back({effect, depth + several, several});
+    }
+    return text;
 }
 
 std::string mermaid_text(std::string_view text) {
@@ -120,31 +146,21 @@ Value otlp_attribute(const char* key, const std::string& text) {
 }  // namespace
 
 std::string as_tree(const std::vector<TraceEvent>& events) {
-    constexpr std::size_t kDepthMax = 20;
-    const std::vector<Traced> all = messages_in(events);
-    std::vector<std::vector<std::size_t>> effects(all.size());  // the last first
-    struct Line {
-        std::size_t place, depth;
-        bool branches;
-    };
-    std::vector<Line> due;
-    for (std::size_t place = all.size(); place-- > 0;)
-        all[place].cause ? effects[*all[place].cause].push_back(place)
-                         : due.push_back({place, 0, true});
-    std::string text;
-    while (!due.empty()) {
-        const auto [place, depth, branches] = due.back();
-        due.pop_back();
-        const Traced& one = all[place];
-        text += fmt::format("{} {}{} {}{}: {}\n", time_of_day(one.first->wall),
-                            std::string(2 * std::min(depth, kDepthMax), ' '), branches ? '+' : ' ',
-                            to_text(one.from()), one.is_mark() ? "" : " -> " + to_text(one.to()),
-                            one.first->text);
-        const bool several = effects[place].size() > 1;
-        for (const std::size_t effect : effects[place])
-            due.push_back({effect, depth + several, several});
-    }
-    return text;
+    return tree_of(events, [](const Traced& one, std::size_t depth, bool branches) {
+        constexpr std::size_t kDepthMax = 20;
+        return fmt::format("{} {}{} {}{}: {}\n", time_of_day(one.first->wall),
+                           std::string(2 * std::min(depth, kDepthMax), ' '), branches ? '+' : ' ',
+                           to_text(one.from()), one.is_mark() ? "" : " -> " + to_text(one.to()),
+                           one.first->text);
+    });
+}
+
+std::string as_brief_tree(const Output& output, const std::vector<TraceEvent>& events) {
+    return tree_of(events, [&](const Traced& one, std::size_t depth, bool branches) {
+        constexpr std::size_t kDepthMax = 10;
+        const std::string indent(std::min(depth, kDepthMax), ' ');
+        return brief_line(output, *one.first, indent + (branches ? "+ " : "  "));
+    });
 }
 
 std::string as_mermaid(const std::vector<TraceEvent>& events) {

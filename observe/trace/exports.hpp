@@ -9,11 +9,14 @@
 #include <vector>
 
 #include "messages/trace.hpp"
+#include "toolkit/output.hpp"
 
 namespace raftbus::cli {
 
 // Each message below its cause. Only a cause with several effects indents them.
 std::string as_tree(const std::vector<TraceEvent>& events);
+// The same tree in the form for terminals (brief.hpp).
+std::string as_brief_tree(const Output& output, const std::vector<TraceEvent>& events);
 // A sequence diagram of the first 400 messages, or as many as Mermaid's limit of text allows.
 std::string as_mermaid(const std::vector<TraceEvent>& events);
 // For ShiViz's default parser: each actor is a host with a vector clock.

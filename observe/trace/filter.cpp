@@ -11,6 +11,7 @@
 #include "messages/protocol/traced_keys.hpp"
 #include "messages/text.hpp"
 #include "observe/health/questions.hpp"
+#include "toolkit/display.hpp"
 #include "toolkit/suggest.hpp"
 
 namespace raftbus::cli {
@@ -19,45 +20,60 @@ namespace {
 // What is sent all the time, even while nothing happens.
 constexpr std::string_view kHeartbeats[] = {"Heartbeat", "HeartbeatReply", "LeaderHeard"};
 
-void check_actor(const std::string& actor) {
+ActorName traced_actor(std::string_view option, std::string_view word) {
     std::vector<std::string> names;
-    for (std::size_t i = 0; i < kActorCount; ++i) names.emplace_back(to_string(ActorName(i)));
-    if (std::find(names.begin(), names.end(), actor) != names.end()) return;
-    refuse("--actor", actor, fmt::format("is not one of {}", fmt::join(names, ", ")),
-           did_you_mean(actor, names));
+    for (std::size_t i = 0; i < kActorCount; ++i)
+        if (same_name(names.emplace_back(to_string(ActorName(i))), word)) return ActorName(i);
+    refuse(option, word, fmt::format("is not one of {}", fmt::join(names, ", ")),
+           did_you_mean(word, names));
+}
+
+NodeId traced_node(std::string_view option, std::string_view word) {
+    const std::uint64_t node = node_from(word);
+    if (node == 0 || node > UINT32_MAX)
+        refuse(option, word, "is not a node ID", "use an ID such as 2 or n2");
+    return NodeId(static_cast<std::uint32_t>(node));
+}
+
+// Reads "n2.replicator". Returns nullopt for a word without a dot.
+std::optional<Address> traced_address(std::string_view option, std::string_view word) {
+    const std::size_t dot = word.find('.');
+    if (dot == std::string_view::npos) return std::nullopt;
+    return Address{traced_node(option, word.substr(0, dot)),
+                   traced_actor(option, word.substr(dot + 1))};
+}
+
+// Splits a list of nodes, in which "n1→n2" from a trace stands for both nodes.
+std::vector<std::string> traced_node_words(std::string list) {
+    for (const std::string_view arrow : {"→", "->"})
+        for (std::size_t at = 0; (at = list.find(arrow)) != std::string::npos;)
+            list.replace(at, arrow.size(), ",");
+    return split_list(list);
 }
 
 // A mark is not a message, but has a type in the trace.
 std::vector<std::string> type_names() {
-    std::vector<std::string> names{"Mark"};
+    std::vector<std::string> names{std::string(kMarkEventType)};
     for (MessageType type = 0; type < kMessageCount; ++type) names.emplace_back(name_of(type));
     return names;
 }
 
-void check_type(const std::string& glob) {
-    const std::vector<std::string> names = type_names();
-    const auto fits = [&](const std::string& name) { return matches_glob(name, glob); };
-    if (std::any_of(names.begin(), names.end(), fits)) return;
-    refuse("--type", glob, "matches no message type",
-           did_you_mean(glob, names,
-                        "use a message type such as AppendEntries (see "
-                        "docs/internals/architecture.md), or a pattern such as '*Vote*'"));
-}
-
-NodeId traced_node(std::string_view word) {
-    const std::uint64_t node = node_from(word);
-    if (node == 0 || node > UINT32_MAX)
-        refuse("--node", word, "is not a node ID", "use an ID such as 2 or n2");
-    return NodeId(static_cast<std::uint32_t>(node));
-}
-
-// The marks of older releases have only their text, "Set colour (3 B)", which no longer changes.
-bool names_key(const TraceEvent& mark, std::string_view key) {
-    if (!mark.keys.empty()) return traced_keys_include(mark.keys, key);
+// Compares with the key as the mark shows it, "Set colour (3 B)".
+bool shows_key(const TraceEvent& mark, const std::string& shown) {
     const std::size_t space = mark.text.find(' ');
     if (space == std::string::npos) return false;
-    const std::string rest = mark.text.substr(space + 1), shown = client::printable(key);
-    return rest == shown || rest.starts_with(shown + " (");
+    const std::string rest = with_readable_utf8(mark.text.substr(space + 1));
+    const std::string key = with_readable_utf8(shown);
+    return rest == key || rest.starts_with(key + " (");
+}
+
+bool names_key(const TraceEvent& mark, const std::string& key) {
+    // A key that was copied from a trace may have escapes, or be shortened.
+    const bool copied = key.find('\\') != std::string::npos || key.ends_with("...");
+    if (copied && shows_key(mark, key)) return true;
+    // The marks of older releases have only their text, which no longer changes.
+    return mark.keys.empty() ? shows_key(mark, client::printable(key))
+                             : traced_keys_include(mark.keys, key);
 }
 
 }  // namespace
@@ -81,7 +97,7 @@ const std::vector<OptionSpec>& trace_filter_specs() {
                  "gateway, bus"},
         {.name = "type",
          .value = "GLOB,…",
-         .help = "show only these message types, for example 'RequestVote*'"},
+         .help = "show only these messages or requests, for example Set,Reply or 'RequestVote*'"},
         {.name = "term", .value = "N", .help = "show only messages of this term"},
         {.name = "key",
          .value = "KEY",
@@ -89,7 +105,7 @@ const std::vector<OptionSpec>& trace_filter_specs() {
              "show only requests that read or write this key, also in a range or a transaction"},
         {.name = "request",
          .value = "ID",
-         .help = "show only this request, for example n1-7f3a-42"},
+         .help = "show only this request, for example n1-42 or n1-7f3a-42"},
         {.name = "heartbeats", .help = "include heartbeats and other housekeeping messages"},
     };
     return specs;
@@ -97,49 +113,96 @@ const std::vector<OptionSpec>& trace_filter_specs() {
 
 TraceFilter TraceFilter::from(const Options& options) {
     TraceFilter filter;
-    for (const std::string& node : split_list(options.text("node")))
-        filter.nodes_.insert(traced_node(node));
-    filter.actors_ = split_list(options.text("actor"));
-    for (const std::string& actor : filter.actors_) check_actor(actor);
-    filter.types_ = split_list(options.text("type"));
-    for (const std::string& type : filter.types_) check_type(type);
+    for (const std::string& word : traced_node_words(options.text("node"))) {
+        const auto address = traced_address("--node", word);
+        filter.nodes_.push_back(address ? Place{address->node, address->actor}
+                                        : Place{traced_node("--node", word), std::nullopt});
+    }
+    for (const std::string& word : split_list(options.text("actor"))) {
+        const auto address = traced_address("--actor", word);
+        filter.actors_.push_back(address ? Place{address->node, address->actor}
+                                         : Place{NodeId(), traced_actor("--actor", word)});
+    }
+    for (const std::string& type : split_list(options.text("type"))) filter.add_type(type);
     filter.term_ = Term(options.number("term").value_or(0));
     filter.key_ = options.text("key");
-    if (const Setting* request = options.find("request")) {
-        const auto id = request_from_text(request->value);
-        if (!id) refuse(*request, "is not a request ID", "a request ID looks like n1-7f3a-42");
-        filter.requests_.insert(*id);
-    }
+    if (options.given("request"))
+        filter.request_ = RequestName::parse("--request", options.text("request"));
     filter.by_request_ = options.given("request") || options.given("key");
     const bool type_asks = std::ranges::any_of(filter.types_, [](const std::string& type) {
         const auto matches = [&](std::string_view beat) { return matches_glob(beat, type); };
         return type != "*" && std::ranges::any_of(kHeartbeats, matches);
     });
-    filter.heartbeats_ = options.on("heartbeats") || type_asks || filter.by_request_;
+    filter.heartbeats_ =
+        options.on("heartbeats") || options.on("all") || type_asks || filter.by_request_;
     return filter;
+}
+
+// A name selects both the message and the request of that name, such as Append. A pattern selects
+// requests only if it matches no message, so that '*Reply' means the replies between actors.
+void TraceFilter::add_type(const std::string& typed) {
+    std::vector<std::string> names = type_names();
+    const bool is_pattern = typed.find_first_of("*?") != std::string::npos;
+    const auto fits = [&](const std::string& name) {
+        return is_pattern ? matches_glob(name, typed) : same_name(name, typed);
+    };
+    const auto message = std::ranges::find_if(names, fits);
+    const bool is_message = message != names.end();
+    if (is_message) types_.push_back(is_pattern ? typed : *message);
+    if (is_message && is_pattern) return;
+
+    const std::vector<std::string> marks = mark_names();
+    std::ranges::copy_if(marks, std::back_inserter(marks_), fits);
+    if (is_message || std::ranges::any_of(marks, fits)) return;
+    names.insert(names.end(), marks.begin(), marks.end());
+    refuse("--type", typed, "matches no message type",
+           suggest_name(typed, names,
+                        "use a name from raftbus help messages, or a pattern such as '*Vote*'"));
+}
+
+std::set<NodeId> TraceFilter::nodes() const {
+    std::set<NodeId> nodes;
+    for (const Place& place : nodes_) nodes.insert(place.node);
+    return nodes;
+}
+
+bool TraceFilter::is_at_any(const std::vector<Place>& places, const TraceEvent& event) {
+    return places.empty() || std::ranges::any_of(places, [&](const Place& place) {
+               return (!place.node || place.node == event.node) &&
+                      (!place.actor || place.actor == event.actor);
+           });
 }
 
 bool TraceFilter::wants(const TraceEvent& event) {
     if (by_request_ && !of_wanted_request(event)) return false;
-    if (!nodes_.empty() && !nodes_.contains(event.node)) return false;
+    if (!is_at_any(nodes_, event) || !is_at_any(actors_, event)) return false;
     if (term_ && event.term != term_) return false;
-    const std::string_view actor = to_string(event.actor);
-    if (!actors_.empty() && std::find(actors_.begin(), actors_.end(), actor) == actors_.end())
-        return false;
-    return wants_type(event.type);
+    if (event.type == kMarkEventType) return wants_mark(step_name(event));
+    return wants_type(event.type, bool(event.request));
 }
 
-bool TraceFilter::wants_type(std::string_view type) const {
-    if (!heartbeats_ && std::ranges::count(kHeartbeats, type) > 0) return false;
-    return types_.empty() || std::ranges::any_of(types_, std::bind_front(matches_glob, type));
+bool TraceFilter::wants_mark(std::string_view name) const {
+    return wants_type(kMarkEventType, true) ||
+           std::ranges::any_of(marks_, std::bind_front(same_name, name));
+}
+
+bool TraceFilter::wants_type(std::string_view type, bool of_request) const {
+    if (!heartbeats_ && std::ranges::count(kHeartbeats, type) > 0 &&
+        !(heartbeats_of_requests_ && of_request && type != LeaderHeard::kName))
+        return false;
+    return (types_.empty() && marks_.empty()) ||
+           std::ranges::any_of(types_, std::bind_front(matches_glob, type));
 }
 
 // Only the gateway that took a request knows its key.
 TraceQuery TraceFilter::query() const {
     if (!key_.empty()) return {};
-    TraceQuery query{.actors = actors_, .types = type_names(), .term = term_};
-    std::erase_if(query.types, [&](const std::string& type) { return !wants_type(type); });
-    if (!requests_.empty()) query.request = *requests_.begin();
+    TraceQuery query{.term = term_, .request = request_.whole().value_or(RequestId())};
+    for (const Place& place : actors_)
+        if (place.actor) query.actors.emplace_back(to_string(*place.actor));
+    for (const std::string& type : type_names())
+        if (wants_type(type, true) || (type == kMarkEventType && !marks_.empty()))
+            query.types.push_back(type);
     return query;
 }
 
@@ -147,7 +210,7 @@ bool TraceFilter::of_wanted_request(const TraceEvent& event) {
     if (!key_.empty() && event.kind == TraceKind::mark && event.request && names_key(event, key_)) {
         requests_.insert(event.request);
     }
-    return event.request && requests_.contains(event.request);
+    return request_.matches(event.request) || requests_.contains(event.request);
 }
 
 }  // namespace raftbus::cli

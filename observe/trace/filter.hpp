@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "messages/trace.hpp"
+#include "observe/trace/names.hpp"
 #include "toolkit/options.hpp"
 
 namespace raftbus::cli {
@@ -20,27 +21,46 @@ const std::vector<OptionSpec>& trace_filter_specs();
 
 class TraceFilter {
 public:
-    // Reads --node, --actor, --type, --term, --key, --request, --heartbeats.
+    // Reads --node, --actor, --type, --term, --key, --request, --heartbeats and --all.
     static TraceFilter from(const Options& options);
 
     // Events must come in order: the mark that names a key comes before what it causes.
     bool wants(const TraceEvent& event);
     // As much of it as a node can decide by itself.
     TraceQuery query() const;
-    const std::set<NodeId>& nodes() const { return nodes_; }
+    // Empty if all nodes are wanted.
+    std::set<NodeId> nodes() const;
+    // True if the nodes cannot select the wanted requests, and so must send all events.
+    bool selects_requests_itself() const {
+        return !key_.empty() || (request_ && !request_.whole());
+    }
+    // True if --type selects the marks of that name, such as Set.
+    bool wants_mark(std::string_view name) const;
+    // Lets the heartbeats pass that serve a request, such as those that confirm a read.
+    void include_heartbeats_of_requests() { heartbeats_of_requests_ = true; }
     // True if heartbeats are left out, which is the default.
     bool hides_heartbeats() const { return !heartbeats_; }
 
 private:
-    bool wants_type(std::string_view type) const;
+    // A node, an actor, or an actor of one node.
+    struct Place {
+        NodeId node;                     // 0: any
+        std::optional<ActorName> actor;  // nullopt: any
+    };
+
+    static bool is_at_any(const std::vector<Place>& places, const TraceEvent& event);
+    void add_type(const std::string& typed);
+    bool wants_type(std::string_view type, bool of_request) const;
     bool of_wanted_request(const TraceEvent& event);
 
-    std::set<NodeId> nodes_;           // empty: all
-    std::vector<std::string> actors_;  // empty: all
-    std::vector<std::string> types_;   // globs; empty: all
-    Term term_;                        // 0: all
-    std::string key_;                  // empty: all
-    std::set<RequestId> requests_;     // requested, or found to be for the key
+    std::vector<Place> nodes_, actors_;  // empty: all
+    std::vector<std::string> types_;     // globs; all are wanted if this and marks_ are empty
+    std::vector<std::string> marks_;     // names from mark_names()
+    Term term_;                          // 0: all
+    std::string key_;                    // empty: all
+    RequestName request_;                // false: all
+    std::set<RequestId> requests_;       // found to be for the key
+    bool heartbeats_of_requests_ = false;
     bool by_request_ = false;
     bool heartbeats_ = false;
 };

@@ -8,9 +8,11 @@
 #include <map>
 #include <set>
 
+#include "observe/trace/brief.hpp"
 #include "observe/trace/clock.hpp"
 #include "observe/trace/draw.hpp"
 #include "toolkit/display.hpp"
+#include "toolkit/terminal/flow.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -109,8 +111,9 @@ private:
         hop.actor = to.actor == ActorName::bus ? from.actor : to.actor;
         hop.handled = delivered.handled != nullptr;
         const std::int64_t handled = hop.handled ? clock_.us(*delivered.handled) : 0;
-        hop.at_us = delivered.sent != nullptr ? clock_.us(*delivered.sent)
-                                              : handled - delivered.handled->took_us;
+        hop.at_us = delivered.sent != nullptr
+                        ? clock_.us(*delivered.sent)
+                        : handled - (any.took_us == kTookUnknown ? 0 : any.took_us);
         if (hop.handled) hop.transit_us = std::max<std::int64_t>(0, handled - hop.at_us);
         hop.step_us = since_cause_us(hop);
         if (hop.handled) hop.worked_us = worked_us(any.message, to.actor, handled);
@@ -203,18 +206,8 @@ std::string note_of(const Hop& hop, bool completes_quorum, bool unicode) {
     return fmt::format("{}", fmt::join(notes, ", "));
 }
 
-// The end of a line. A narrow terminal loses the details first, then the first parts of the note.
-std::string details_and_note(const Output& output, std::string_view details,
-                             std::string_view note) {
-    const std::size_t room = output.columns == 0
-                                 ? SIZE_MAX
-                                 : std::max(output.columns, kLeadingColumns + 1) - kLeadingColumns;
-    while (width(note) > room && note.find(", ") != std::string_view::npos)
-        note.remove_prefix(note.find(", ") + 2);
-    const std::size_t for_note = note.empty() ? 0 : width(note) + 1;
-    if (room <= for_note + 1) return shortened(note.empty() ? details : note, room);
-    const std::size_t columns = std::min(kDetailColumns, room - for_note);
-    return fmt::format("{} {}", padded(shortened(details, columns), columns), note);
+std::string details_and_note(std::string_view details, std::string_view note) {
+    return fmt::format("{} {}", padded(shortened(details, kDetailColumns), kDetailColumns), note);
 }
 
 std::string without_trailing_blanks(std::string line) {
@@ -222,19 +215,74 @@ std::string without_trailing_blanks(std::string line) {
     return line + "\n";
 }
 
-std::string heading_of_path(const Output& output) {
+std::string heading_of_path() {
     return without_trailing_blanks(
         padded("time(ms)  step(ms)  node and actor    message", kLeadingColumns) +
-        details_and_note(output, "details", "delays(ms)"));
+        details_and_note("details", "delays(ms)"));
+}
+
+std::string_view crossing_sign(const Output& output, const Hop& hop) {
+    return !hop.crosses() ? " " : output.unicode ? "↪" : ">";
 }
 
 std::string line_of(const Output& output, const Hop& hop, bool first, const std::string& note) {
     const std::string step = first ? "" : "+" + ms(hop.step_us);
-    const std::string_view crossing = !hop.crosses() ? " " : output.unicode ? "↪" : ">";
+    const std::string_view crossing = crossing_sign(output, hop);
     return without_trailing_blanks(
         fmt::format("{:>8}  {:<7}{}  n{} {} {} {}", ms(hop.at_us), step, crossing, hop.node.value,
                     output.painted(padded(to_string(hop.actor), 14), colour_of(hop.actor)),
-                    padded(hop.type, kTypeColumns), details_and_note(output, hop.details, note)));
+                    padded(hop.type, kTypeColumns), details_and_note(hop.details, note)));
+}
+
+// Beyond this width, the delays would be too far from their messages.
+constexpr std::size_t kBriefPathColumnsMax = 120;
+
+// Appends the note at the right edge, or on another line if `line` leaves no room for it.
+std::string with_note(std::string line, std::size_t taken, std::string_view note,
+                      std::size_t columns) {
+    if (!note.empty() && taken + 1 + width(note) > columns) {
+        line += '\n';
+        taken = 0;
+    }
+    line.append(columns - std::min(taken + width(note), columns), ' ');
+    return without_trailing_blanks(line.append(note));
+}
+
+std::string brief_line_of(const Output& output, const Hop& hop, bool first, std::string_view note,
+                          std::size_t columns) {
+    const std::string place =
+        fmt::format("{:>8} {:<8}{} n{} ", ms(hop.at_us), first ? "" : "+" + ms(hop.step_us),
+                    crossing_sign(output, hop), hop.node.value);
+    const std::string actor = padded(to_string(hop.actor), 13);
+    std::string line = fmt::format("{}{} {}", place, output.painted(actor, colour_of(hop.actor)),
+                                   output.painted(hop.type, Colour::bold));
+    const std::size_t name_column = width(place) + width(actor) + 1;
+    std::size_t taken = name_column + width(hop.type);
+    if (hop.mark)
+        return line +
+               flowed(brief_mark_words(hop.details), {columns, taken, "  ", name_column + 2}) +
+               "\n";
+    while (taken + 1 + width(note) > columns && note.find(", ") != std::string_view::npos)
+        note.remove_prefix(note.find(", ") + 2);
+    for (const std::string& field : brief_fields(hop.type, hop.details)) {
+        if (taken + 1 + width(field) + (note.empty() ? 0 : 1 + width(note)) > columns) break;
+        line += " " + field;
+        taken += 1 + width(field);
+    }
+    return with_note(line, taken, note, columns);
+}
+
+// Removes hops that the reply did not wait for, so that the request's own line stays on a screen of
+// 24 rows: first those that only report progress, and if necessary all that stay within a node.
+void remove_minor_hops(std::vector<Hop>& hops) {
+    constexpr std::size_t kRowsMax = 16;
+    const auto is_optional = [](const Hop& hop) { return !hop.waited_for && !hop.mark; };
+    std::erase_if(hops, [&](const Hop& hop) {
+        return is_optional(hop) && (hop.type == LeaderHeard::kName || hop.type == Applied::kName ||
+                                    hop.type == OutcomesReady::kName);
+    });
+    if (hops.size() > kRowsMax)
+        std::erase_if(hops, [&](const Hop& hop) { return is_optional(hop) && !hop.crosses(); });
 }
 
 // The longest single step on the way to the reply.
@@ -308,6 +356,18 @@ void remove_earlier_hops(std::vector<Hop>& hops) {
     for (Hop& hop : hops) hop.at_us -= start;
 }
 
+std::vector<std::string> summaries_of(const TracePath& path) {
+    std::vector<std::string> summaries{slowest_step(path), not_waited_for(path)};
+    if (path.clocks_shifted_us > 0)
+        summaries.push_back(
+            fmt::format("the nodes' clocks differ by up to {} ms; times are corrected",
+                        ms(path.clocks_shifted_us)));
+    std::erase(summaries, "");
+    return summaries;
+}
+
+constexpr std::string_view kEmptyPath = "  no events of this request were received\n";
+
 }  // namespace
 
 TracePath trace_path(const std::vector<TraceEvent>& events, RequestId request) {
@@ -324,20 +384,34 @@ TracePath trace_path(const std::vector<TraceEvent>& events, RequestId request) {
 }
 
 std::string draw_path(const Output& output, const TracePath& path) {
-    if (path.hops.empty()) return "  no events of this request were received\n";
+    if (path.hops.empty()) return std::string(kEmptyPath);
     const Hop* quorum = completing_quorum(path);
-    std::string text = heading_of_path(output);
+    std::string text = heading_of_path();
     for (const Hop& hop : path.hops) {
         if (hop.at_us > path.total_us) break;
         text += line_of(output, hop, &hop == &path.hops.front(),
                         note_of(hop, &hop == quorum, output.unicode));
     }
-    for (const std::string& summary : {slowest_step(path), not_waited_for(path)})
-        if (!summary.empty()) text += "  " + summary + "\n";
-    if (path.clocks_shifted_us > 0) {
-        text += fmt::format("  the nodes' clocks differ by up to {} ms; times are corrected\n",
-                            ms(path.clocks_shifted_us));
+    for (const std::string& summary : summaries_of(path)) text += "  " + summary + "\n";
+    return text;
+}
+
+std::string draw_brief_path(const Output& output, const TracePath& path) {
+    if (path.hops.empty()) return std::string(kEmptyPath);
+    const std::size_t columns = std::min(brief_columns(output), kBriefPathColumnsMax);
+    const Hop* quorum = completing_quorum(path);
+    const std::string heading = "time(ms) step(ms)  node and actor   message details";
+    std::string text = with_note(heading, heading.size(), "delays(ms)", columns);
+    std::vector<Hop> hops = path.hops;
+    std::erase_if(hops, [&](const Hop& hop) { return hop.at_us > path.total_us; });
+    remove_minor_hops(hops);
+    for (const Hop& hop : hops) {
+        const bool completes = quorum != nullptr && !hop.mark && hop.message == quorum->message;
+        text += brief_line_of(output, hop, &hop == &hops.front(),
+                              note_of(hop, completes, output.unicode), columns);
     }
+    for (const std::string& summary : summaries_of(path))
+        text += hanging_paragraph(" ", summary, columns);
     return text;
 }
 

@@ -47,5 +47,7 @@ TracePath trace_path(const std::vector<TraceEvent>& events, RequestId request);
 
 // One line per hop up to the reply, the slowest step, and what was not waited for.
 std::string draw_path(const Output& output, const TracePath& path);
+// The form for terminals (brief.hpp). It omits minor steps and fields, but no part of a key.
+std::string draw_brief_path(const Output& output, const TracePath& path);
 
 }  // namespace raftbus::cli

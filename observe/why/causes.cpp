@@ -114,10 +114,10 @@ std::string refusal_line(const Clue& refusal) {
 }
 
 // Adds the first link if there is no such clue.
-const Clue* request_in(const Evidence& evidence, NodeId node, RequestId request,
+const Clue* request_in(const Evidence& evidence, NodeId node, const RequestName& request,
                        Incident::Kind kind, Chain& chain) {
     const Clue* clue = evidence.last(node, {kind}, Moment::max(), [&](const Clue& one) {
-        return !request || one.request == request;
+        return !request || request.matches(one.request);
     });
     const std::string what =
         kind == Incident::refused ? "was refused" : "took " + lasting_text(kSlowFrom) + " or more";
@@ -126,7 +126,7 @@ const Clue* request_in(const Evidence& evidence, NodeId node, RequestId request,
     else if (!clue && request)
         chain.add(
             {}, fmt::format("no journal records that {} {}: a journal keeps only recent incidents",
-                            to_text(request), what));
+                            request.text(), what));
     else if (!clue)
         chain.end("none", {},
                   fmt::format("no request {} since {} started", what,
@@ -140,12 +140,29 @@ std::uint64_t durable_at(const NodeLook& leader, NodeId node) {
     return leader.figures.of_peer("raft_peer_match_index", node.value);
 }
 
+bool is_unreachable(const Evidence& evidence, NodeId node) {
+    const NodeLook* look = evidence.look_of(node);
+    return look != nullptr && !look->status;
+}
+
+// Adds the unreachable voters as further facts after the first link.
+void list_unreachable(const Evidence& evidence, Chain& chain) {
+    auto at = chain.links.begin();
+    for (const NodeId voter : evidence.voters())
+        if (is_unreachable(evidence, voter))
+            at = chain.links.insert(at + 1, {{}, to_text(voter) + " is unreachable", true});
+}
+
 }  // namespace
 
 Chain why_commit(const Evidence& evidence, NodeId node) {
     const NodeLook* leader = evidence.now.leader();
-    if (!leader) return why_leader(evidence, node);
     Chain chain;
+    if (!leader) {
+        chain = why_leader(evidence, node);
+        list_unreachable(evidence, chain);
+        return chain;
+    }
     const NodeLook* before = evidence.before.find(leader->node);
     const std::uint64_t commit = (*leader)["commit"].number(),
                         last = before ? (*before)["last"].number() : commit;
@@ -158,12 +175,18 @@ Chain why_commit(const Evidence& evidence, NodeId node) {
     if (leader->figures.empty()) {
         chain.add({}, fmt::format("the progress of the other nodes is unknown: {}",
                                   leader->vitals.error));
+        list_unreachable(evidence, chain);
         return chain;
     }
     Chain causes;
     for (const NodeId voter : node ? std::vector{node} : evidence.voters()) {
         const std::uint64_t has = durable_at(*leader, voter);
         Chain reason;
+        if (is_unreachable(evidence, voter) && explain_absence(evidence, voter, wait.to, reason)) {
+            causes.end(reason.cause, {},
+                       fmt::format("{} is unreachable: {}", to_text(voter), reason.links[0].text));
+            continue;
+        }
         const bool held = explain_obstacle(evidence, voter, wait, reason);
         if (!held && has >= last) continue;
         if (!held)
@@ -180,7 +203,7 @@ Chain why_commit(const Evidence& evidence, NodeId node) {
     return chain;
 }
 
-Chain why_refused(const Evidence& evidence, NodeId node, RequestId request) {
+Chain why_refused(const Evidence& evidence, NodeId node, const RequestName& request) {
     Chain chain;
     const Clue* refusal = request_in(evidence, node, request, Incident::refused, chain);
     if (!refusal) return chain;
@@ -212,7 +235,7 @@ Chain why_refused(const Evidence& evidence, NodeId node, RequestId request) {
     return chain;
 }
 
-Chain why_slow(const Evidence& evidence, NodeId node, RequestId request) {
+Chain why_slow(const Evidence& evidence, NodeId node, const RequestName& request) {
     Chain chain;
     const Clue* slow = request_in(evidence, node, request, Incident::slow_request, chain);
     if (!slow) return chain;

@@ -5,9 +5,13 @@
 // where the evidence ends, its last link says so. Must not know: how the evidence was gathered.
 #pragma once
 
+#include "observe/trace/names.hpp"
 #include "observe/why/evidence.hpp"
 
 namespace raftbus::cli {
+
+// Journals of two nodes agree only this well, and a stall is noticed within it.
+inline constexpr Duration kJournalsApart = std::chrono::milliseconds(100);
 
 struct Chain {
     struct Link {
@@ -33,14 +37,16 @@ struct Chain {
         add(at, std::move(text));
         return true;
     }
+    // Ensures that no link has a later time than the links before it.
+    void order_times();
 };
 
-// `node`: 0 for the cluster, or for any node. `request`: 0 for the newest.
+// `node`: 0 for the cluster, or for any node. `request`: false for the newest.
 Chain why_leader(const Evidence& evidence, NodeId node);
 Chain why_term(const Evidence& evidence, NodeId node);
 Chain why_commit(const Evidence& evidence, NodeId node);
-Chain why_refused(const Evidence& evidence, NodeId node, RequestId request);
-Chain why_slow(const Evidence& evidence, NodeId node, RequestId request);
+Chain why_refused(const Evidence& evidence, NodeId node, const RequestName& request);
+Chain why_slow(const Evidence& evidence, NodeId node, const RequestName& request);
 
 // ---- their parts. Each adds links; false: it does not apply, and has added none.
 

@@ -12,8 +12,8 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// Journals of two nodes agree only this well, and a stall is noticed within it.
-constexpr Duration kJournalsApart = 100ms;
+// A candidate that misses an election campaigns within this time, even on a busy machine.
+constexpr Duration kRivalCampaignsWithin = 30s;
 // From the handover of a leader that is told to stop to the end of its process, usually.
 constexpr Duration kStopsWithin = 1s;
 
@@ -114,6 +114,38 @@ void explain_cut(const Evidence& evidence, const Clue& loss, Chain& chain) {
 const Clue* campaign_of(const Evidence& evidence, NodeId node, Term term) {
     return evidence.last(node, {Incident::campaigns, Incident::campaigns_at_once}, Moment::max(),
                          in_term(term));
+}
+
+// Returns the oldest campaign between two terms, or null.
+const Clue* first_campaign_between(const Evidence& evidence, Term after, Term before) {
+    return evidence.first(
+        {}, {Incident::campaigns, Incident::campaigns_at_once}, Moment::min(),
+        [&](const Clue& clue) { return after < clue.term && clue.term < before; });
+}
+
+// True if `term` had a winner, but a rival campaigned before the winner's first messages had
+// reached it. No node has then lost a leader, and the election has only continued in the next term.
+bool was_overtaken(const Evidence& evidence, Term term, NodeId candidate) {
+    const auto noted = [&](Evidence::Kinds kinds) {
+        return evidence.last({}, kinds, Moment::max(), in_term(term));
+    };
+    const Clue* elected = noted({Incident::elected});
+    const Clue* rival = first_campaign_between(evidence, term, Term(UINT64_MAX));
+    if (!elected || !rival || rival->kind == Incident::campaigns_at_once ||
+        rival->at - elected->at > kRivalCampaignsWithin ||
+        noted({Incident::leader_disconnected, Incident::leader_silent}))
+        return false;
+    return !noted({Incident::quorum_lost}) ||
+           (!noted({Incident::follows}) && evidence.witnessed(candidate, elected->at));
+}
+
+// Returns a clue about the last leader that was established before the campaign, or null. Any node
+// may have noted it, because the candidate may have restarted since.
+const Clue* leader_before(const Evidence& evidence, const Clue& campaign) {
+    return evidence.last(
+        {}, {Incident::elected, Incident::follows}, campaign.at, [&](const Clue& clue) {
+            return clue.term < campaign.term && !was_overtaken(evidence, clue.term, campaign.node);
+        });
 }
 
 void explain_term(const Evidence& evidence, NodeId candidate, Term term, Chain& chain) {
@@ -220,6 +252,17 @@ void explain_loss(const Evidence& evidence, const Clue& loss, Chain& chain) {
 void explain_campaign(const Evidence& evidence, const Clue& campaign, Chain& chain) {
     const NodeId node = campaign.node;
     const bool forced = campaign.kind == Incident::campaigns_at_once;
+    const Clue* led = leader_before(evidence, campaign);
+    const Clue* first_try =
+        forced ? nullptr
+               : first_campaign_between(evidence, led ? led->term : Term(), campaign.term);
+    if (first_try)
+        chain.links.push_back(
+            {{},
+             fmt::format(
+                 "the election took {} terms, because votes were split or messages were late",
+                 campaign.term.value - first_try->term.value + 1),
+             true});
     chain.add(
         campaign.at,
         fmt::format("{} campaigned in term {}, {}", to_text(node), campaign.term.value,
@@ -237,9 +280,6 @@ void explain_campaign(const Evidence& evidence, const Clue& campaign, Chain& cha
                   fmt::format("an operator asked {} to lead (raftbus elect)", to_text(node)));
         return;
     }
-    // The last leader that anybody knew of before. This node may have restarted since.
-    const Clue* led = evidence.last({}, {Incident::elected, Incident::follows}, campaign.at,
-                                    [&](const Clue& clue) { return clue.term < campaign.term; });
     const auto since = [&](const Clue& clue) {
         return led && clue.term >= led->term && clue.term < campaign.term;
     };
@@ -247,13 +287,20 @@ void explain_campaign(const Evidence& evidence, const Clue& campaign, Chain& cha
     const Clue* loss = evidence.last(node, kLeaderLosses, campaign.at, since);
     if (!loss) loss = evidence.last({}, kLeaderLosses, campaign.at + kJournalsApart, since);
     const auto awaited = [&](const Clue& clue) { return !led || since(clue); };
-    if (const Clue* wait = evidence.last(node, {Incident::lease_awaited}, campaign.at, awaited))
-        chain.add(
-            wait->at,
-            fmt::format(
-                "before that, {} waited for the end of a lease that it had promised: up to {}",
-                to_text(node), lasting_text(wait->took)));
-    if (loss) return explain_loss(evidence, *loss, chain);
+    const Clue* wait = evidence.last(node, {Incident::lease_awaited}, campaign.at, awaited);
+    if (wait)
+        chain.add(wait->at,
+                  fmt::format("{} waited for the end of a lease that it had promised: up to {}",
+                              to_text(node), lasting_text(wait->took)));
+    if (loss) {
+        const std::size_t link = chain.links.size();
+        explain_loss(evidence, *loss, chain);
+        // A node that waits for a lease notes the leader's silence only after that wait.
+        if (wait && wait->at < loss->at) chain.links[link].at = std::min(loss->began(), wait->at);
+        return;
+    }
+    if (first_try && first_try->kind == Incident::campaigns_at_once)
+        return explain_campaign(evidence, *first_try, chain);
     if (const Clue* start = evidence.last(node, {Incident::started}, campaign.at); start && !led)
         chain.end("start", start->at,
                   fmt::format("{} had started, and found no leader", to_text(node)));

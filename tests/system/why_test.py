@@ -38,6 +38,8 @@ class Why(unittest.TestCase):
         chain = " < ".join(link["text"] for link in answer["chain"])
         self.assertEqual(answer["cause"], cause, chain)
         self.assertRegex(chain, says)
+        times = [link["wall_us"] for link in answer["chain"] if link["wall_us"]]
+        self.assertEqual(times, sorted(times, reverse=True), answer)
 
     def successor(self, old):
         """Once both others follow it."""
@@ -76,6 +78,7 @@ class Why(unittest.TestCase):
         self.why("leader", "down", f"n{second} handed over to n{third} < .* has ended.* told to stop")
         self.cluster.node(third).kill()
         self.why("leader", "down", f"^no node leads < no quorum: only 1 of 3 voters respond.* n{third} has ended")
+        self.why("commit", "down", f"^no node leads .* n{third} is unreachable")
         last = 6 - second - third
         self.assertFalse(self.cluster.ask(last, "GET", key="k", timeout_ms=500)["ok"])
         self.why("refused", "down", f"^n{last} refused .*NO_LEADER.* is without a leader .* n{third} has ended")
@@ -111,7 +114,7 @@ class Why(unittest.TestCase):
     def test_a_dead_follower_does_not_hide_a_cut(self):
         leader, one, other = self.start()
         self.cluster.node(one).kill()
-        self.why("commit", "none", f"no entry has waited .* n{one} has ended")
+        self.why("commit", "none", f"no entry has waited .* n{one} is unreachable: the process of n{one} has ended")
         self.fault(leader, deaf_to=1 << other)
         eventually(lambda: self.cluster.status(leader)["role"] != "leader", "it steps down")
         eventually(lambda: self.cluster.status(other)["leader"] == 0, "the other one notices")
@@ -123,6 +126,8 @@ class Why(unittest.TestCase):
         self.fault(one, sync_us=1_500_000)
         request = self.cluster.ask(one, "SET", key="k", value="v", trace=True)["request"]
         self.why(f"slow {request}", "slow-disk", f"^{request} for k took .* SET.* < a sync of the disk of n{one} took")
+        short = "{0}-{2}".format(*request.split("-"))
+        self.why(f"slow {short}", "slow-disk", f"^{request} for k took")
         self.fault(one, sync_us=0)
 
         self.fault(leader, sync_us=4_000_000)
@@ -177,6 +182,7 @@ class Why(unittest.TestCase):
         self.cluster.node(leader).kill()
         self.successor(leader)
         self.why("leader", "down", f"waited for the end of a lease .* n{leader} has ended")
+        self.assertRegex(self.run_why("leader").stdout, r"(?m)^\d\d:.* waited .*\n\d\d:.* its leader")
 
     def test_a_diverged_state_an_overload_and_what_is_not_known(self):
         leader, one, other = self.start(Cluster(options=[*CALM, "--requests-max", "50"]))

@@ -1,0 +1,17 @@
+// SPDX-License-Identifier: MPL-2.0
+// past_marks: puts the marks that a node has kept among the events of its flight recorder.
+#pragma once
+
+#include <vector>
+
+#include "messages/protocol/value.hpp"
+#include "messages/trace.hpp"
+
+namespace raftbus::cli {
+
+// `events` are one node's answer to a query for the last `past_us`, and end with its Progress
+// event. `answer` is that node's answer to the question `marks`. Inserts the marks of the same
+// period, and renumbers the events. Returns false if the node has not kept all of those marks.
+bool insert_past_marks(std::vector<TraceEvent>& events, const Value& answer, std::uint64_t past_us);
+
+}  // namespace raftbus::cli
