@@ -8,6 +8,10 @@ else()
     raftbus_library(cli EXCEPT "^(main.cpp|bench/load/|library/|sim/)")
 endif()
 target_link_libraries(raftbus_cli PUBLIC raftbus_node raftbus_load PRIVATE PkgConfig::LIBEDIT)
+# A source that a build step generates would make this layer wait for all the others.
+include(help/message_texts.cmake)
+raftbus_write_message_texts(${CMAKE_CURRENT_BINARY_DIR}/message_texts.cpp ${PROJECT_SOURCE_DIR}/messages)
+target_sources(raftbus_cli PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/message_texts.cpp)
 
 add_executable(raftbus main.cpp)
 raftbus_link_hot_first(raftbus)

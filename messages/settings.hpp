@@ -69,9 +69,10 @@ inline SettingValue setting_in(std::span<const SettingValue> cluster, std::strin
     return {std::string(name), option, {}};
 }
 
-// state machine -> gateway: these are the cluster's settings from now on.
+// state machine -> gateway: Reports a change of the cluster's settings. An operator causes it with
+// `raftbus config set`.
 struct SettingsChanged {
-    std::vector<SettingValue> settings;
+    std::vector<SettingValue> settings;  // All settings that are in force from now on.
     RAFTBUS_FIELDS(SettingsChanged, settings);
 };
 

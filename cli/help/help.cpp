@@ -23,7 +23,8 @@ constexpr std::string_view kOverviewNotes =
     "rejected request, 3 no node reachable, 4 not executed (no leader, busy, no space),\n"
     "5 outcome unknown, 6 unauthorized, 130 interrupted.\n"
     "Exit codes of raftbus sim: 10 wrong result, 11 no progress, 12 crash, 13 inconclusive.\n\n"
-    "Run raftbus help COMMAND for details, or raftbus cheat for examples of all commands.\n";
+    "Run raftbus help COMMAND for details, or raftbus cheat for examples of all commands.\n"
+    "Run raftbus help messages for the messages that a trace shows.\n";
 
 // Breaks the text between words; lines after the first begin with `indent` blanks.
 std::string wrapped(std::string_view text, std::size_t indent) {

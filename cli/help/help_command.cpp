@@ -6,9 +6,11 @@
 #include <fstream>
 
 #include "cli/help/help.hpp"
+#include "cli/help/message_help.hpp"
 #include "cli/shell/aliases.hpp"
 #include "toolkit/display.hpp"
 #include "toolkit/files.hpp"
+#include "toolkit/parsing/values.hpp"
 #include "toolkit/suggest.hpp"
 
 namespace raftbus::cli {
@@ -40,8 +42,35 @@ void write_manual(const std::string& folder, const std::vector<std::string>& wor
     }
 }
 
+// The singular is accepted too, as is a misspelling that is nearer to no command.
+bool names_messages(const std::string& word) {
+    std::vector<std::string> topics = verb_names();
+    topics.emplace_back("messages");
+    return find_verb(word) == nullptr && nearest(to_lower_case(word), topics) == topics.back();
+}
+
+std::string messages_help(const Session& session) {
+    const Output& output = session.output;
+    const std::size_t columns =
+        output.columns == 0 ? 80 : std::min<std::size_t>(output.columns, 100);
+    if (session.options.words.size() > 1) return message_help(session.options.words[1], columns);
+    return output.out_terminal && !session.options.on("all") ? main_messages_help(columns)
+                                                             : all_messages_help(columns);
+}
+
 Exit run_help(Session& session) {
     const auto& words = session.options.words;
+    if (!words.empty() && names_messages(words[0]) && !session.options.given("man")) {
+        session.output.out << messages_help(session);
+        return Exit::done;
+    }
+    if (words.size() > 1)
+        throw Failure(Exit::refused,
+                      fmt::format("help expects one command; {} given", words.size()),
+                      "use raftbus help COMMAND, or raftbus help messages NAME");
+    if (session.options.on("all"))
+        throw Failure(Exit::refused, "--all applies only to the list of messages",
+                      "use raftbus help messages --all");
     if (session.options.given("man")) {
         write_manual(session.options.text("man"), words);
         return Exit::done;
@@ -67,20 +96,26 @@ Exit run_cheat(Session& session) {
 }  // namespace
 
 Verb help_verb() {
-    return {.name = "help",
-            .group = "Help",
-            .synopsis = "[COMMAND]",
-            .summary = "list the commands, or describe one",
-            .options = {{.name = "man",
-                         .value = "DIR",
-                         .help = "write the help as man pages into this directory"}},
-            .examples = {{{"raftbus help", "list all commands"},
-                          {"raftbus help set", "describe one command"},
-                          {"raftbus set --help", "describe one command, using its --help option"}}},
-            .words_max = 1,
-            .words = Words::verbs,
-            .speaks_to_cluster = false,
-            .run = run_help};
+    return {
+        .name = "help",
+        .group = "Help",
+        .synopsis = "[COMMAND | messages [NAME]]",
+        .summary = "list the commands, or describe a command or a message",
+        .details =
+            "raftbus help messages explains the messages that a trace shows, with their "
+            "senders, receivers and fields. A terminal gets a list of the main "
+            "messages, and a pipe gets all explanations.",
+        .options = {{.name = "man",
+                     .value = "DIR",
+                     .help = "write the help as man pages into this directory"},
+                    {.name = "all", .help = "messages: explain all messages on a terminal too"}},
+        .examples = {{{"raftbus help", "list all commands"},
+                      {"raftbus help set", "describe one command, as raftbus set --help does"},
+                      {"raftbus help messages RequestVote", "explain one message of a trace"}}},
+        .words_max = 2,
+        .words = Words::verbs,
+        .speaks_to_cluster = false,
+        .run = run_help};
 }
 
 Verb cheat_verb() {

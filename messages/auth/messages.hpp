@@ -31,11 +31,11 @@ struct NodeKey {
     RAFTBUS_FIELDS(NodeKey, node, keys);
 };
 
-// gateway -> peer's gateway: the keys of all nodes. A node that was away needs them before it can
-// hear a leader whose key is new.
+// gateway -> peer's gateway: Distributes the public keys of all nodes. A node that was away needs
+// them before it can hear a leader whose key is new.
 struct NodeKeys {
-    std::uint64_t serial = 0;  // 1 at first, and one more with each change: the highest counts
-    std::vector<NodeKey> nodes;
+    std::uint64_t serial = 0;    // The version of the list, from 1. The highest version counts.
+    std::vector<NodeKey> nodes;  // The public keys of each node.
     RAFTBUS_FIELDS(NodeKeys, serial, nodes);
 
     // Null if the node has no key.
@@ -46,17 +46,18 @@ struct NodeKeys {
     }
 };
 
-// state machine -> gateway: the keyring as of `index`. Comes before anything that was read there.
+// state machine -> gateway: Reports a change of users, roles or credentials. It precedes the
+// results of all reads at that index.
 struct KeyringChanged {
-    LogIndex index;
-    SharedBytes keyring;  // messages/auth/keyring.hpp
+    LogIndex index;       // The entry at which the keyring is valid.
+    SharedBytes keyring;  // The encoded keyring, which lists the users and their permissions.
     RAFTBUS_FIELDS(KeyringChanged, index, keyring);
 };
 
-// gateway -> bus: whom to let in from now on.
+// gateway -> bus: Tells the bus which clients and nodes may connect.
 struct KeysInForce {
-    SharedBytes keyring;
-    NodeKeys nodes;  // may be newer than those of the keyring
+    SharedBytes keyring;  // The encoded keyring, which lists the users and their permissions.
+    NodeKeys nodes;  // The public keys of the nodes. They may be newer than those in the keyring.
     RAFTBUS_FIELDS(KeysInForce, keyring, nodes);
 };
 
@@ -72,25 +73,26 @@ struct AuditRecord {
     RAFTBUS_FIELDS(AuditRecord, revision, time, by, what, subject);
 };
 
-// gateway -> state machine: the next page of the audit.
+// gateway -> state machine: Reads one page of the audit log.
 struct ReadAudit {
-    std::uint64_t ask = 0;
-    LogIndex from;
-    SharedBytes key;  // only changes of this key; empty: all records
-    SharedBytes by;   // only records of this name; empty: all
-    // The number of matching records of `from` to skip. Nullopt: a page never ends within a
+    std::uint64_t ask = 0;  // A number that the reply repeats.
+    LogIndex from;          // The first revision of the page.
+    SharedBytes key;        // Selects the changes of this key. If it is empty, all records match.
+    SharedBytes by;         // Selects the records of this user. If it is empty, all records match.
+    // The number of matching records of `from` to skip. Without it, a page never ends within a
     // revision.
     std::optional<std::uint64_t> offset = {};
     RAFTBUS_FIELDS(ReadAudit, ask, from, key, by, offset);
 };
 
-// state machine -> gateway: the page. It may be empty although more follows.
+// state machine -> gateway: Returns one page of the audit log. The page may be empty although more
+// records follow.
 struct AuditRead {
-    std::uint64_t ask = 0;
-    std::vector<AuditRecord> records;
-    LogIndex next;             // where the next page begins
-    LogIndex applied;          // the end of the audit at this node
-    std::uint64_t offset = 0;  // the number of records of `next` that pages have returned so far
+    std::uint64_t ask = 0;             // The number of the request.
+    std::vector<AuditRecord> records;  // Who changed what, and when.
+    LogIndex next;                     // The revision at which the next page begins.
+    LogIndex applied;          // The last applied entry, at which this node's audit log ends.
+    std::uint64_t offset = 0;  // The number of records of `next` that pages have returned so far.
     RAFTBUS_FIELDS(AuditRead, ask, records, next, applied, offset);
 };
 

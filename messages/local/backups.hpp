@@ -14,13 +14,15 @@
 
 namespace raftbus {
 
-// gateway -> state machine: read a piece of a backup of this node's state.
+// gateway -> state machine: Reads one piece of a backup of this node's state.
 struct ReadBackup {
-    std::uint64_t ask = 0;
-    std::uint64_t backup = 0;  // which one; 0: begin a new one, of what is applied now
-    std::uint64_t offset = 0;
-    std::uint64_t bytes_max = 0;
-    // Does not wait until a restarted node has applied its log again, which takes a quorum.
+    std::uint64_t ask = 0;  // A number that the reply repeats.
+    // The ID of the backup, or 0 to start a new backup of the current state.
+    std::uint64_t backup = 0;
+    std::uint64_t offset = 0;     // The position of this piece, in bytes.
+    std::uint64_t bytes_max = 0;  // The maximum size of the piece.
+    // Whether to skip the wait until a restarted node has applied its log again, which needs a
+    // quorum.
     bool local = false;
     RAFTBUS_FIELDS(ReadBackup, ask, backup, offset, bytes_max, local);
 };
@@ -43,9 +45,10 @@ struct NoBackup {
     BackupFault why = BackupFault::busy;
     RAFTBUS_FIELDS(NoBackup, why);
 };
-// state machine -> gateway: the piece, or why there is none.
+// state machine -> gateway: Returns one piece of a backup.
 struct BackupRead {
-    std::uint64_t ask = 0;  // echoed
+    std::uint64_t ask = 0;  // The number of the request.
+    // BackupPiece with the data, or NoBackup with the reason for a failure.
     std::variant<BackupPiece, NoBackup> outcome;
     RAFTBUS_FIELDS(BackupRead, ask, outcome);
 };

@@ -18,22 +18,23 @@ namespace raftbus {
 
 // ---- connections to peers, and the orderly stop
 
-// bus -> election, replicator, gateway: this node is connected to the peer.
+// bus -> election, replicator, gateway: Reports a new connection to another node.
 struct PeerUp {
-    NodeId peer;
+    NodeId peer;  // The other node.
     RAFTBUS_FIELDS(PeerUp, peer);
 };
-// bus -> election, replicator, gateway: the connection to the peer was lost.
+// bus -> election, replicator, gateway: Reports a broken connection to another node. If that node
+// was the leader, an election can start before the election timeout.
 struct PeerLost {
-    NodeId peer;
+    NodeId peer;  // The other node.
     RAFTBUS_FIELDS(PeerLost, peer);
 };
-// bus -> election, then gateway: the node is stopping. Election hands leadership over; the gateway
-// answers the clients that it can answer soon.
+// bus -> election, gateway: Announces that the node is shutting down. First, election hands the
+// leadership over. Then the gateway answers the requests that it can finish soon.
 struct Stop {
     RAFTBUS_FIELDS(Stop);
 };
-// election, gateway -> bus: done with that.
+// election, gateway -> bus: Confirms that an actor is ready for the shutdown.
 struct Stopped {
     RAFTBUS_FIELDS(Stopped);
 };
@@ -61,14 +62,15 @@ struct ClientFrame {
     SharedBytes public_key = {};
     RAFTBUS_FIELDS(ClientFrame, route, body, fault, public_key);
 };
-// bus -> gateway: the requests that arrived since the last message.
+// bus -> gateway: Delivers the requests that clients have sent.
 struct ClientRequests {
+    // The requests since the previous message, each with its return route.
     std::vector<ClientFrame> frames;
     RAFTBUS_FIELDS(ClientRequests, frames);
 };
-// gateway -> bus: replies, each to be sent back along its route.
+// gateway -> bus: Hands over replies for sending to clients.
 struct ClientReplies {
-    std::vector<ClientFrame> frames;
+    std::vector<ClientFrame> frames;  // The replies, each with the route to its client.
     RAFTBUS_FIELDS(ClientReplies, frames);
 };
 
@@ -80,28 +82,29 @@ struct TakenReplies {
     std::uint64_t bytes = 0;  // since the last message
     RAFTBUS_FIELDS(TakenReplies, client, bytes);
 };
-// bus -> gateway: how many bytes of long replies have left this process, by client.
+// bus -> gateway: Reports how much of its long replies a client has read. The gateway limits the
+// unread replies of each client.
 struct RepliesTaken {
-    std::vector<TakenReplies> clients;
+    std::vector<TakenReplies> clients;  // The bytes that have left the process, by client.
     RAFTBUS_FIELDS(RepliesTaken, clients);
 };
-// bus -> gateway: how many clients are connected, and how many were refused since the start.
+// bus -> gateway: Reports the number of client connections.
 struct ClientsConnected {
-    std::uint64_t connected = 0;
-    std::uint64_t refused = 0;
-    // These connections have probably closed since the last message. Each is the first frame of its
-    // routes, packed.
+    std::uint64_t connected = 0;  // The number of open connections.
+    std::uint64_t refused = 0;    // The number of connections that were refused since the start.
+    // The connections that have probably closed since the previous message. Each is the packed
+    // first frame of its routes.
     std::vector<SharedBytes> closed = {};
     RAFTBUS_FIELDS(ClientsConnected, connected, refused, closed);
 };
 
 // ---- the thread
 
-// bus -> gateway: the longest turn of the bus's thread so far. During a turn that thread does
-// nothing else, and sends no heartbeats.
+// bus -> gateway: Reports the longest turn of the main thread so far. During one actor's turn, the
+// thread does nothing else and sends no heartbeats.
 struct LongestTurn {
-    std::uint64_t took_us = 0;  // of processor time
-    std::string what;           // "state_machine, Apply"
+    std::uint64_t took_us = 0;  // The CPU time of the turn, in microseconds.
+    std::string what;           // The actor and the message of that turn.
     RAFTBUS_FIELDS(LongestTurn, took_us, what);
 };
 
@@ -113,31 +116,33 @@ struct UnreachablePeer {
     std::string why;  // "connection refused"
     RAFTBUS_FIELDS(UnreachablePeer, peer, why);
 };
-// bus -> gateway: all unreachable members, one entry each, whenever the list has changed.
+// bus -> gateway: Reports a change in the list of unreachable members.
 struct PeersUnreachable {
-    std::vector<UnreachablePeer> peers;
+    std::vector<UnreachablePeer> peers;  // All unreachable members, each with the reason.
     RAFTBUS_FIELDS(PeersUnreachable, peers);
 };
 
-// bus -> replicator, gateway: the wire versions that a peer speaks, and its cluster, both as the
-// peer states them.
+// bus -> replicator, gateway: Reports the versions and the cluster of a peer. The values are the
+// peer's own claims.
 struct PeerSpeaks {
-    NodeId peer;
-    std::uint32_t oldest = 1;
-    std::uint32_t newest = 1;
-    std::uint64_t cluster = 0;  // its id; 0: not formed yet, as far as the peer knows
+    NodeId peer;               // The other node.
+    std::uint32_t oldest = 1;  // The oldest cluster version that the peer supports.
+    std::uint32_t newest = 1;  // The newest cluster version that the peer supports.
+    // The ID of the peer's cluster, or 0 if the peer does not know it yet.
+    std::uint64_t cluster = 0;
     RAFTBUS_FIELDS(PeerSpeaks, peer, oldest, newest, cluster);
 };
-// bus -> replicator: a peer refuses this node, because the configuration at `index` removed it.
+// bus -> replicator: Reports that a peer considers this node removed. The peer refuses its
+// connections.
 struct RemovalTold {
-    LogIndex index;
-    NodeId by;
+    LogIndex index;  // The index of the configuration that has removed this node.
+    NodeId by;       // The peer that has refused the connection.
     RAFTBUS_FIELDS(RemovalTold, index, by);
 };
-// bus -> replicator: a peer refuses this node, because it knows the node by another data directory
-// or belongs to another cluster.
+// bus -> replicator: Reports that a peer does not recognize this node. The peer knows it by another
+// data directory, or belongs to another cluster.
 struct KeptOut {
-    NodeId by;
+    NodeId by;  // The peer that has refused the connection.
     RAFTBUS_FIELDS(KeptOut, by);
 };
 

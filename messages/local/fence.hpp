@@ -14,11 +14,14 @@
 
 namespace raftbus {
 
-// election -> replicator: do nothing for terms below this one, stop leading, and report the log
-// status. May repeat the term in force, to step down in it. At most one fence is outstanding.
+// election -> replicator: Asks for the log's status before a vote or a campaign. The replicator
+// stops leading and rejects entries of older terms, so that they cannot change the log during the
+// decision. A fence may repeat the current term in order to step down in it. At most one fence is
+// outstanding.
 struct Fence {
-    Term term;
-    bool forced = false;  // No lease depends on the node's promise, so the promise does not apply.
+    Term term;  // The oldest term that the replicator may still accept.
+    // Whether to ignore the node's promise not to vote, because no lease depends on it.
+    bool forced = false;
     RAFTBUS_FIELDS(Fence, term, forced);
 };
 
@@ -42,57 +45,65 @@ struct Promised {
     Duration remaining{};
     RAFTBUS_FIELDS(Promised, remaining);
 };
-// replicator -> election: the fence is in force, or was refused.
+// replicator -> election: Answers a Fence with the log's status.
 struct Fenced {
-    Term term;  // echoed
+    Term term;  // The term of the fence.
+    // LogStatus: the fence is in force, and `last` is the last entry of the log. Promised: the
+    // fence was refused, because the node has promised a leader not to vote yet.
     std::variant<LogStatus, Promised> outcome;
     RAFTBUS_FIELDS(Fenced, term, outcome);
 };
-// election -> replicator: the stored term is at least this one: take part in it (rule 3, "open").
+// election -> replicator: Reports that a term is on disk. The replicator may now accept entries in
+// that term (design rule 3).
 struct TermSaved {
-    Term term;
+    Term term;  // The stored term is at least this one.
     RAFTBUS_FIELDS(TermSaved, term);
 };
-// election -> replicator: this node won `term`. Ignored unless the fence is still at `term` (rule
-// 4).
+// election -> replicator: Reports that this node has won an election. The replicator starts to
+// lead, unless a later Fence has arrived (design rule 4).
 struct Lead {
-    Term term;
-    bool nearly_full = false;  // the log of one of the nodes that voted for it
+    Term term;                 // The term that the node has won.
+    bool nearly_full = false;  // Whether the log of one of its voters is nearly full.
     RAFTBUS_FIELDS(Lead, term, nearly_full);
 };
-// replicator -> election: a message of a higher term arrived.
+// replicator -> election: Reports a message from a higher term. The node enters that term as a
+// follower.
 struct TermSeen {
-    Term term;
+    Term term;  // The higher term.
     RAFTBUS_FIELDS(TermSeen, term);
 };
-// replicator -> election: the leader of `term` was heard. Not sent for every message.
+// replicator -> election: Reports contact with the leader. It restarts the election timeout, and is
+// not sent for every message.
 struct LeaderHeard {
-    Term term;
-    NodeId leader;
+    Term term;      // The leader's term.
+    NodeId leader;  // The leader's node ID.
     RAFTBUS_FIELDS(LeaderHeard, term, leader);
 };
-// replicator -> election: this leader has not heard from a quorum for an election timeout (Diss.
-// §6.2).
+// leader's replicator -> election: Reports that the leader has lost its majority. No majority has
+// replied for an election timeout, so the leader steps down (Raft dissertation, section 6.2).
 struct QuorumLost {
-    Term term;
+    Term term;  // The leader's term.
     RAFTBUS_FIELDS(QuorumLost, term);
 };
 
-// replicator -> election, bus: another configuration is in force, or was committed. To election it
-// is a hint, since votes are judged under the fence.
+// replicator -> election, bus: Reports a new or newly committed membership. For election it is only
+// a hint, because Fenced supplies the membership for each vote.
 struct Reconfigured {
-    LogIndex index;               // of the configuration in force; 0: the one given at start
-    Configuration configuration;  // in force
-    std::vector<Member> peers;    // to connect to: the members of every configuration that may yet
-                                  // count, and those that are leaving
-    std::vector<NodeId> removed;  // to refuse: their removal is committed
-    LogIndex committed;           // index of the configuration that says so
-    bool votes = true;            // this node votes in a configuration that may yet count
+    // The log index of the configuration in force, or 0 for the one given at the start.
+    LogIndex index;
+    Configuration configuration;  // The voters and learners that are in force.
+    // The nodes to connect to: the members of every configuration that may still count, and the
+    // nodes that are leaving.
+    std::vector<Member> peers;
+    std::vector<NodeId> removed;  // The nodes to refuse, because their removal is committed.
+    LogIndex committed;  // The index of the committed configuration that lists those nodes.
+    bool votes = true;   // Whether this node votes in a configuration that may still count.
     RAFTBUS_FIELDS(Reconfigured, index, configuration, peers, removed, committed, votes);
 };
-// replicator -> election: this leader is no longer a member, and has nothing left to do.
+// leader's replicator -> election: Tells a leader that was removed to step down. The node is no
+// longer a member, and has finished its work.
 struct Resign {
-    Term term;
+    Term term;  // The leader's term.
     RAFTBUS_FIELDS(Resign, term);
 };
 

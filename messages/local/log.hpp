@@ -13,115 +13,123 @@
 
 namespace raftbus {
 
-// election -> storage: make the term and the vote durable.
+// election -> storage: Writes the current term and the vote to disk. They are the paper's
+// persistent currentTerm and votedFor.
 struct SaveHardState {
-    StorageNumber request;
-    Term term;
-    NodeId vote;  // 0: none given in this term
+    StorageNumber request;  // A number that the reply repeats.
+    Term term;              // The node's current term (currentTerm).
+    NodeId vote;            // The candidate that has this node's vote in the term (votedFor), or 0.
     RAFTBUS_FIELDS(SaveHardState, request, term, vote);
 };
-// storage -> election: they are durable.
+// storage -> election: Confirms that the term and the vote are on disk.
 struct HardStateSaved {
-    StorageNumber request;
+    StorageNumber request;  // The number of the request.
     RAFTBUS_FIELDS(HardStateSaved, request);
 };
 
-// replicator -> storage: store how long the node must not vote after a restart.
+// replicator -> storage: Stores how long the node must not vote after a restart. The wait protects
+// the lease of a leader.
 struct SavePromise {
-    Duration length{};
+    Duration length{};  // The length of the wait.
     RAFTBUS_FIELDS(SavePromise, length);
 };
-// storage -> replicator: this length is durable. It is the previous one if the disk is full.
+// storage -> replicator: Confirms that the wait of a SavePromise is on disk.
 struct PromiseSaved {
-    Duration length{};
+    Duration length{};  // The stored length. It is the previous one if the disk is full.
     RAFTBUS_FIELDS(PromiseSaved, length);
 };
 
-// replicator -> storage: truncate the log from `truncate_from` on (0: truncate nothing), then
-// append the batches.
+// replicator -> storage: Writes entries to the node's log on disk. Conflicting entries are removed
+// first.
 struct Append {
-    StorageNumber request;
-    LogIndex truncate_from;
-    std::vector<Batch> batches;
-    // The batches may use the share of the disk reserve that is kept for essential entries.
+    StorageNumber request;       // A number that the reply repeats.
+    LogIndex truncate_from;      // The first entry to remove, or 0 to remove nothing.
+    std::vector<Batch> batches;  // The entries to append, in batches.
+    // Whether the entries may use the disk reserve that is kept for essential entries.
     bool essential = false;
     RAFTBUS_FIELDS(Append, request, truncate_from, batches, essential);
 };
-// storage -> replicator: done and durable. Requests are answered in the order they were made.
+// storage -> replicator: Confirms that the entries are synced to disk. Storage answers requests in
+// the order of their arrival.
 struct Appended {
-    StorageNumber request;
+    StorageNumber request;  // The number of the request.
     RAFTBUS_FIELDS(Appended, request);
 };
-// storage -> replicator: the disk is full, and nothing of the request was written.
+// storage -> replicator: Reports that the disk is full. No part of the Append was written.
 struct AppendRefused {
-    StorageNumber request;
+    StorageNumber request;  // The number of the request.
     RAFTBUS_FIELDS(AppendRefused, request);
 };
-// storage -> replicator, when it changes: how much more the log can store. Until the first such
-// message the space counts as ample.
+// storage -> replicator: Reports a change of the log's free space. Until the first report, the
+// space counts as ample.
 struct LogRoom {
-    // Half of the last segment is used, and the disk has no room for another. The rest is kept for
-    // essential entries (storage/kv/commands/command_body.hpp).
+    // Whether half of the last segment is used, and the disk has no room for another. The rest is
+    // kept for essential entries.
     bool nearly_full = false;
-    // Bytes of further batches that fit; only of essential ones if the log is nearly full. nullopt:
-    // more than a leader ever has outstanding.
+    // The bytes of further batches that fit, or of essential ones if the log is nearly full. It is
+    // absent if more fits than a leader ever has outstanding.
     std::optional<std::uint64_t> room = {};
     RAFTBUS_FIELDS(LogRoom, nearly_full, room);
 };
 
-// replicator -> storage: an Append with this huge body will probably follow: write the body now, in
-// the background.
+// replicator -> storage: Writes a very large batch in the background. An Append with this body will
+// probably follow.
 struct Sideload {
-    BodyName name;
-    SharedBytes body;
+    BodyName name;     // Identifies the batch's body.
+    SharedBytes body;  // The data to write.
     RAFTBUS_FIELDS(Sideload, name, body);
 };
-// storage -> replicator: done, or given up: then the Append writes the body like any other.
+// storage -> replicator: Reports that a Sideload has ended. If it has failed, the Append writes the
+// body like any other.
 struct Sideloaded {
-    BodyName name;
+    BodyName name;  // Identifies the batch's body.
     RAFTBUS_FIELDS(Sideloaded, name);
 };
 
-// replicator, gateway, state machine -> storage: read whole batches, beginning with the one that
-// holds `from`, until `bytes_max` is exceeded; at least one if there is any.
+// replicator, gateway, state machine -> storage: Reads entries from the log on disk. Storage
+// returns whole batches, and at least one if the log has any.
 struct ReadLog {
-    StorageNumber request;
-    LogIndex from;
-    std::uint64_t bytes_max = 0;
+    StorageNumber request;        // A number that the reply repeats.
+    LogIndex from;                // The first batch is the one that contains this index.
+    std::uint64_t bytes_max = 0;  // Reading stops once the batches exceed this size.
     RAFTBUS_FIELDS(ReadLog, request, from, bytes_max);
 };
-// storage -> replicator, gateway, state machine: the batches.
+// storage -> replicator, gateway, state machine: Returns the entries for a ReadLog.
 struct LogRead {
-    StorageNumber request;
-    LogIndex first;              // the oldest index that the log still has
-    LogIndex last;               // the newest that was written
-    std::vector<Batch> batches;  // empty: `from` is compacted away, or not written yet
+    StorageNumber request;  // The number of the request.
+    LogIndex first;         // The oldest index that the log still has.
+    LogIndex last;          // The newest index that was written.
+    // The entries. The list is empty if they are compacted, or not written yet.
+    std::vector<Batch> batches;
     RAFTBUS_FIELDS(LogRead, request, first, last, batches);
 };
 
-// replicator -> storage: compact the log up to `flushed`.
+// replicator -> storage: Discards old log entries. The state on disk already includes them (Raft
+// paper, section 7).
 struct Compact {
-    LogIndex flushed;
-    bool keep_for_followers = true;  // a tail for slow ones, unless the disk is full
-    std::uint64_t ask = 0;           // of Flushed
+    LogIndex flushed;  // The entries up to this index may be discarded.
+    // Whether to keep some entries for slow followers, unless the disk is full.
+    bool keep_for_followers = true;
+    std::uint64_t ask = 0;  // The number from Flushed.
     RAFTBUS_FIELDS(Compact, flushed, keep_for_followers, ask);
 };
-// storage -> replicator: the log now begins after this entry.
+// storage -> replicator: Reports where the log begins after a Compact.
 struct Compacted {
-    EntryId before_first;
-    LogIndex flushed;  // echoed
-    std::uint64_t ask = 0;
+    EntryId before_first;   // The index and term of the last discarded entry.
+    LogIndex flushed;       // The index of the request.
+    std::uint64_t ask = 0;  // The number of the request.
     RAFTBUS_FIELDS(Compacted, before_first, flushed, ask);
 };
-// replicator -> storage: drop the whole log; it continues after this entry. Answered with Appended.
+// replicator -> storage: Discards the whole log in favour of a snapshot. Storage answers with
+// Appended.
 struct RestartLog {
-    StorageNumber request;
-    EntryId after;
+    StorageNumber request;  // A number that the reply repeats.
+    EntryId after;          // The index and term of the entry after which the log continues.
     RAFTBUS_FIELDS(RestartLog, request, after);
 };
-// replicator -> state machine: entries before this index can no longer be read from the log.
+// replicator -> state machine: Reports that old entries can no longer be read.
 struct LogCompacted {
-    LogIndex first;
+    LogIndex first;  // The oldest index that the log still has.
     RAFTBUS_FIELDS(LogCompacted, first);
 };
 

@@ -242,25 +242,27 @@ using Answer = std::variant<GetAnswer, ScanAnswer, NoAnswer, LaterAnswer, AskAga
                             HistoryAnswer, OutOfReach, LeaseAnswer, QuotaAnswer, RevisionTooLarge,
                             Unfinished, TtlAnswer, MachineAnswer>;
 
-// gateway -> state machine: answer these queries once `at` is applied.
+// gateway -> state machine: Reads keys once a given entry is applied.
 struct ReadState {
-    ReadNumber read;
-    LogIndex at;
-    std::vector<Query> queries;
-    std::uint64_t bytes_max = UINT64_MAX;  // of the answers; the one that exceeds it is the last
+    ReadNumber read;             // The gateway's number for this group of reads.
+    LogIndex at;                 // The index that must be applied first.
+    std::vector<Query> queries;  // The reads, such as GET and SCAN.
+    // The answer that exceeds this total size is the last one.
+    std::uint64_t bytes_max = UINT64_MAX;
     RAFTBUS_FIELDS(ReadState, read, at, queries, bytes_max);
 };
-// gateway -> state machine: no client waits for this group of later answers. The group is still
-// answered once, but possibly with AskAgain.
+// gateway -> state machine: Cancels reads for which no client waits. The group is still answered
+// once, but possibly with AskAgain.
 struct DropRead {
-    ReadNumber read;
+    ReadNumber read;  // The gateway's number for this group of reads.
     RAFTBUS_FIELDS(DropRead, read);
 };
-// state machine -> gateway: the answers.
+// state machine -> gateway: Returns the results of a ReadState.
 struct StateRead {
-    ReadNumber read;
-    LogIndex applied;
-    std::vector<Answer> answers;  // to the first queries, in order; at least one
+    ReadNumber read;   // The gateway's number for this group of reads.
+    LogIndex applied;  // The last entry that was applied before the read.
+    // The answers to the first queries, in order. There is at least one.
+    std::vector<Answer> answers;
     RAFTBUS_FIELDS(StateRead, read, applied, answers);
 };
 

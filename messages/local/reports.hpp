@@ -21,24 +21,28 @@ namespace raftbus {
 
 enum class RoleName : std::uint8_t { follower, pre_candidate, candidate, leader };
 
-// election -> gateway: where to send proposals and reads. A hint: the leader may have changed.
+// election -> gateway: Tells the gateway where to send writes and reads. It is a hint, because the
+// leader may have changed again.
 struct LeaderChanged {
-    Term term;
-    NodeId leader;  // 0: none known
+    Term term;      // The node's current term.
+    NodeId leader;  // The leader, or 0 if the node knows no leader.
     RAFTBUS_FIELDS(LeaderChanged, term, leader);
 };
-// replicator -> gateway: one of these has changed in the committed configuration, or other members
-// say that this node was removed.
+// replicator -> gateway: Reports a committed change of the cluster itself. It also reports that
+// other members consider this node removed.
 struct ClusterChanged {
-    std::uint32_t version = 1;  // that the cluster speaks
+    std::uint32_t version = 1;  // The cluster version, which determines the available features.
+    // Identifies the cluster's history. A restore or a recovery starts a new incarnation.
     Incarnation incarnation;
-    bool expelled = false;  // this node was removed
+    bool expelled = false;  // Whether this node was removed.
     RAFTBUS_FIELDS(ClusterChanged, version, incarnation, expelled);
 };
 
-// gateway -> election, replicator, state machine; bus -> gateway: send a report.
+// gateway, bus -> election, replicator, state machine, gateway: Asks an actor for its status. The
+// gateway asks the other three actors for a STATUS request, and the bus asks the gateway for
+// metrics.
 struct AskReport {
-    std::uint64_t ask = 0;
+    std::uint64_t ask = 0;  // A number that the reply repeats.
     RAFTBUS_FIELDS(AskReport, ask);
 };
 // Why a node no longer followed, or was, the leader that it had before another.
@@ -53,13 +57,14 @@ enum class LeaderLoss : std::uint8_t {
 inline constexpr std::string_view kLeaderLossNames[] = {"start",     "disconnected", "silent",
                                                         "no_quorum", "handover",     "newer_term"};
 
-// election -> gateway: the report.
+// election -> gateway: Answers AskReport with the node's role.
 struct ElectionReport {
-    std::uint64_t ask = 0;
-    RoleName role = RoleName::follower;
-    Term term;
-    NodeId leader;
-    std::vector<std::uint64_t> leader_changes = {};  // by LeaderLoss
+    std::uint64_t ask = 0;               // The number of the request.
+    RoleName role = RoleName::follower;  // The role: follower, pre-candidate, candidate or leader.
+    Term term;                           // The node's current term.
+    NodeId leader;                       // The leader, or 0 if the node knows no leader.
+    // The number of leader changes for each reason in LeaderLoss.
+    std::vector<std::uint64_t> leader_changes = {};
     RAFTBUS_FIELDS(ElectionReport, ask, role, term, leader, leader_changes);
 };
 struct FollowerReport {
@@ -75,26 +80,31 @@ struct LogEndReport {
     std::vector<Term> terms;  // of the last entry, the one before it, …
     RAFTBUS_FIELDS(LogEndReport, durable, terms);
 };
-// replicator -> gateway: the report.
+// replicator -> gateway: Answers AskReport with the status of the log.
 struct ReplicatorReport {
-    std::uint64_t ask = 0;
-    LogIndex first, last, commit;
-    std::vector<Member> members;
-    bool storage_answers = true;
-    bool member = true;             // this node is a member, as far as it knows
-    std::uint32_t version = 1;      // that the cluster speaks
-    bool storage_full = false;      // the disk has no room for the log
-    std::uint64_t cluster = 0;      // its id; 0: not formed yet, as far as this node knows
-    std::uint64_t incarnation = 0;  // of the cluster
-    bool kept_out = false;          // the cluster knows this node by another data directory
-    LogIndex leader_commit = {};    // the highest that a leader has named; may be beyond this log
-    std::vector<FollowerReport> followers = {};  // only at a leader
-    LogEndReport end = {};
-    // Since the leader was last heard; at a leader, a majority. nullopt: not in this term.
+    std::uint64_t ask = 0;          // The number of the request.
+    LogIndex first;                 // The oldest index in the log.
+    LogIndex last;                  // The newest index in the log.
+    LogIndex commit;                // The node's commit index.
+    std::vector<Member> members;    // The members of the cluster.
+    bool storage_answers = true;    // Whether the disk responds in time.
+    bool member = true;             // Whether this node is a member, as far as it knows.
+    std::uint32_t version = 1;      // The cluster version.
+    bool storage_full = false;      // Whether the disk has no room for the log.
+    std::uint64_t cluster = 0;      // The cluster's ID, or 0 if this node does not know it yet.
+    std::uint64_t incarnation = 0;  // The ID of the cluster's current incarnation.
+    bool kept_out = false;  // Whether the cluster knows this node by another data directory.
+    // The highest commit index that a leader has announced. It may be beyond this log.
+    LogIndex leader_commit = {};
+    std::vector<FollowerReport> followers = {};  // At a leader, the progress of each follower.
+    LogEndReport end = {};  // The last index on disk, and the terms of the newest entries.
+    // The time since the leader was last heard, or at a leader, since a majority was. It is absent
+    // without contact in this term.
     std::optional<Duration> leader_age = {};
-    Duration promised = {};       // The node has promised not to vote for this much longer.
-    WallTime epoch = {};          // As in the configuration.
-    NodeId highest_removed = {};  // The highest id of a former member; 0 if none was removed.
+    Duration promised = {};  // For how much longer the node has promised not to vote.
+    // The epoch of the configuration, from which a restore derives its revisions.
+    WallTime epoch = {};
+    NodeId highest_removed = {};  // The highest ID of a former member, or 0.
     RAFTBUS_FIELDS(ReplicatorReport, ask, first, last, commit, members, storage_answers, member,
                    version, storage_full, cluster, incarnation, kept_out, leader_commit, followers,
                    end, leader_age, promised, epoch, highest_removed);
@@ -130,17 +140,17 @@ struct StateCounts {
                    blocking_lookups, quota_keys_used, quota_bytes_used, archive_gaps, archive_lag,
                    flush_times, machine);
 };
-// state machine -> gateway: the report.
+// state machine -> gateway: Answers AskReport with the status of the state.
 struct StateReport {
-    std::uint64_t ask = 0;
-    LogIndex applied;
-    std::uint64_t digest = 0;  // of the state at `applied`
-    std::uint64_t keys = 0;    // an estimate
-    std::optional<Divergence> diverged;
-    std::uint64_t most_work = 0;  // in one burst so far (storage/kv/work.hpp)
-    std::optional<StateDamage> damaged;
-    ValueUsage values = {};
-    StateCounts counts = {};
+    std::uint64_t ask = 0;               // The number of the request.
+    LogIndex applied;                    // The last applied entry.
+    std::uint64_t digest = 0;            // The checksum of the whole state at that index.
+    std::uint64_t keys = 0;              // An estimate of the number of keys.
+    std::optional<Divergence> diverged;  // Set if the state differs from that of the other nodes.
+    std::uint64_t most_work = 0;  // The most work that one burst of messages has caused so far.
+    std::optional<StateDamage> damaged;  // Set if a part of the state cannot be read.
+    ValueUsage values = {};              // The disk space of large values and of the log.
+    StateCounts counts = {};  // Further counters, such as the numbers of sessions and leases.
     RAFTBUS_FIELDS(StateReport, ask, applied, digest, keys, diverged, most_work, damaged, values,
                    counts);
 };
@@ -159,20 +169,22 @@ struct ClientLoad {
     std::uint64_t requests = 0;
     RAFTBUS_FIELDS(ClientLoad, client, requests);
 };
-// gateway -> bus: the report, for those who watch the node from outside
-// (docs/operations/monitoring.md).
+// gateway -> bus: Answers AskReport with the data for metrics.
 struct GatewayReport {
-    std::uint64_t ask = 0;
-    SharedBytes status;  // a reply to STATUS
-    std::vector<RequestTimes> requests;
-    std::vector<FollowerReport> followers;
-    std::uint64_t watches = 0;
-    std::vector<std::uint64_t> leader_changes;  // by LeaderLoss
-    LogEndReport end;
-    StateCounts counts;
-    std::vector<ClientLoad> busiest = {};
-    WallTime credential_expiry = {};  // When the next credential expires; 0 if none does.
-    // The node knows of recent revocations, so it may show key names to those who trace it.
+    std::uint64_t ask = 0;                  // The number of the request.
+    SharedBytes status;                     // An encoded reply to STATUS.
+    std::vector<RequestTimes> requests;     // The latencies of requests, by operation and result.
+    std::vector<FollowerReport> followers;  // At a leader, the progress of each follower.
+    std::uint64_t watches = 0;              // The number of open watches.
+    // The number of leader changes for each reason in LeaderLoss.
+    std::vector<std::uint64_t> leader_changes;
+    LogEndReport end;    // The last index on disk, and the terms of the newest entries.
+    StateCounts counts;  // The counters from StateReport.
+    std::vector<ClientLoad> busiest = {};  // The connections with the most requests in flight.
+    // When the next credential expires, or 0 if no credential expires.
+    WallTime credential_expiry = {};
+    // Whether the node knows of recent revocations, and may therefore show key names to users who
+    // trace it.
     bool shows_keys = true;
     RAFTBUS_FIELDS(GatewayReport, ask, status, requests, followers, watches, leader_changes, end,
                    counts, busiest, credential_expiry, shows_keys);

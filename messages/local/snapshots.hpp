@@ -11,70 +11,79 @@
 
 namespace raftbus {
 
-// gateway, replicator -> state machine: flush what is applied, so that the log can be compacted.
+// gateway, replicator -> state machine: Writes the applied state to disk. The log can then be
+// compacted.
 struct FlushState {
-    std::uint64_t ask = 0;  // the gateway's, from 1; 0: the replicator's, whose disk is full
+    // The gateway's number for the request, or 0 if the replicator asks because the disk is full.
+    std::uint64_t ask = 0;
     RAFTBUS_FIELDS(FlushState, ask);
 };
-// state machine -> replicator: the state is durable up to `index`.
+// state machine -> replicator: Reports that the state is on disk. It serves as the paper's
+// snapshot.
 struct Flushed {
-    LogIndex index;
-    std::uint64_t ask = 0;  // of FlushState; 0: the gateway did not ask
+    LogIndex index;         // The last entry that the state on disk includes.
+    std::uint64_t ask = 0;  // The number from FlushState, or 0 if the gateway did not ask.
     RAFTBUS_FIELDS(Flushed, index, ask);
 };
-// replicator -> gateway: the state is flushed up to `index`, and the log is compacted.
+// replicator -> gateway: Reports that a flush and its compaction are done.
 struct StateFlushed {
-    std::uint64_t ask = 0;
-    LogIndex index;
+    std::uint64_t ask = 0;  // The number from FlushState.
+    LogIndex index;         // The last entry that the state on disk includes.
     RAFTBUS_FIELDS(StateFlushed, ask, index);
 };
 
-// replicator -> state machine: read a piece of a snapshot for a peer.
+// leader's replicator -> state machine: Reads one piece of a snapshot for a follower.
 struct ReadSnapshot {
-    NodeId peer;
-    LogIndex at_least;     // the snapshot has to cover this
-    std::uint64_t id = 0;  // of the snapshot that the peer is receiving; 0: none yet
-    std::uint64_t offset = 0;
-    std::uint64_t bytes_max = 0;   // 0: no peer needs the open snapshot any longer, so close it
-    bool without_history = false;  // The peer has declined a snapshot that included the history.
+    NodeId peer;        // The follower that needs the snapshot.
+    LogIndex at_least;  // The snapshot must include this index.
+    // The ID of the snapshot that the follower is receiving, or 0 at the start.
+    std::uint64_t id = 0;
+    std::uint64_t offset = 0;  // The position of this piece, in bytes.
+    // The maximum size of the piece. 0 closes the snapshot, because no follower needs it.
+    std::uint64_t bytes_max = 0;
+    // Whether the follower has declined a snapshot that included the history.
+    bool without_history = false;
     RAFTBUS_FIELDS(ReadSnapshot, peer, at_least, id, offset, bytes_max, without_history);
 };
-// state machine -> replicator: the piece.
+// state machine -> leader's replicator: Returns one piece of a snapshot.
 struct SnapshotRead {
-    NodeId peer;            // echoed
-    SnapshotName snapshot;  // if it is not the one that was asked for: start again with this one
-    std::uint64_t offset = 0;
-    std::uint32_t crc = 0;
-    SharedBytes bytes;  // from `offset` on
+    NodeId peer;  // The follower that needs the snapshot.
+    // The snapshot's last entry, ID and size. If it is not the requested snapshot, the transfer
+    // starts again with this one.
+    SnapshotName snapshot;
+    std::uint64_t offset = 0;  // The position of this piece, in bytes.
+    std::uint32_t crc = 0;     // The CRC32C checksum of `bytes`.
+    SharedBytes bytes;         // The data of this piece.
     RAFTBUS_FIELDS(SnapshotRead, peer, snapshot, offset, crc, bytes);
 };
-// replicator -> state machine: write a piece that the leader has sent.
+// follower's replicator -> state machine: Stores one piece of the leader's snapshot.
 struct WriteSnapshot {
-    SnapshotName snapshot;
-    std::uint64_t offset = 0;
-    std::uint32_t crc = 0;
-    SharedBytes bytes;
+    SnapshotName snapshot;     // The snapshot's last entry, ID and size.
+    std::uint64_t offset = 0;  // The position of this piece, in bytes.
+    std::uint32_t crc = 0;     // The CRC32C checksum of `bytes`.
+    SharedBytes bytes;         // The data of this piece.
     RAFTBUS_FIELDS(WriteSnapshot, snapshot, offset, crc, bytes);
 };
-// state machine -> replicator: how much of the snapshot is here, without gaps.
+// state machine -> follower's replicator: Reports how much of a snapshot is stored.
 struct SnapshotWritten {
-    SnapshotName snapshot;
-    std::uint64_t received = 0;
-    bool declined = false;  // the disk has no room for the snapshot
+    SnapshotName snapshot;       // The snapshot's last entry, ID and size.
+    std::uint64_t received = 0;  // The number of bytes that are stored without a gap.
+    bool declined = false;       // Whether the disk has no room for the snapshot.
     RAFTBUS_FIELDS(SnapshotWritten, snapshot, received, declined);
 };
-// replicator -> state machine: the snapshot is complete: replace the state with it.
+// follower's replicator -> state machine: Replaces the state with a complete snapshot.
 struct InstallState {
-    SnapshotName snapshot;
+    SnapshotName snapshot;  // The snapshot's last entry, ID and size.
     RAFTBUS_FIELDS(InstallState, snapshot);
 };
-// state machine -> replicator: the snapshot is installed and durable; or it was unusable, and the
-// state is unchanged.
+// state machine -> follower's replicator: Reports the result of an InstallState.
 struct StateInstalled {
-    SnapshotName snapshot;
+    SnapshotName snapshot;  // The snapshot's last entry, ID and size.
+    // Whether the snapshot is installed and on disk. Otherwise it was unusable, and the state is
+    // unchanged.
     bool installed = false;
-    LogIndex configured;        // index of the last configuration that it covers; 0: none
-    SharedBytes configuration;  // that configuration
+    LogIndex configured;        // The index of the last configuration in the snapshot, or 0.
+    SharedBytes configuration;  // That configuration, encoded.
     RAFTBUS_FIELDS(StateInstalled, snapshot, installed, configured, configuration);
 };
 

@@ -18,19 +18,21 @@
 
 namespace raftbus {
 
-// replicator -> state machine: apply these: committed and durable, in order, without gaps.
+// replicator -> state machine: Hands committed entries to the state machine. The entries are on
+// this node's disk, and come in order and without gaps.
 struct Apply {
-    std::vector<Batch> batches;
+    std::vector<Batch> batches;  // The entries to apply, in batches.
     RAFTBUS_FIELDS(Apply, batches);
 };
-// state machine -> replicator: applied up to `index`: there is room for more.
+// state machine -> replicator: Confirms that entries are applied. The replicator may now send more.
 struct Applied {
-    LogIndex index;
-    WallTime clock;               // of the state: the newest time of the batches it has applied
-    std::optional<WallTime> due;  // the clock at which something expires next
-    std::uint64_t digest = 0;     // of the state at `index`
-    bool overloaded = false;      // garbage grows faster than it is collected
-    bool needs_ticks = false;     // Nothing expires before a batch of commands.
+    LogIndex index;  // The last applied entry (lastApplied).
+    WallTime clock;  // The state's clock, which is the newest time in the applied entries.
+    std::optional<WallTime> due;  // The time at which the next key or lease expires, if any does.
+    std::uint64_t digest = 0;     // The checksum of the whole state at that index.
+    bool overloaded = false;      // Whether garbage grows faster than it is collected.
+    // Whether keys expire only at tick entries, and not before each batch of commands.
+    bool needs_ticks = false;
     RAFTBUS_FIELDS(Applied, index, clock, due, digest, overloaded, needs_ticks);
 };
 
@@ -131,13 +133,13 @@ struct BatchOutcome {
     std::vector<CommandOutcome> outcomes;  // one per command, in order
     RAFTBUS_FIELDS(BatchOutcome, proposal, outcomes);
 };
-// state machine -> gateway: applied up to `index`, an entry of `term`. A proposal of an older term
-// that is not among the outcomes of this or an earlier message will never be applied.
+// state machine -> gateway: Delivers the results of applied writes. The gateway then replies to its
+// clients. A proposal of an older term that has no result by now will never be applied.
 struct OutcomesReady {
-    LogIndex index;
-    Term term;
-    std::vector<BatchOutcome> batches;  // those whose origin is this node
-    // A snapshot replaced some entries, whose outcomes are not known here.
+    LogIndex index;                     // The last applied entry.
+    Term term;                          // The term of that entry.
+    std::vector<BatchOutcome> batches;  // The results of the writes that this node has proposed.
+    // Whether a snapshot has replaced some entries, whose results are therefore unknown.
     bool skipped = false;
     // The replies of range deletions that have ended, each with its revision in `deleting`.
     std::vector<Transacted> deletions = {};
@@ -167,11 +169,12 @@ struct StateDamage {
     std::string what;
     RAFTBUS_FIELDS(StateDamage, applied, what);
 };
-// state machine -> replicator, gateway: this node's state differs from the others', or cannot be
-// read, so this node serves no client from it; or (neither is set) the state is sound again.
+// state machine -> replicator, gateway: Reports whether this node's state is usable. The node
+// serves no client from a wrong or damaged state. If neither field is set, the state is usable
+// again.
 struct StateJudged {
-    std::optional<Divergence> diverged;
-    std::optional<StateDamage> damaged = {};
+    std::optional<Divergence> diverged;  // Set if the state differs from that of the other nodes.
+    std::optional<StateDamage> damaged = {};  // Set if a part of the state cannot be read.
     RAFTBUS_FIELDS(StateJudged, diverged, damaged);
 };
 

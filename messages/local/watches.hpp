@@ -16,41 +16,43 @@ namespace raftbus {
 
 // Which changes a watch is told. A key that expires is deleted.
 enum class WatchOnly : std::uint8_t { all, sets, deletes };
-// gateway -> state machine: report every change of this key, or of all keys that begin with it,
-// from that revision on. Answered with Watching or WatchEnded.
+// gateway -> state machine: Starts a watch on a key, a prefix or a range. The state machine answers
+// with Watching or WatchEnded.
 struct Watch {
-    WatchNumber watch;
-    SharedBytes key;
-    bool prefix = false;
-    LogIndex from;                  // 0: from what is applied next
-    std::uint64_t incarnation = 0;  // that `from` belongs to; 0: the client did not say
-    bool checked = false;           // `from` is not ahead of the cluster
-    LogIndex at;                    // judge the request once this is applied, not before
-    WatchOnly only = WatchOnly::all;
-    bool previous = false;  // events tell what the key held before
-    // If `range` is set, the watch is on the keys from `key` to before `end`, or to the last key.
-    bool range = false;
+    WatchNumber watch;    // The gateway's number for the watch.
+    SharedBytes key;      // The key, the prefix, or the start of the range.
+    bool prefix = false;  // Whether the watch covers all keys that begin with `key`.
+    LogIndex from;        // The first revision to report, or 0 to start with the next change.
+    // The incarnation that `from` belongs to, or 0 if the client gave no incarnation.
+    std::uint64_t incarnation = 0;
+    bool checked = false;  // Whether `from` is known not to be ahead of the cluster.
+    LogIndex at;           // The index that must be applied before the request is examined.
+    WatchOnly only = WatchOnly::all;  // The kinds of change to report: all, sets or deletes.
+    bool previous = false;            // Whether events include the key's previous value.
+    bool range = false;  // Whether the watch covers the keys from `key` to before `end`.
+    // The end of the range. Without it, the range includes the last key.
     std::optional<SharedBytes> end = {};
-    bool with_version = false;  // Events have the origins and leases of their keys.
+    // Whether events include each key's creation revision, version and lease.
+    bool with_version = false;
     RAFTBUS_FIELDS(Watch, watch, key, prefix, from, incarnation, checked, at, only, previous, range,
                    end, with_version);
 };
-// gateway -> state machine: end the watch. Ignored if it has ended already.
+// gateway -> state machine: Ends a watch. It is ignored if the watch has already ended.
 struct Unwatch {
-    WatchNumber watch;
+    WatchNumber watch;  // The gateway's number for the watch.
     RAFTBUS_FIELDS(Unwatch, watch);
 };
-// gateway -> state machine: the past changes of the last message are on their way to the client:
-// there is room for more.
+// gateway -> state machine: Asks for more past changes for a watch. The previous ones are on their
+// way to the client.
 struct WatchCredit {
-    WatchNumber watch;
+    WatchNumber watch;  // The gateway's number for the watch.
     RAFTBUS_FIELDS(WatchCredit, watch);
 };
-// state machine -> gateway: the watch has begun: every change after this revision will be reported.
+// state machine -> gateway: Confirms that a watch has started.
 struct Watching {
-    WatchNumber watch;
-    LogIndex after;
-    std::uint64_t incarnation = 0;  // of the state
+    WatchNumber watch;              // The gateway's number for the watch.
+    LogIndex after;                 // Every change after this revision will be reported.
+    std::uint64_t incarnation = 0;  // The incarnation that the state belongs to.
     RAFTBUS_FIELDS(Watching, watch, after, incarnation);
 };
 // What happened to one key.
@@ -70,11 +72,11 @@ struct WatchShare {
     bool more = false;  // the next share begins with an event of the last revision in this one
     RAFTBUS_FIELDS(WatchShare, watch, events, up_to, past, more);
 };
-// state machine -> gateway: changes, and which watch gets which of them. Sent before the
-// OutcomesReady of the same entries, so that a watch knows everything up to there by then.
+// state machine -> gateway: Delivers changes to watches. It precedes the OutcomesReady of the same
+// entries, so that the watches are up to date by then.
 struct WatchEvents {
-    std::vector<WatchEvent> events;
-    std::vector<WatchShare> shares;
+    std::vector<WatchEvent> events;  // The changes of keys.
+    std::vector<WatchShare> shares;  // Which watch receives which of the changes.
     RAFTBUS_FIELDS(WatchEvents, events, shares);
 };
 // Why a watch does not begin, or ends.
@@ -84,12 +86,13 @@ enum class WatchEnd : std::uint8_t {
     other,      // it asks for revisions of another incarnation
     forgotten,  // what a key held before a change is not known, and it asks for that
 };
-// state machine -> gateway: the watch has not begun, or has ended.
+// state machine -> gateway: Reports that a watch has ended or could not start.
 struct WatchEnded {
-    WatchNumber watch;
-    LogIndex first;  // the oldest revision that it could begin with
+    WatchNumber watch;  // The gateway's number for the watch.
+    LogIndex first;     // The oldest revision at which the watch could start.
+    // The reason, for example that the requested changes are compacted.
     WatchEnd why = WatchEnd::compacted;
-    Incarnation incarnation;  // of the state
+    Incarnation incarnation;  // The incarnation that the state belongs to.
     RAFTBUS_FIELDS(WatchEnded, watch, first, why, incarnation);
 };
 
@@ -100,10 +103,11 @@ struct StreamFrame {
     SharedBytes body;
     RAFTBUS_FIELDS(StreamFrame, stream, route, body);
 };
-// gateway -> bus: send these, the frames of each stream in their order. Answered with StreamsTaken.
+// gateway -> bus: Hands over watch events for sending to clients. Each client has a stream, whose
+// frames keep their order. The bus answers with StreamsTaken.
 struct StreamReplies {
-    std::uint64_t burst = 0;
-    std::vector<StreamFrame> frames;  // those of one stream follow each other
+    std::uint64_t burst = 0;          // A number that the reply repeats.
+    std::vector<StreamFrame> frames;  // The frames to send. The frames of one stream are adjacent.
     RAFTBUS_FIELDS(StreamReplies, burst, frames);
 };
 // A stream of which not all frames could be sent.
@@ -113,10 +117,10 @@ struct StreamStop {
     bool gone = false;        // the client has left; false: it does not read what waits for it
     RAFTBUS_FIELDS(StreamStop, stream, taken, gone);
 };
-// bus -> gateway: the burst was sent, but for the rest of these streams.
+// bus -> gateway: Reports which frames of a StreamReplies were sent.
 struct StreamsTaken {
-    std::uint64_t burst = 0;
-    std::vector<StreamStop> stopped;
+    std::uint64_t burst = 0;          // The number of the request.
+    std::vector<StreamStop> stopped;  // The streams that could not take all of their frames.
     RAFTBUS_FIELDS(StreamsTaken, burst, stopped);
 };
 

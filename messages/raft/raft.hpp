@@ -21,71 +21,87 @@ namespace raftbus {
 
 // ---- to elections
 
-// election -> peer's election: "Would you vote for me in `term`?" Changes nothing at the receiver
-// (Diss. §9.6).
+// election -> peer's election: Asks whether a vote would be granted. A node sends it after its
+// election timeout, and becomes a candidate only if a majority agrees. The receiver changes neither
+// its term nor its vote, so a node that was cut off cannot depose a working leader (Raft
+// dissertation, section 9.6).
 struct PreVote {
-    Term term;     // the term that the sender would campaign in
-    EntryId last;  // the end of its log
+    Term term;     // The term in which the sender would campaign.
+    EntryId last;  // The index and term of the sender's last entry (lastLogIndex, lastLogTerm).
     RAFTBUS_FIELDS(PreVote, term, last);
 };
-// election -> peer's election: whether it would. Promises nothing.
+// election -> peer's election: Tells whether the vote would be granted. It is not a promise. A node
+// refuses while it hears a leader, or if its own log is more up to date.
 struct PreVoteReply {
-    Term term;  // echoed
-    bool granted = false;
-    Term current;            // the answering node's term
-    std::uint64_t disk = 0;  // the id of its data directory
+    Term term;             // The term of the request, which identifies a late reply.
+    bool granted = false;  // Whether the sender would vote for the receiver (voteGranted).
+    Term current;          // The sender's current term.
+    // The ID of the sender's data directory, which reveals a replaced disk.
+    std::uint64_t disk = 0;
     RAFTBUS_FIELDS(PreVoteReply, term, granted, current, disk);
 };
 
-// election -> peer's election: "I campaign in `term`: vote for me" (Raft §5.2). Sent only when the
-// candidate's vote for itself is durable.
+// candidate's election -> peer's election: Asks for a vote in an election. The candidate sends it
+// once its new term and its vote for itself are on disk (Raft paper, section 5.2).
 struct RequestVote {
-    Term term;
-    EntryId last;  // the end of the candidate's log, as its replicator reported it under the fence
-    bool forced = false;  // An operator or a leader has asked for the election.
-    // The leader of the previous term has given up its lease, so promises do not delay the vote.
+    Term term;     // The candidate's term.
+    EntryId last;  // The index and term of the candidate's last entry (lastLogIndex, lastLogTerm).
+    bool forced = false;  // Whether an operator or the leader has asked for this election.
+    // Whether the previous leader has given up its lease, so that voters need not wait for its end.
     bool handover = false;
     RAFTBUS_FIELDS(RequestVote, term, last, forced, handover);
 };
-// election -> peer's election: the vote, or a refusal.
+// election -> candidate's election: Grants or refuses a vote. A node grants one vote per term, and
+// only to a candidate whose log is at least as up to date as its own (Raft paper, section 5.4.1).
 struct RequestVoteReply {
-    Term term;                 // echoed
-    bool granted = false;      // durable before it was sent
-    Term current;              // the answering node's term
-    std::uint64_t disk = 0;    // the id of its data directory
-    bool nearly_full = false;  // as in LogRoom
+    Term term;  // The term of the request, which identifies a late reply.
+    // Whether the candidate has the vote (voteGranted). A granted vote is already on disk.
+    bool granted = false;
+    Term current;  // The sender's current term.
+    // The ID of the sender's data directory, which reveals a replaced disk.
+    std::uint64_t disk = 0;
+    bool nearly_full = false;  // Whether the sender's log is nearly full, as in LogRoom.
     RAFTBUS_FIELDS(RequestVoteReply, term, granted, current, disk, nearly_full);
 };
 
-// leader's replicator -> peer's election: campaign at once (Diss. §3.10).
+// leader's replicator -> follower's election: Tells a follower to start an election at once. The
+// leader hands over its leadership in this way (Raft dissertation, section 3.10).
 struct TimeoutNow {
-    Term term;
+    Term term;  // The leader's term.
     RAFTBUS_FIELDS(TimeoutNow, term);
 };
 
-// gateway -> any node's election: an operator wants that node to lead.
+// gateway -> any node's election: Asks a node to become the leader. An operator causes it with
+// `raftbus elect`.
 struct Campaign {
-    NodeId leader = {};     // The leader that the sender knows; 0 if it knows none.
-    bool new_term = false;  // A node that leads already campaigns for the next term.
-    // Set in a repetition: the receiver ignores it if a later term has begun since.
+    NodeId leader = {};     // The leader that the sender knows, or 0.
+    bool new_term = false;  // Whether a node that already leads should campaign for the next term.
+    // Set only in a repeated request, which the receiver ignores if a later term than this one has
+    // begun.
     std::optional<Term> repeated_in = {};
     RAFTBUS_FIELDS(Campaign, leader, new_term, repeated_in);
 };
-// election -> gateway: it tries to, or leads already.
+// election -> gateway: Confirms that a Campaign has arrived. The node now tries to become the
+// leader, unless it already leads.
 struct CampaignReply {
-    Term term;             // the node's term when it was asked
-    bool leading = false;  // it leads already, so there is nothing to do
+    Term term;             // The node's term when the request arrived.
+    bool leading = false;  // Whether the node already leads, so that nothing needs to be done.
     RAFTBUS_FIELDS(CampaignReply, term, leading);
 };
 
 // ---- to replicators
 
-// leader's replicator -> peer's replicator: entries after `previous`, possibly none (Raft §5.3).
+// leader's replicator -> follower's replicator: Replicates log entries to a follower. Without
+// entries, it probes where the two logs match (Raft paper, section 5.3). The paper's periodic empty
+// AppendEntries is a separate message, Heartbeat.
 struct AppendEntries {
-    Term term;
-    EntryId previous;            // the entry before the first batch
-    LogIndex commit;             // the leader's commit index
-    std::vector<Batch> batches;  // one whose body was sent in pieces comes alone, and without it
+    Term term;  // The leader's term.
+    // The index and term of the entry before the new ones (prevLogIndex, prevLogTerm).
+    EntryId previous;
+    LogIndex commit;  // The leader's commit index (leaderCommit).
+    // The new entries, in batches. A batch whose body was sent in BodyPiece messages comes alone,
+    // and without its body.
+    std::vector<Batch> batches;
     RAFTBUS_FIELDS(AppendEntries, term, previous, commit, batches);
 };
 
@@ -100,53 +116,73 @@ struct Conflict {
     EntryId hint;  // the last entry at or below it that may match: one term is skipped at a time
     RAFTBUS_FIELDS(Conflict, rejected, hint);
 };
-// replicator -> leader's replicator: the log matches, or does not.
+// follower's replicator -> leader's replicator: Tells whether the follower has stored the entries.
+// The leader commits an entry of its own term once a majority has stored it.
 struct AppendEntriesReply {
-    Term term;  // echoed
+    Term term;  // The term of the request, which identifies a late reply.
+    // Matched (success): the log equals the leader's up to this index (matchIndex), and is on disk.
+    // Conflict (no success): the log lacks the previous entry, and `hint` tells the leader where to
+    // retry.
     std::variant<Matched, Conflict> outcome;
-    std::uint64_t disk = 0;                  // the id of the answering node's data directory
-    bool nearly_full = false;                // as in LogRoom
-    std::optional<std::uint64_t> room = {};  // likewise; older releases send none
+    // The ID of the sender's data directory, which reveals a replaced disk.
+    std::uint64_t disk = 0;
+    bool nearly_full = false;  // Whether the sender's log is nearly full, as in LogRoom.
+    // The bytes that the sender's log can still store, as in LogRoom. Older releases omit it.
+    std::optional<std::uint64_t> room = {};
     RAFTBUS_FIELDS(AppendEntriesReply, term, outcome, disk, nearly_full, room);
 };
 
-// leader's replicator -> peer's replicator: "I still lead." Carries no entries, so that it never
-// waits behind any (Raft §5.2, Diss. §6.4).
+// leader's replicator -> follower's replicator: Tells a follower that the leader is alive. It is
+// the paper's AppendEntries without entries, and never waits behind entries (Raft paper, section
+// 5.2). The leader also sends it to announce a new commit index, and to confirm its leadership
+// before a read.
 struct Heartbeat {
-    Term term;
-    LogIndex commit;  // not above what this peer is known to have matched
-    Round round;
-    bool room_wanted = false;  // the leader refuses writes for lack of space: free what is possible
+    Term term;  // The leader's term.
+    // The leader's commit index (leaderCommit), limited to the entries that this follower is known
+    // to have.
+    LogIndex commit;
+    Round round;  // The number of this round of heartbeats.
+    // Whether the leader refuses writes for lack of space. The follower then frees what it can.
+    bool room_wanted = false;
     RAFTBUS_FIELDS(Heartbeat, term, commit, round, room_wanted);
 };
-// replicator -> leader's replicator: "I follow you", and how this node is.
+// follower's replicator -> leader's replicator: Confirms that the sender follows this leader. It
+// also reports the follower's progress and health.
 struct HeartbeatReply {
-    Term term;    // echoed
-    Round round;  // echoed
-    // How far the follower's log is known to match the leader's, durable or not: tells lost appends
-    // from slow ones. The log may hold more, from before a restart, which would hide a loss.
+    Term term;    // The term of the request, which identifies a late reply.
+    Round round;  // The round of the heartbeat.
+    // The index up to which the log is known to match the leader's, on disk or not. It
+    // distinguishes lost entries from slow ones. The log may hold more entries from before a
+    // restart, which would hide a loss.
     LogIndex last;
-    LogIndex matched;            // as in Matched, repeated in case that was lost
-    std::uint32_t priority = 0;  // of this node as a leader; 0: it should not lead now
-    std::uint64_t disk = 0;      // the id of its data directory
-    // The follower's state is damaged: it needs a snapshot that reaches at least this index; 0: it
-    // needs none. Leaders of older releases ignore this.
+    // The index up to which the matching log is on disk (matchIndex), repeated in case an
+    // AppendEntriesReply was lost.
+    LogIndex matched;
+    // The sender's priority as a leader, or 0 if it should not lead now.
+    std::uint32_t priority = 0;
+    // The ID of the sender's data directory, which reveals a replaced disk.
+    std::uint64_t disk = 0;
+    // Unless it is 0, the follower's state is damaged, and it needs a snapshot that reaches at
+    // least this index. Leaders of older releases ignore it.
     LogIndex state_wanted = {};
-    // The node votes for nobody for this long from now on; 0 if it makes no such promise.
+    // For how long the sender promises not to vote, which gives the leader its lease. It is 0
+    // without a promise.
     Duration promised{};
-    bool overloaded = false;                 // as in Applied
-    bool nearly_full = false;                // as in LogRoom
-    std::optional<std::uint64_t> room = {};  // likewise; older releases send none
-    // The node's bound on its clock drift, in percent. It accompanies only a promise that survives
-    // a restart, which older releases do not make.
+    bool overloaded = false;   // Whether the sender's state machine is overloaded, as in Applied.
+    bool nearly_full = false;  // Whether the sender's log is nearly full, as in LogRoom.
+    // The bytes that the sender's log can still store, as in LogRoom. Older releases omit it.
+    std::optional<std::uint64_t> room = {};
+    // The sender's bound on its clock drift, in percent. It accompanies only a promise that
+    // survives a restart, which older releases do not make.
     std::optional<std::uint64_t> drift = {};
     RAFTBUS_FIELDS(HeartbeatReply, term, round, last, matched, priority, disk, state_wanted,
                    promised, overloaded, nearly_full, room, drift);
 };
 
-// replicator -> peer's replicator: "Your term is over." The answer to a leader of an older term.
+// replicator -> former leader's replicator: Tells a leader that its term is over. It answers a
+// message from an older term, and the receiver steps down (Raft paper, section 5.1).
 struct NewerTerm {
-    Term term;  // the answering node's term
+    Term term;  // The sender's current term.
     RAFTBUS_FIELDS(NewerTerm, term);
 };
 
@@ -158,73 +194,79 @@ struct SnapshotName {
     RAFTBUS_FIELDS(SnapshotName, last, id, size);
 };
 
-// leader's replicator -> peer's replicator: a piece of a snapshot, since the peer's next entry is
-// no longer in the leader's log (Raft §7), or its state is damaged.
+// leader's replicator -> follower's replicator: Sends one piece of a snapshot. The leader sends a
+// snapshot if its log no longer has the follower's next entry (Raft paper, section 7), or if the
+// follower's state is damaged.
 struct InstallSnapshot {
-    Term term;
+    Term term;  // The leader's term.
+    // The snapshot's last entry (lastIncludedIndex, lastIncludedTerm), ID and size.
     SnapshotName snapshot;
-    std::uint64_t offset = 0;
-    std::uint32_t crc = 0;  // CRC32C of the bytes
-    SharedBytes bytes;
+    std::uint64_t offset = 0;  // The position of this piece, in bytes.
+    std::uint32_t crc = 0;     // The CRC32C checksum of `bytes`.
+    SharedBytes bytes;         // The data of this piece.
     RAFTBUS_FIELDS(InstallSnapshot, term, snapshot, offset, crc, bytes);
 };
-// replicator -> leader's replicator: how much of the snapshot has arrived, or that it is installed.
+// follower's replicator -> leader's replicator: Tells how much of a snapshot has arrived. The last
+// reply reports that the snapshot is installed.
 struct InstallSnapshotReply {
-    Term term;                   // echoed
-    SnapshotName snapshot;       // echoed
-    std::uint64_t received = 0;  // bytes from its beginning, without gaps
-    bool installed = false;      // the state includes it, or did not need it
-    bool declined = false;       // the node has no room for the snapshot, or could not install it
+    Term term;                   // The term of the request, which identifies a late reply.
+    SnapshotName snapshot;       // The snapshot of the request.
+    std::uint64_t received = 0;  // The number of bytes that have arrived without a gap.
+    bool installed = false;      // Whether the state now includes the snapshot, or did not need it.
+    // Whether the follower has no room for the snapshot, or could not install it.
+    bool declined = false;
     RAFTBUS_FIELDS(InstallSnapshotReply, term, snapshot, received, installed, declined);
 };
 
-// leader's replicator, gateway -> peer's replicator: a piece of a huge body, ahead of the
-// AppendEntries or Propose that names it.
+// leader's replicator, gateway -> peer's replicator: Sends one piece of a very large batch. The
+// pieces precede the AppendEntries or Propose that refers to them.
 struct BodyPiece {
-    Term term;
-    BodyName name;
-    std::uint64_t size = 0;  // of the whole body
-    std::uint64_t offset = 0;
-    SharedBytes bytes;
+    Term term;                 // The term of that AppendEntries or Propose.
+    BodyName name;             // Identifies the batch's body.
+    std::uint64_t size = 0;    // The size of the whole body, in bytes.
+    std::uint64_t offset = 0;  // The position of this piece, in bytes.
+    SharedBytes bytes;         // The data of this piece.
     RAFTBUS_FIELDS(BodyPiece, term, name, size, offset, bytes);
 };
-// replicator -> the sender of the pieces: how much of the body has arrived. Promises nothing.
+// replicator -> leader's replicator, gateway: Tells how much of a large batch has arrived. It does
+// not promise that the data is on disk.
 struct BodyPieceReply {
-    Term term;                   // echoed
-    BodyName name;               // echoed
-    std::uint64_t received = 0;  // bytes from its beginning, without gaps
-    bool ready = false;          // for the message that names it
+    Term term;                   // The term of the request, which identifies a late reply.
+    BodyName name;               // Identifies the batch's body.
+    std::uint64_t received = 0;  // The number of bytes that have arrived without a gap.
+    bool ready = false;          // Whether the message that refers to the body can be sent now.
     RAFTBUS_FIELDS(BodyPieceReply, term, name, received, ready);
 };
 
-// election -> leader's replicator: hand leadership to `target`; 0: to the best successor.
+// election -> leader's replicator: Asks the leader to hand over its leadership. The leader brings
+// the successor's log up to date, and then sends TimeoutNow.
 struct TransferLeadership {
-    NodeId target;
+    NodeId target;  // The successor, or 0 to let the leader choose the best one.
     RAFTBUS_FIELDS(TransferLeadership, target);
 };
 
 // ---- gateway to gateway
 
-// gateway -> peer's gateway: where this node's clients and tracers connect. Sent to every peer when
-// its connection comes up.
+// gateway -> peer's gateway: Announces the addresses of a node. A node sends it to every peer when
+// their connection comes up.
 struct Introduction {
-    std::string client;     // ZeroMQ endpoint
-    std::string trace;      // ZeroMQ endpoint; empty: none
-    std::string etcd = {};  // The URL of the etcd port; empty if the port is off.
+    std::string client;     // The ZeroMQ endpoint for clients.
+    std::string trace;      // The ZeroMQ endpoint for traces, or empty if tracing is off.
+    std::string etcd = {};  // The URL of the etcd port, or empty if that port is off.
     RAFTBUS_FIELDS(Introduction, client, trace, etcd);
 };
 
 // ---- gateway to the leader's replicator, and back
 
-// gateway -> leader's replicator: append this body to the log, in this term or never: once the
-// gateway has seen an entry of a later term applied, it knows that the proposal is not in the log
-// and never will be.
+// gateway -> leader's replicator: Asks the leader to add clients' writes to its log. The leader
+// appends them in the given term or never. Once the gateway has seen an entry of a later term
+// applied, it can therefore safely propose the writes again.
 struct Propose {
-    Term term;
-    ProposalNumber proposal;
-    std::uint32_t count = 0;     // commands in the body
-    std::uint32_t body_crc = 0;  // CRC32C of the body
-    SharedBytes body;            // empty: it was sent in pieces
+    Term term;                   // The term in which the leader may append the writes.
+    ProposalNumber proposal;     // The gateway's number for this proposal.
+    std::uint32_t count = 0;     // The number of commands, each of which becomes one log entry.
+    std::uint32_t body_crc = 0;  // The CRC32C checksum of the body.
+    SharedBytes body;  // The encoded commands. It is empty if they were sent in BodyPiece messages.
     RAFTBUS_FIELDS(Propose, term, proposal, count, body_crc, body);
 };
 
@@ -238,9 +280,10 @@ enum class Refusal : std::uint8_t {
     body_missing,  // its pieces are no longer here: propose it again
 };
 
-// replicator -> gateway: the proposal was certainly not appended.
+// replicator -> gateway: Reports that a proposal was certainly not appended.
 struct ProposeRefused {
-    ProposalNumber proposal;
+    ProposalNumber proposal;  // The number of the proposal.
+    // The reason, such as not-leader, transferring, busy or no-space.
     Refusal why = Refusal::not_leader;
     RAFTBUS_FIELDS(ProposeRefused, proposal, why);
 };
@@ -249,76 +292,83 @@ enum class ReadMode : std::uint8_t {
     confirm,  // a round of heartbeats shows that no other node leads (Raft §8, Diss. §6.4)
     lease,    // the leader's lease shows it (Diss. §6.4.1)
 };
-// gateway -> leader's replicator: "Which index must be applied before a read that starts now may be
-// answered?"
+// gateway -> leader's replicator: Asks the leader which index a read must wait for. A read that
+// starts now is linearizable once that index is applied (Raft paper, section 8; dissertation,
+// section 6.4).
 struct ReadIndex {
-    ReadNumber read;
+    ReadNumber read;  // The gateway's number for this group of reads.
+    // How the leader verifies that it still leads: `confirm` uses a round of heartbeats, and
+    // `lease` skips that round while the leader's lease is valid.
     ReadMode mode = ReadMode::confirm;
     RAFTBUS_FIELDS(ReadIndex, read, mode);
 };
-// leader's replicator -> gateway: this one.
+// leader's replicator -> gateway: Returns the index that a read must wait for.
 struct ReadIndexReply {
-    ReadNumber read;
-    LogIndex index;
-    Term term;                        // of the leader that confirmed
-    std::uint64_t round_trip_us = 0;  // how long the confirmation took
+    ReadNumber read;  // The gateway's number for this group of reads.
+    LogIndex index;   // The leader's commit index when the read arrived.
+    Term term;        // The leader's term.
+    // How long the leader took to confirm its leadership, in microseconds.
+    std::uint64_t round_trip_us = 0;
     RAFTBUS_FIELDS(ReadIndexReply, read, index, term, round_trip_us);
 };
-// replicator -> gateway: no index; `why` says whether to ask another node, or later.
+// replicator -> gateway: Refuses a ReadIndex. The gateway asks another node, or asks again later.
 struct ReadRefused {
-    ReadNumber read;
-    Refusal why = Refusal::not_leader;
+    ReadNumber read;                    // The gateway's number for this group of reads.
+    Refusal why = Refusal::not_leader;  // The reason, such as not-leader or busy.
     RAFTBUS_FIELDS(ReadRefused, read, why);
 };
 
-// gateway -> leader's replicator: change the membership. Succeeds if nothing needs to change, so it
-// may be repeated.
+// gateway -> leader's replicator: Asks the leader to change the membership. It succeeds if nothing
+// needs to change, so the gateway may repeat it (Raft paper, section 6).
 struct ChangeMembers {
-    ChangeNumber change;
-    MemberChange wanted;
-    std::string by = {};  // the client's name, for the audit; may be empty
+    ChangeNumber change;  // The gateway's number for this change.
+    MemberChange wanted;  // The requested change, such as adding or removing a node.
+    std::string by = {};  // The client's name for the audit log, or empty.
     RAFTBUS_FIELDS(ChangeMembers, change, wanted, by);
 };
-// leader's replicator -> gateway: the membership is as wanted, and committed.
+// leader's replicator -> gateway: Reports that a membership change is committed.
 struct MembersChanged {
-    ChangeNumber change;
-    std::vector<Member> members;
-    LogIndex since;  // incarnate: the new incarnation's first index
+    ChangeNumber change;          // The gateway's number for this change.
+    std::vector<Member> members;  // The members after the change.
+    LogIndex since;  // After an INCARNATE request, the first index of the new incarnation.
     RAFTBUS_FIELDS(MembersChanged, change, members, since);
 };
-// replicator -> gateway: this request did not begin the change. An earlier one may have.
+// replicator -> gateway: Refuses a membership change. An earlier request may still have started the
+// same change.
 struct ChangeRefused {
-    ChangeNumber change;
-    Refusal why = Refusal::not_leader;
-    std::string message;  // the reason, for the client
+    ChangeNumber change;                // The gateway's number for this change.
+    Refusal why = Refusal::not_leader;  // The reason, such as not-leader or invalid.
+    std::string message;                // The explanation for the client.
     RAFTBUS_FIELDS(ChangeRefused, change, why, message);
 };
 
 // ---- digests of the state, which is equal on all nodes at equal index
 
-// leader's replicator -> peer's state machine: "My state had this digest when `index` was applied."
-// What is applied is committed, so this stays true under any leader, and passes no fence.
+// leader's replicator -> peer's state machine: Asks a node to compare its state with the leader's.
+// A digest is a checksum of the whole state, and must be equal on all nodes at the same index.
+// Applied entries are committed, so the comparison is valid under any leader and needs no fence.
 struct CompareDigest {
-    Term term;  // the leader's
-    LogIndex index;
-    std::uint64_t digest = 0;
+    Term term;                 // The leader's term.
+    LogIndex index;            // The last entry that was applied to the state.
+    std::uint64_t digest = 0;  // The digest of the leader's state at that index.
     RAFTBUS_FIELDS(CompareDigest, term, index, digest);
 };
-// state machine -> leader's replicator: the digest of this node's state at that index. Sent only if
-// it is known.
+// state machine -> leader's replicator: Returns the digest of a node's state. The node replies only
+// if it knows its digest at that index.
 struct CompareDigestReply {
-    Term term;  // echoed
-    LogIndex index;
-    std::uint64_t digest = 0;
-    bool diverged = false;  // a verdict says that this state is wrong
+    Term term;                 // The term of the request, which identifies a late reply.
+    LogIndex index;            // The index of the request.
+    std::uint64_t digest = 0;  // The digest of the sender's state at that index.
+    bool diverged = false;     // Whether a DigestVerdict has declared the sender's state wrong.
     RAFTBUS_FIELDS(CompareDigestReply, term, index, digest, diverged);
 };
-// leader's replicator -> state machine, a peer's or its own: this digest is the right one. Sent to
-// those that have another one, or that were told so before.
+// leader's replicator -> any node's state machine: Tells a node which digest is correct. The leader
+// sends it to nodes that have another digest, or that had one before.
 struct DigestVerdict {
-    LogIndex index;
-    std::uint64_t expected = 0;
-    bool by_majority = false;  // false: no majority agrees, so the leader's digest counts
+    LogIndex index;              // The index at which the states were compared.
+    std::uint64_t expected = 0;  // The correct digest.
+    // Whether a majority has that digest. Otherwise the leader's digest counts.
+    bool by_majority = false;
     RAFTBUS_FIELDS(DigestVerdict, index, expected, by_majority);
 };
 

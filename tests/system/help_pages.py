@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MPL-2.0
-"""Turns the output of `raftbus help` into the tables of docs/reference/cli.md and configuration.md.
+"""Turns the output of `raftbus help` into the tables of docs/reference/cli.md, configuration.md and messages.md.
 
 Owns: how help is parsed and rendered as Markdown. Must not know: any particular command's options.
 """
@@ -16,6 +16,8 @@ HEADING = re.compile(r"^(\S[^\n]*):\n((?: [^\n]*\n)+)", re.MULTILINE)
 COMMAND = re.compile(r"^  ([a-z][a-z-]*)", re.MULTILINE)
 # An option's description starts after two spaces or on the next line, and may wrap.
 OPTION = re.compile(r"^(?:  (-\w, )| {6})(--[\w-]+)( \S+)?((?:  .*)?(?:\n {8}.*)*)$", re.MULTILINE)
+MESSAGE = re.compile(r"(\w+): (.*?)\n  (\S.*?)\n((?: {4}.*)?)  Type number on the wire: (\d+)\n?", re.DOTALL)
+FIELD = re.compile(r"^ {4}(\w+)(.*(?:\n {5}.*)*)", re.MULTILINE)
 REGION = re.compile(r"(<!-- generated: ([a-z ]+) -->\n).*?(<!-- end of generated text -->\n)", re.DOTALL)
 
 
@@ -24,6 +26,15 @@ class Option:
     flag: str  # "--timeout"
     usage: str  # "-t, --timeout TIME"
     description: str
+
+
+@dataclasses.dataclass(frozen=True)
+class Message:
+    name: str
+    route: str  # "gateway -> leader's replicator"
+    meaning: str
+    fields: dict[str, str]  # The descriptions by name, in their order on the wire.
+    number: int
 
 
 def help_text(*command: str) -> str:
@@ -84,8 +95,32 @@ def command_tables() -> str:
                      for heading, names in command_groups())
 
 
+def message_groups() -> list[tuple[str, list[Message]]]:
+    """Returns each heading of `raftbus help messages` with its messages."""
+    groups: list[tuple[str, list[Message]]] = []
+    for block in help_text("messages").split("\n\n"):
+        if found := MESSAGE.fullmatch(block):
+            fields = {name: unwrapped(text) for name, text in FIELD.findall(found[4])}
+            groups[-1][1].append(Message(found[1], unwrapped(found[2]), unwrapped(found[3]), fields, int(found[5])))
+        else:
+            groups.append((block.removesuffix(":"), []))
+    return groups
+
+
+def message_section(message: Message) -> str:
+    fields = table(["Field", "Meaning"], [(code(name), prose(text)) for name, text in message.fields.items()])
+    return (f"### {message.name}\n\n*{message.route.replace('->', '→')}* (type {message.number})\n\n"
+            f"{prose(message.meaning)}\n" + (f"\n{fields}" if message.fields else ""))
+
+
+def message_sections() -> str:
+    return "\n".join(f"## {heading}\n\n" + "\n".join(map(message_section, messages))
+                     for heading, messages in message_groups())
+
+
 GENERATORS: dict[str, Callable[[], str]] = {
     "commands": command_tables,
+    "messages": message_sections,
     "common options": option_table,
     "node options": lambda: option_table("node"),
 }

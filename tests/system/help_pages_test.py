@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MPL-2.0
-"""The command and option references match the program. RAFTBUS_REWRITE=1 regenerates their tables."""
+"""The command, option and message references match the program. RAFTBUS_REWRITE=1 regenerates their tables."""
 
 import os
 import re
@@ -12,6 +12,7 @@ from help_pages import regenerated
 
 CLI = ROOT / "docs/reference/cli.md"
 CONFIGURATION = ROOT / "docs/reference/configuration.md"
+MESSAGES = ROOT / "docs/reference/messages.md"
 EXAMPLE = ROOT / "launch/raftbus.conf.example"
 
 
@@ -23,7 +24,7 @@ class HelpPages(unittest.TestCase):
     maxDiff = None
 
     def test_the_pages_are_current(self) -> None:
-        for path in CLI, CONFIGURATION:
+        for path in CLI, CONFIGURATION, MESSAGES:
             current = regenerated(path.read_text("utf-8"))
             if os.environ.get("RAFTBUS_REWRITE"):
                 path.write_text(current, "utf-8")
