@@ -14,9 +14,10 @@ import subprocess
 import unittest
 
 from cluster import NEWEST, PROGRAM, ROOT, Cluster, eventually
-from pages import LOCAL_CLUSTER, REVISIONS, VARYING, blocks_of, pages
+from pages import LOCAL_CLUSTER, REVISIONS, blocks_of, missing, pages
 from reader import Reader, file_of
 from secure import SecureCluster
+from terminal import Terminal
 
 RUN_HERE = {"console", "sh", "python"}
 NOTATIONS = {"mermaid", "abnf"}
@@ -44,8 +45,7 @@ NOT_RUN = {
     "for another program": ("yaml", "scrape_configs"),
 }
 SHORTER = {r"--seeds 1\.\.\d+": "--seeds 1..2 --duration 2s", "--seed 17": "--seed 17 --duration 2s",
-           "raftbus sim$": "raftbus sim --seed 1 --duration 2s", "--for 30s": "--for 100ms"}
-ENDLESS = {"raftbus trace --actor election"}
+           "raftbus sim$": "raftbus sim --seed 1 --duration 2s"}
 
 
 def fate(block):
@@ -120,7 +120,6 @@ class Marks(unittest.TestCase):
         reader.expect("echo revision 7; echo 20", ["revision 6", "20"])
         for command, shown in ("echo 19", ["20"]), ("echo a; echo b", ["a"]), ("false", []):
             self.assertRaises(AssertionError, reader.expect, command, shown)
-        self.assertRaises(AssertionError, reader.look_at, "raftbus no-such-verb")
 
 
 class Scene:
@@ -149,8 +148,6 @@ class Scene:
                 command = re.sub(pattern, words, command)
             if shown is not None:
                 self.reader.expect(command, shown)
-            elif command in ENDLESS:
-                self.reader.look_at(command)
             else:
                 self.reader.succeed(command)
 
@@ -185,39 +182,63 @@ class Replay(Scene):
 
 
 class Traces(Scene):
-    CLUSTER = functools.partial(Cluster, options=["--election-timeout", "1s-2s"])
+    """The page shows what a terminal prints, so its commands run on one."""
 
-    def before(self, command):
-        self.reader.varying = VARYING
-        if "--actor election" in command:
-            self.reader.succeed("until [ -e enough ]; do raftbus elect 1; raftbus elect 2; done "
-                                ">/dev/null & elections=$!")
-        if " trace last " in command:
-            self.reader.succeed("touch enough; wait $elections")
-        if "--request" in command:
-            self.instead["n1-7f3a-42"] = self.record_a_request()
-        if command == "raftbus trace why leader" and "n1-7f3a-42" in self.instead:
-            # A follower that misses the broken connection notices the silence instead.
-            noticed = r"the connection of n. to its leader n. broke|n. stopped receiving heartbeats from its leader n."
-            self.reader.varying = re.compile(f"{noticed}|{VARYING.pattern}", VARYING.flags)
-            self.cluster.node(self.cluster.wait_until_ready()).kill()
-            self.cluster.wait_for_leader()
-            self.cluster.wait_until_ready()
+    CLUSTER = functools.partial(Cluster, options=["--election-timeout", "1s-2s", "--lease-duration", "900ms"])
 
-    def record_a_request(self):
-        file = self.cluster.directory / "run.rbt"
+    def follow(self, block):
+        if block.language == "sh":
+            return self.record_an_election(*block.commands())
+        for command, shown in block.steps():
+            wanted = [line for line in shown if line.strip() != "…"]
+            printed = []
 
-        def until_recorded(key):
-            for i in self.cluster.nodes:
-                mark = b"%s %d" % (key, i)
-                eventually(lambda: self.cluster.ask(i, "GET", key=mark) and file.exists()
-                           and mark in file.read_bytes(), f"{mark} is recorded")
-        self.reader.succeed("rm run.rbt; raftbus trace record -w run.rbt &>/dev/null &")
-        until_recorded(b"beginning")
-        request = self.cluster.ask(1, "NO-OP", trace=True)["request"]
-        until_recorded(b"end")
-        self.reader.enter("kill -INT $!; wait $!")
-        return request
+            def matches():  # Timers can change a step, such as the round of heartbeats that a read uses.
+                is_live = command == "raftbus trace"
+                printed[:] = [self.trace_a_write() if is_live else self.terminal(command).finish()[1]]
+                return not missing(self.without_nodes(wanted), "\n".join(self.without_nodes(printed[0].splitlines())),
+                                   in_order=False)
+            eventually(matches, lambda: f"$ {command}\n{printed[0]}")
+
+    @staticmethod
+    def without_nodes(lines):
+        """Which nodes take part, and the delays, depend on the races of the run."""
+        return [re.sub(r"n\d→|[↪│├┤┼─►◄●]| (wire|queued) .*", "", line) for line in lines]
+
+    def terminal(self, command):
+        endpoints = ",".join(node.client for node in self.cluster.nodes.values())
+        script = f"cd {self.reader.folder} && exec build/{command} -e {endpoints} -t 20s"
+        return self.stack.enter_context(Terminal(["bash", "-c", script]))
+
+    def wait_until_traced(self, key, is_traced):
+        for number in [number for number, node in self.cluster.nodes.items() if node.runs()]:
+            mark = f"{key}-{number}"
+            eventually(lambda: self.cluster.ask(number, "GET", key=mark, consistency="local") and is_traced(mark),
+                       f"{mark} is traced")
+
+    def trace_a_write(self):
+        eventually(lambda: self.cluster.ask(2, "ELECT").get("leader") == 2, "n2 leads")
+        terminal = self.terminal("raftbus trace")
+        self.wait_until_traced("beginning", terminal.shows)
+        self.reader.succeed("raftbus set colour blue -t 20s")
+        self.cluster.wait_until_equal()
+        self.wait_until_traced("end", terminal.shows)
+        terminal.type("\x03")
+        return terminal.finish()[1]
+
+    def record_an_election(self, command):
+        file = self.reader.folder / command.split()[-1]
+        terminal = self.terminal(command)
+
+        def is_recorded(mark):
+            return file.exists() and mark.encode() in file.read_bytes()
+        self.wait_until_traced("beginning", is_recorded)
+        self.cluster.node(self.cluster.wait_until_ready()).kill()
+        self.cluster.wait_until_ready()
+        self.cluster.wait_until_equal()
+        self.wait_until_traced("end", is_recorded)
+        terminal.type("\x03")
+        terminal.finish()
 
 
 class Backups(Scene):

@@ -82,11 +82,6 @@ class Reader:
         assert code == 0, "\n".join([f"$ {command}", *printed, f"exit code {code}"])
         return printed
 
-    def look_at(self, command):
-        """For a command without an end: it has to print a line, and to end at Ctrl-C."""
-        self.succeed(f"exec 3< <(exec {command} 2>errors); read -r <&3 && kill -INT $! && "
-                     "cat <&3 >/dev/null || ! cat errors")
-
     def expect(self, command, shown):
         """The command prints these lines, and others only if one of them is "…". It may fail if the
         page shows its words."""
