@@ -152,8 +152,7 @@ void observe(Exchange& exchange, const Bytes& name, std::int64_t revision, std::
         const std::int64_t current = found.kvs.empty() ? 0 : found.kvs[0].mod_revision;
         if (current != 0 && current != reported)
             exchange.send(LeaderResponse{found.header, found.kvs[0]});
-        await_change(exchange, {{"prefix", Binary{oldest.key}}},
-                     revision > 0 ? revision : found.header.revision,
+        await_change(exchange, {{"prefix", Binary{oldest.key}}}, found.header.revision,
                      [&exchange, name, current](std::int64_t next) {
                          observe(exchange, name, next, current);
                      });

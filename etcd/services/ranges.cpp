@@ -25,7 +25,7 @@ public:
 
     void start() {
         if (request_.range_end.empty()) return ask({{"op", "GET"}}, rest_, &RangeRead::on_key);
-        request_.count_only ? count_rest() : ask_page();
+        request_.count_only ? ask_count() : ask_page();
     }
 
 private:
@@ -35,14 +35,27 @@ private:
         add_keys(request.fields(), keys.key, keys.range_end);
         request.add("with_version", true);
         if (rest_.revision > 0) request.add("at", native_number(rest_.revision));
-        if (request_.serializable || newest_ > 0) request.add("consistency", "local");
+        if (request_.serializable || answered_) request.add("consistency", "local");
         exchange_.try_to(std::move(request),
                          [self = shared_from_this(), handler](const ValueView& reply) {
                              if (!succeeded(reply)) return self->on_failure(reply);
-                             if (self->newest_ == 0) self->newest_ = reply["applied"].number();
-                             self->rest_.revision = signed_in(reply["at"]);
+                             self->fix_revision(reply);
                              (*self.*handler)(reply);
                          });
+    }
+
+    // A read that takes several turns ends when the node has applied later entries, so `applied`
+    // describes only the node, and never the result.
+    void fix_revision(const ValueView& reply) {
+        answered_ = true;
+        rest_.revision = signed_in(reply["at"]);
+        exchange_.translator().view().note_applied(reply["applied"].number());
+    }
+
+    // etcd's empty store has revision 1.
+    ResponseHeader header() {
+        return exchange_.header(
+            static_cast<std::uint64_t>(std::max<std::int64_t>(rest_.revision, 1)));
     }
 
     void on_failure(const ValueView& failure) {
@@ -104,7 +117,7 @@ private:
             RangeRequest again = request_;
             again.revision = rest_.revision;
             again.serializable = true;
-            return hooks_.on_too_large(std::move(again), exchange_.header(newest_));
+            return hooks_.on_too_large(std::move(again), header());
         }
         exchange_.finish(own_error(
             Code::resource_exhausted,
@@ -112,12 +125,16 @@ private:
                 " bytes: read it in pages with a limit, or raise the node option memory"));
     }
 
+    void ask_count() { ask({{"op", "COUNT"}}, rest_, &RangeRead::on_count); }
+
+    // The cache may be used only after a page, whose reply has shown that the user may read the
+    // range and that its revision is not compacted.
     void count_rest() {
         const CountCache::Entry* const known = exchange_.translator().counts().find(
             exchange_.call().route.credential, {rest_.revision, request_.key, request_.range_end});
         // A range that starts beyond its end is not a part of the known range.
         if (known == nullptr || !range_contains(request_.key, request_.range_end, request_.key))
-            return ask({{"op", "COUNT"}}, rest_, &RangeRead::on_count);
+            return ask_count();
         known_ = known->count;
         if (known->range.key == request_.key) return finish(known_ - selection_.count());
         ask({{"op", "COUNT"}}, {rest_.revision, known->range.key, request_.key},
@@ -131,7 +148,7 @@ private:
     // `unread` keys of the range follow those in the selection.
     void finish(std::int64_t unread) {
         RangeResponse response = selection_.finish();
-        response.header = exchange_.header(newest_);
+        response.header = header();
         response.count += unread;
         if (unread > 0 && !request_.count_only) {
             response.more = true;
@@ -145,9 +162,9 @@ private:
     const OnRange then_;
     const RangeHooks hooks_;
     Selection selection_{request_};
-    CountCache::Range rest_;    // The keys that are not read yet. Revision 0 means the newest.
-    std::uint64_t newest_ = 0;  // The store's revision at the first reply; 0 before that.
-    std::int64_t known_ = 0;    // The cached count of a range that contains the requested one.
+    CountCache::Range rest_;  // The keys that are not read yet. Revision 0 means the newest.
+    bool answered_ = false;   // A reply has fixed the revision in rest_.
+    std::int64_t known_ = 0;  // The cached count of a range that contains the requested one.
     Charge memory_;
 };
 
@@ -161,10 +178,20 @@ void read_range(Exchange& exchange, RangeRequest request, OnRange then, RangeHoo
         ->start();
 }
 
+ResponseHeader store_header(Exchange& exchange, std::int64_t revision, const ResponseHeader& read) {
+    return revision > 0 ? exchange.header() : read;
+}
+
 void serve_range(Exchange& exchange, RangeRequest request) {
-    read_range(exchange, std::move(request),
-               [&exchange](const RangeResponse& response) { exchange.reply(response); },
-               {.on_too_large = std::bind_front(send_long_range, std::ref(exchange))});
+    const auto reply = [&exchange, revision = request.revision](RangeResponse response) {
+        response.header = store_header(exchange, revision, response.header);
+        exchange.reply(response);
+    };
+    const auto reply_in_parts = [&exchange, revision = request.revision](
+                                    RangeRequest fixed, const ResponseHeader& read) {
+        send_long_range(exchange, std::move(fixed), store_header(exchange, revision, read));
+    };
+    read_range(exchange, std::move(request), reply, {.on_too_large = reply_in_parts});
 }
 
 }  // namespace raftbus::etcd

@@ -8,6 +8,8 @@
 
 namespace raftbus::etcd {
 
+// The revision in the response's header is the one that was read, also for a read of the past. The
+// response has no other revision of the store.
 using OnRange = std::function<void(RangeResponse response)>;
 
 // Each function that is set replaces what a read does otherwise.
@@ -15,13 +17,17 @@ struct RangeHooks {
     // Takes the keys page by page, and leaves none for the response. The request has no limit.
     std::function<void(std::vector<KeyValue> keys)> on_keys = {};
     // The keys are too large for one response in memory. The request is that of the same keys at
-    // the revision that was read.
+    // the revision that was read, and the header has that revision.
     std::function<void(RangeRequest request, const ResponseHeader& header)> on_too_large = {};
     std::function<void()> on_compacted = {};
 };
 
 // Passes the response to `then`, or finishes the exchange with an error.
 void read_range(Exchange& exchange, RangeRequest request, OnRange then, RangeHooks hooks = {});
+// Returns the store's revision for a call whose first read has returned `read`. That is the
+// revision that was read, except that etcd reports the present for a request that names a
+// `revision`.
+ResponseHeader store_header(Exchange& exchange, std::int64_t revision, const ResponseHeader& read);
 void serve_range(Exchange& exchange, RangeRequest request);
 
 }  // namespace raftbus::etcd

@@ -3,6 +3,7 @@
 
 #include "etcd/services/keys.hpp"
 #include "etcd/services/ranges.hpp"
+#include "etcd/translator/failures.hpp"
 #include "messages/auth/credential.hpp"
 
 namespace raftbus::etcd {
@@ -101,6 +102,7 @@ private:
     }
 
     void ask(RangeRequest range, OnRange then, RangeHooks hooks = {}) {
+        if (revision_ > 0 && range.revision > revision_) return exchange_.finish(future_revision());
         const auto self = shared_from_this();
         unread_.erase({range.key, range.range_end});
         range.serializable = revision_ > 0 || serializable_.value_or(false);
@@ -108,8 +110,10 @@ private:
             range.revision = revision_;
             hooks.on_compacted = [self] { self->otherwise_(std::move(self->txn_)); };
         }
-        const auto next = [self, then = std::move(then)](RangeResponse response) {
-            if (self->revision_ == 0) self->revision_ = response.header.revision;
+        const auto next = [self, asked = range.revision,
+                           then = std::move(then)](RangeResponse response) {
+            if (self->revision_ == 0)
+                self->revision_ = store_header(self->exchange_, asked, response.header).revision;
             then(std::move(response));
             if (self->exchange_.open()) self->proceed();
         };
@@ -150,7 +154,7 @@ private:
         if (!keys.second.empty()) request.add({{"limit", native_number(1)}, {"keys_only", true}});
         if (revision_ > 0 || serializable_.value_or(false)) request.add("consistency", "local");
         exchange_.ask(std::move(request), [self = shared_from_this()](const ValueView& reply) {
-            if (self->revision_ == 0) self->revision_ = signed_in(reply["applied"]);
+            if (self->revision_ == 0) self->revision_ = signed_in(reply["at"]);
             self->proceed();
         });
     }

@@ -40,7 +40,7 @@ void NodeView::take(const ValueView& status, Moment now) {
     std::from_chars(cluster.data(), cluster.data() + cluster.size(), header_.cluster_id, 16);
     header_.member_id = status["node"].number();
     header_.raft_term = status["term"].number();
-    header(status["applied"].number());
+    note_applied(status["applied"].number());
     status_at_ = now;
     able_ = is_able(status);
     if (status["leader"].number() != 0)
@@ -49,8 +49,12 @@ void NodeView::take(const ValueView& status, Moment now) {
         leaderless_since_ = now;
 }
 
-ResponseHeader NodeView::header(std::uint64_t revision) {
+void NodeView::note_applied(std::uint64_t revision) {
     header_.revision = std::max(header_.revision, static_cast<std::int64_t>(revision));
+}
+
+ResponseHeader NodeView::header(std::uint64_t revision) {
+    note_applied(revision);
     ResponseHeader header = header_;
     if (revision > 0) header.revision = static_cast<std::int64_t>(revision);
     return header;

@@ -26,6 +26,8 @@ public:
     void with_status(OnReply then);
     void take(const ValueView& status, Moment now);
 
+    // Records that the node has applied this revision.
+    void note_applied(std::uint64_t revision);
     // With a revision of 0, the header has the newest revision that the port has seen.
     ResponseHeader header(std::uint64_t revision = 0);
     Duration age(Moment now) const { return status_at_ ? now - *status_at_ : Duration::max(); }
