@@ -40,7 +40,10 @@ void NodeView::take(const ValueView& status, Moment now) {
     std::from_chars(cluster.data(), cluster.data() + cluster.size(), header_.cluster_id, 16);
     header_.member_id = status["node"].number();
     header_.raft_term = status["term"].number();
-    note_applied(status["applied"].number());
+    const std::uint64_t applied = status["applied"].number();
+    log_end_ = std::min(log_end_, status["last"].number());
+    recovered_ = recovered_ || applied >= log_end_;
+    if (recovered_) note_applied(std::max<std::uint64_t>(applied, 1));
     status_at_ = now;
     able_ = is_able(status);
     if (status["leader"].number() != 0)

@@ -28,8 +28,12 @@ public:
 
     // Records that the node has applied this revision.
     void note_applied(std::uint64_t revision);
-    // With a revision of 0, the header has the newest revision that the port has seen.
+    // With a revision of 0, the header has the newest revision that the port has seen, or none if
+    // the node has not recovered and has answered no read or write.
     ResponseHeader header(std::uint64_t revision = 0);
+    // Returns true once the node has applied the log with which it started. Until then, its state
+    // may be older than one that clients have seen here.
+    bool recovered() const { return recovered_; }
     Duration age(Moment now) const { return status_at_ ? now - *status_at_ : Duration::max(); }
     // Returns false if the node is removed, damaged or diverged, or lacks much of the log.
     bool able() const { return able_; }
@@ -39,7 +43,10 @@ public:
 private:
     NativeClient& native_;
     const OnReply on_reply_;
-    ResponseHeader header_{.revision = 1};
+    ResponseHeader header_;
+    std::uint64_t log_end_ =
+        UINT64_MAX;  // The last index of the initial log that is not truncated.
+    bool recovered_ = false;
     std::optional<Moment> status_at_;         // When the last reply arrived.
     std::optional<Moment> leaderless_since_;  // It is set while the node knows no leader.
     bool able_ = true;

@@ -7,6 +7,10 @@
 namespace raftbus::etcd {
 namespace {
 
+// Status waits at most this long for a restarted node to apply its log, which requires a leader.
+constexpr Duration kRecoveryPatience = std::chrono::seconds(3);
+constexpr Duration kRecoveryPoll = std::chrono::milliseconds(20);
+
 // Asks in the name of the user, who must be known.
 void with_status(Exchange& exchange, OnReply then) {
     exchange.ask({{"op", "STATUS"}}, [&exchange, then = std::move(then)](const ValueView& status) {
@@ -15,9 +19,7 @@ void with_status(Exchange& exchange, OnReply then) {
     });
 }
 
-}  // namespace
-
-void serve_status(Exchange& exchange, const Empty&) {
+void report_status(Exchange& exchange) {
     with_status(exchange, [&exchange](const ValueView& status) {
         const auto bytes = static_cast<std::int64_t>(exchange.translator().options().data_bytes());
         StatusResponse response{.header = exchange.header(),
@@ -30,12 +32,38 @@ void serve_status(Exchange& exchange, const Empty&) {
                                 .db_size_in_use = bytes,
                                 .is_learner = status["role"].text() == "learner"};
         if (response.leader == 0) response.errors.push_back({no_leader().message});
+        if (response.header.revision == 0)
+            response.errors.push_back(
+                {"raftbus: the revision is unknown, because the member has not applied its log "
+                 "since it started"});
         for (const AlarmMember& alarm : alarms_in(status))
             response.errors.push_back(
                 {"memberID:" + std::to_string(alarm.member_id) +
                  " alarm:" + std::string(names_of(alarm.alarm).at(std::size_t(alarm.alarm)))});
         exchange.reply(response);
     });
+}
+
+// A node that has had no leader for a while is reported at once, because operators ask for its
+// status.
+void report_status_once_recovered(Exchange& exchange, Moment until) {
+    const NodeView& view = exchange.translator().view();
+    if (view.recovered() || !exchange.translator().serves() ||
+        view.leaderless_for() >= kRecoveryPatience || exchange.translator().now() >= until)
+        return report_status(exchange);
+    exchange.run_after(kRecoveryPoll, [&exchange, until] {
+        exchange.with_status([&exchange, until](const ValueView&) {
+            report_status_once_recovered(exchange, until);
+        });
+    });
+}
+
+}  // namespace
+
+void serve_status(Exchange& exchange, const Empty&) {
+    const Moment now = exchange.translator().now();
+    const Duration left = exchange.deadline() ? *exchange.deadline() - now : Duration::max();
+    report_status_once_recovered(exchange, now + std::min(kRecoveryPatience, left / 2));
 }
 
 void serve_alarm(Exchange& exchange, const AlarmRequest& request) {
