@@ -502,14 +502,15 @@ void WatchRegistry::advance(WatchNumber reader, const ChangePosition& reached, L
 WatchRegistry::News WatchRegistry::jumped(LogIndex applied, std::optional<LogIndex> told) {
     News news;
     stale_ = asked_.has_value();
-    std::vector<WatchNumber> left_behind;
+    std::vector<std::pair<WatchNumber, LogIndex>> left_behind;  // Each has its first revision.
     for (auto& [number, state] : watches_) {
         const bool present = state.where == Where::present;
         const LogIndex next =
             present && told ? std::max(state.next.revision, told->next()) : state.next.revision;
         if (next > applied) continue;
-        if (!told || next < history_from(state.key, applied)) {
-            left_behind.push_back(number);
+        const LogIndex first = told ? history_from(state.key, applied) : applied.next();
+        if (next < first) {
+            left_behind.emplace_back(number, first);
         } else if (!present) {
             // Another node has recorded this history, and may have used other offsets.
             state.in_history = false;
@@ -522,7 +523,7 @@ WatchRegistry::News WatchRegistry::jumped(LogIndex applied, std::optional<LogInd
             news.events.shares.push_back({number, {}, next.previous(), true});
         }
     }
-    for (const WatchNumber number : left_behind) end_compacted(number, applied.next(), news);
+    for (const auto& [number, first] : left_behind) end_compacted(number, first, news);
     return news;
 }
 
