@@ -14,6 +14,11 @@
 
 namespace raftbus::etcd {
 
+// Returns a request that succeeds once the node has applied every write that completed before it.
+inline NativeRequest read_barrier() {
+    return {{"op", "GET"}, {"key", "member"}};
+}
+
 class NodeView {
 public:
     // `on_reply` is called for each reply, before the functions that wait for it.

@@ -10,6 +10,10 @@
 namespace raftbus::etcd {
 namespace {
 
+// A linearizable list waits for a commit in this many steps of this length at most.
+constexpr int kCommitPollsMax = 500;
+constexpr Duration kCommitPoll = std::chrono::milliseconds(10);
+
 struct MemberAddResponse {
     ResponseHeader header = {};
     Member member = {};
@@ -70,15 +74,44 @@ void with_members(Exchange& exchange, OnReply then) {
     });
 }
 
-// A linearizable read comes first, so that the checks see every change that has completed.
-void before_change(Exchange& exchange, OnReply then) {
-    if (!exchange.translator().options().peer_tls)
-        return exchange.finish(unimplemented(exchange.call().method->grpc_name));
-    exchange.ask_as_node({{"op", "GET"}, {"key", "member"}},
+// Calls `then` with a status that has every change which completed before this call.
+void with_current_members(Exchange& exchange, OnReply then) {
+    exchange.ask_as_node(read_barrier(),
                          [&exchange, then = std::move(then)](const ValueView& reply) {
                              if (!succeeded(reply)) return exchange.finish(status_of(reply));
                              with_members(exchange, then);
                          });
+}
+
+// The members that a status has shown, and the end of the node's log at that time.
+struct SeenMembers {
+    std::string encoded;
+    std::uint64_t log_end = 0;
+};
+
+// A node uses a configuration as soon as its log has the entry, which another leader may still
+// discard. The list is therefore sent only once the log in which it was first seen is committed.
+void list_committed_members(Exchange& exchange, const std::optional<SeenMembers>& earlier,
+                            int polls) {
+    with_current_members(exchange, [&exchange, earlier, polls](const ValueView& status) {
+        const MemberListResponse list = list_in(exchange, status);
+        SeenMembers seen{protobuf::encode(MemberListResponse{{}, list.members}),
+                         status["last"].number()};
+        if (earlier && earlier->encoded == seen.encoded)
+            seen.log_end = std::min(seen.log_end, earlier->log_end);
+        if (status["commit"].number() >= seen.log_end) return exchange.reply(list);
+        if (polls == kCommitPollsMax)
+            return exchange.finish(etcd_error(Code::unavailable, "request timed out"));
+        exchange.run_after(kCommitPoll, [&exchange, seen, polls] {
+            list_committed_members(exchange, seen, polls + 1);
+        });
+    });
+}
+
+void before_change(Exchange& exchange, OnReply then) {
+    if (!exchange.translator().options().peer_tls)
+        return exchange.finish(unimplemented(exchange.call().method->grpc_name));
+    with_current_members(exchange, std::move(then));
 }
 
 // Calls `then` with the status if the member exists.
@@ -161,7 +194,8 @@ std::string peer_urls_of(const ValueView& member, bool tls) {
     return stored && stored->front() == used ? list_of(*stored) : used.text();
 }
 
-void serve_member_list(Exchange& exchange, const Empty&) {
+void serve_member_list(Exchange& exchange, const MemberListRequest& request) {
+    if (request.linearizable) return list_committed_members(exchange, std::nullopt, 0);
     with_members(exchange, [&exchange](const ValueView& status) {
         exchange.reply(list_in(exchange, status));
     });

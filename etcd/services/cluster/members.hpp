@@ -8,6 +8,10 @@
 
 namespace raftbus::etcd {
 
+struct MemberListRequest {
+    bool linearizable = false;
+    static void fields(auto& self, auto&& use) { use(1, "linearizable", self.linearizable); }
+};
 struct MemberAddRequest {
     std::vector<Text> peer_urls = {};
     bool is_learner = false;
@@ -32,7 +36,7 @@ const ValueView& member_in(const ValueView& reply, std::uint64_t id);
 // of that endpoint.
 std::string peer_urls_of(const ValueView& member, bool tls);
 
-void serve_member_list(Exchange& exchange, const Empty& request);
+void serve_member_list(Exchange& exchange, const MemberListRequest& request);
 void serve_member_add(Exchange& exchange, const MemberAddRequest& request);
 void serve_member_remove(Exchange& exchange, const MemberRequest& request);
 void serve_member_update(Exchange& exchange, const MemberRequest& request);
