@@ -60,10 +60,12 @@ struct UserAddRequest {
     Text name = {};
     Text password = {};
     UserAddOptions options = {};
+    Text hashed_password = {};  // It is refused unless `password` or `options` overrides it.
     static void fields(auto& self, auto&& use) {
         use(1, "name", self.name);
         use(2, "password", self.password);
         use(3, "options", self.options);
+        use(4, "hashedPassword", self.hashed_password);
     }
 };
 // The request of UserGet, UserDelete and RoleAdd.

@@ -513,7 +513,11 @@ constexpr auto names_of(AlarmType) {
 }
 struct AlarmRequest {
     AlarmAction action = {};
-    static void fields(auto& self, auto&& use) { use(1, "action", self.action); }
+    AlarmType alarm = {};  // Only alarms of this type are listed; `none` selects all types.
+    static void fields(auto& self, auto&& use) {
+        use(1, "action", self.action);
+        use(3, "alarm", self.alarm);
+    }
 };
 struct AlarmMember {
     std::uint64_t member_id = 0;

@@ -153,6 +153,10 @@ bool has_name(Exchange& exchange, const Text& name, const char* kind) {
     return !name.value.empty();
 }
 
+RpcStatus hashed_password_refused() {
+    return own_error(Code::invalid_argument, "hashedPassword is not supported: send the password");
+}
+
 }  // namespace
 
 auth::Accounts accounts_in(const ValueView& reply) {
@@ -212,6 +216,8 @@ void serve_user_add(Exchange& exchange, const UserAddRequest& request) {
     if (!has_name(exchange, request.name, "user")) return;
     if (request.options.no_password)
         return change(exchange, AccountAction::add_user, {{"name", request.name.value}});
+    if (request.password.value.empty() && !request.hashed_password.value.empty())
+        return exchange.finish(hashed_password_refused());
     change_password(exchange, AccountAction::add_user, request.name.value, request.password.value);
 }
 
@@ -245,9 +251,7 @@ void serve_user_change_password(Exchange& exchange, const UserChangePasswordRequ
     if (!request.password.value.empty())
         return change_password(exchange, AccountAction::set_password, request.name.value,
                                request.password.value);
-    if (!request.hashed_password.value.empty())
-        return exchange.finish(own_error(Code::invalid_argument,
-                                         "hashedPassword is not supported: send the password"));
+    if (!request.hashed_password.value.empty()) return exchange.finish(hashed_password_refused());
     change(exchange, AccountAction::set_password, {{"name", request.name.value}});
 }
 

@@ -73,8 +73,11 @@ void serve_alarm(Exchange& exchange, const AlarmRequest& request) {
                       "an alarm cannot be raised by hand: to limit writes, use raftbus quota"));
     if (request.action == AlarmAction::deactivate)
         return exchange.reply(AlarmResponse{exchange.header()});
-    with_status(exchange, [&exchange](const ValueView& status) {
-        exchange.reply(AlarmResponse{exchange.header(), alarms_in(status)});
+    with_status(exchange, [&exchange, type = request.alarm](const ValueView& status) {
+        std::vector<AlarmMember> alarms = alarms_in(status);
+        if (type != AlarmType::none)
+            std::erase_if(alarms, [type](const AlarmMember& one) { return one.alarm != type; });
+        exchange.reply(AlarmResponse{exchange.header(), std::move(alarms)});
     });
 }
 
