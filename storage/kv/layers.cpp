@@ -52,6 +52,7 @@ KvLayers::Loaded KvLayers::loaded(KvBase& base, const KvLayersOptions& options,
         loaded.parts.machine.load(std::bind_front(&KvBase::each_note, &base));
     });
     if (files && !loaded.damage.empty()) loaded.references.keep(files->pin_all());
+    if (base.installed()) loaded.parts.history.forget_disk_cut();
     loaded.parts.read_configuration();
     loaded.key_sample =
         KeyCounter::stored_in(base, loaded.parts.progress.applied.index, options.sampled_keys_max);
@@ -300,6 +301,7 @@ void KvLayers::end_install(bool installed) {
     if (!installed) return;
     retired_.push_back(std::make_shared<KvTable>(std::exchange(table_, KvTable())));
     retired_.push_back(std::exchange(frozen_, nullptr));
+    const bool lacked_space = parts_.history.cut() == HistoryCut::disk;
     parts_.deletion.reset();  // Damage has interrupted it.
     retired_.push_back(std::make_shared<KvParts>(std::move(parts_)));
     replay_bytes_ = 0;
@@ -309,6 +311,7 @@ void KvLayers::end_install(bool installed) {
     fetched_scan_.reset();
     lookups_.base_replaced();
     take(std::move(*loaded));
+    if (lacked_space) parts_.history.keep_disk_cut(parts_.progress.clock);
 }
 
 std::optional<KvFound> KvLayers::find(std::string_view key) {

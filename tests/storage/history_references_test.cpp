@@ -161,6 +161,8 @@ TEST(HistoryReferences, ASnapshotWithoutTheHistoryHasOnlyTheKeys) {
     Store from, to;
     const Values values = from.overwrite("key", 100);
     from.flush();
+    to.overwrite("key", 1);
+    to.history().give_up(to.applied());
     const auto snapshot = from.state->begin_snapshot({.with_history = false})();
     const std::string bytes = snapshot->read(0, snapshot->size());
     EXPECT_EQ(bytes.find(values[50]), std::string::npos);

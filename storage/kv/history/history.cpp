@@ -93,6 +93,14 @@ void KvHistory::cut_at(LogIndex revision, HistoryCut reason) {
     begin_at(revision);
 }
 
+void KvHistory::forget_disk_cut() {
+    if (cut_.reason == HistoryCut::disk) cut_ = {};
+}
+
+void KvHistory::keep_disk_cut(WallTime clock) {
+    if (enabled_ && log_.empty() && log_.last()) cut_ = {HistoryCut::disk, first_, clock};
+}
+
 // ---- reading
 
 HistoryView KvHistory::view(LogIndex from, LogIndex applied) const {
@@ -149,11 +157,9 @@ bool KvHistory::load(std::string_view content, SegmentSource& source, LogIndex a
         last > applied.value)
         return false;
     enabled_ = true;
-    // The oldest segments may have been dropped since the flush, which limits explain. All of them
-    // are missing in a snapshot that was sent without its history.
-    const LogIndex first = log_.open(source, end_page, LogIndex(last), first_);
-    if (log_.empty()) cut_at(first, HistoryCut::disk);
-    begin_at(first);
+    // A compaction, a limit or a lack of space may have dropped segments since the flush. Their
+    // absence does not show which of these it was, so only the recorded cause is reported.
+    begin_at(log_.open(source, end_page, LogIndex(last), first_));
     return true;
 }
 

@@ -72,6 +72,12 @@ public:
     // Drops everything, so that the disk has space for a snapshot.
     void give_up(LogIndex applied) { cut_at(applied, HistoryCut::disk); }
 
+    // The history has come from another node, whose lack of space says nothing about this disk.
+    void forget_disk_cut();
+    // This node has had no space for a history, and has just installed a snapshot. If that came
+    // without its history, the disk remains the cause. `clock` is the clock of the new state.
+    void keep_disk_cut(WallTime clock);
+
     // ---- reading
 
     // Returns the oldest revision as of which these keys can be read.
