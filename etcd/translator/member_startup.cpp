@@ -44,7 +44,9 @@ void MemberStartup::poll(Duration delay) {
 
 void MemberStartup::on_status(const ValueView& status) {
     if (translator_.phase() == Translator::Phase::stopping) return;
-    if (changing_ == 0 && has_caught_up(status)) {
+    const Duration waited = translator_.now() - begun_;
+    if (changing_ == 0 && has_caught_up(status) &&
+        (waited >= kMemberPatience || translator_.view().check_caught_up())) {
         std::vector<Change> changes = missing_changes(status);
         if (changes.empty()) {
             translator_.set_prepared(true);
@@ -54,7 +56,6 @@ void MemberStartup::on_status(const ValueView& status) {
         if (translator_.now() >= retry_at_)
             for (Change& change : changes) request(std::move(change));
     }
-    const Duration waited = translator_.now() - begun_;
     if (waited >= kMemberPatience && (!lacks_key_versions(status) || !translator_.serves()))
         translator_.enter(Translator::Phase::running);
     poll(std::clamp(waited / 10, kMemberPollMin, kMemberPollMax));

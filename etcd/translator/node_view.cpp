@@ -3,11 +3,15 @@
 
 #include <charconv>
 
+#include "etcd/translator/failures.hpp"
+
 namespace raftbus::etcd {
 namespace {
 
 // A node whose log lacks more committed entries than this would keep its clients waiting.
 constexpr std::uint64_t kMissingEntriesMax = 20'000;
+
+constexpr std::uint64_t kCatchUpTimeoutMs = 500;
 
 bool is_able(const ValueView& status) {
     const bool removed = !status["member"].empty() && !status["member"].is_true();
@@ -50,6 +54,18 @@ void NodeView::take(const ValueView& status, Moment now) {
         leaderless_since_.reset();
     else if (!leaderless_since_)
         leaderless_since_ = now;
+}
+
+bool NodeView::check_caught_up() {
+    if (caught_up_ || checking_) return caught_up_;
+    checking_ = true;
+    NativeRequest barrier = read_barrier();
+    barrier.add("timeout_ms", kCatchUpTimeoutMs);
+    native_.send({}, std::move(barrier), [this](const ValueView& reply) {
+        checking_ = false;
+        caught_up_ = succeeded(reply);
+    });
+    return false;
 }
 
 void NodeView::note_applied(std::uint64_t revision) {

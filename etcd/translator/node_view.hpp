@@ -39,6 +39,10 @@ public:
     // Returns true once the node has applied the log with which it started. Until then, its state
     // may be older than one that clients have seen here.
     bool recovered() const { return recovered_; }
+    // Returns true once the node has applied what the cluster had committed at the first call, and
+    // otherwise starts to find that out. A status cannot show it: a follower learns who leads
+    // before it learns how far behind it is.
+    bool check_caught_up();
     Duration age(Moment now) const { return status_at_ ? now - *status_at_ : Duration::max(); }
     // Returns false if the node is removed, damaged or diverged, or lacks much of the log.
     bool able() const { return able_; }
@@ -52,6 +56,8 @@ private:
     std::uint64_t log_end_ =
         UINT64_MAX;  // The last index of the initial log that is not truncated.
     bool recovered_ = false;
+    bool caught_up_ = false;
+    bool checking_ = false;                   // A request of check_caught_up() is in flight.
     std::optional<Moment> status_at_;         // When the last reply arrived.
     std::optional<Moment> leaderless_since_;  // It is set while the node knows no leader.
     bool able_ = true;

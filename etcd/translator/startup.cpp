@@ -12,7 +12,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// Calls wait at most this long for a leader to be known, and for the settings of a new cluster.
+// Calls wait at most this long for the node to catch up, and for the settings of a new cluster.
 constexpr Duration kLeaderPatience = 2s, kSettingsPatience = 10s;
 constexpr Duration kPollWhileStarting = 50ms, kPollLater = 1s;
 // A node with an empty log may also be joining an old cluster, which has a longer log than this.
@@ -66,9 +66,11 @@ void Startup::on_status(const ValueView& status) {
         std::max(status["last"].number(), status["applied"].number() + status["behind"].number());
     options_.new_node = options_.new_node && entries <= kNewClusterEntriesMax;
     const bool has_leader = status["leader"].number() != 0;
-    const bool done = has_leader && (options_.new_node ? configure(status) : advise(status));
     const Duration patience = options_.new_node ? kSettingsPatience : kLeaderPatience;
-    const bool starting = !done && translator_.now() - begun_ < patience;
+    const bool patient = translator_.now() - begun_ < patience;
+    const bool done = has_leader && (!patient || translator_.view().check_caught_up()) &&
+                      (options_.new_node ? configure(status) : advise(status));
+    const bool starting = !done && patient;
     if (!starting) translator_.enter(Translator::Phase::running);
     if (!done) poll(starting ? kPollWhileStarting : kPollLater);
 }

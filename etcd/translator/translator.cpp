@@ -62,7 +62,8 @@ void Translator::start_waiting() {
         if (!exchange || !exchange->open()) continue;
         if (exchange->is_overdue())
             exchange->finish(deadline_exceeded());
-        else if (phase_ == Phase::starting && exchange->call().method->purpose == Purpose::service)
+        else if (phase_ == Phase::starting && view_.able() &&
+                 exchange->call().method->purpose == Purpose::service)
             waiting_.push_back(waiting);
         else
             start_or_refuse(*exchange);
