@@ -13,6 +13,7 @@ constexpr Duration kEtcdTimeout = std::chrono::seconds(1);
 constexpr Duration kEtcdWatchLife = std::chrono::seconds(2);
 constexpr std::int64_t kEtcdLeaseSeconds = 2;
 constexpr std::size_t kEtcdAreaEvents = 100;
+constexpr int kEtcdReadsPerWrite = 8;
 
 void expect_etcd(bool holds, std::string_view what) {
     if (!holds) throw RuleBroken("the etcd port " + std::string(what));
@@ -69,6 +70,7 @@ void EtcdClient::call(std::string_view path, const Request& request, bool writes
     const auto on_message = [this, judge, turn = turn_](const std::string& message) {
         if (turn != turn_) return;
         if (is_current(area())) judge(etcd::protobuf::decode<Response>(message));
+        judge_reads(area());
         judge_watches(area());
         end_call(false);
     };
@@ -85,6 +87,7 @@ void EtcdClient::call(std::string_view path, const Request& request, bool writes
         ports.abandon(node, number);
         if (turn == turn_) end_call(writes && number);
     });
+    if (writes && number && random_.below(2) == 0) read_during_write(node, kEtcdReadsPerWrite);
 }
 
 std::string EtcdClient::some_key() {
@@ -95,6 +98,16 @@ std::int64_t EtcdClient::some_revision() {
     const std::vector<etcd::Event>& events = area().model.events();
     const std::size_t back = random_.below(std::min<std::size_t>(events.size(), 12));
     return events[events.size() - 1 - back].kv.mod_revision;
+}
+
+etcd::RangeRequest EtcdClient::some_range() {
+    etcd::RangeRequest range{area().prefix + "k", area().prefix + "l"};
+    range.limit = static_cast<std::int64_t>(random_.below(4));
+    range.sort_order = static_cast<etcd::SortOrder>(random_.below(3));
+    if (random_.below(2) == 0) range.sort_target = static_cast<etcd::SortTarget>(random_.below(5));
+    range.keys_only = random_.below(4) == 0;
+    range.count_only = random_.below(4) == 0;
+    return range;
 }
 
 // ---- keys
@@ -140,16 +153,50 @@ void EtcdClient::update() {
 }
 
 void EtcdClient::range() {
-    etcd::RangeRequest range{area().prefix + "k", area().prefix + "l"};
-    range.limit = static_cast<std::int64_t>(random_.below(4));
+    etcd::RangeRequest range = some_range();
     if (random_.below(2) == 0) range.revision = some_revision();
-    range.sort_order = static_cast<etcd::SortOrder>(random_.below(3));
-    if (random_.below(2) == 0) range.sort_target = static_cast<etcd::SortTarget>(random_.below(5));
     call<etcd::RangeResponse>("/v3/kv/range", range, false, [this, range](const auto& response) {
         expect_etcd(range.revision == 0 || range.revision >= area().compacted,
                     "reads below the compaction floor");
         expect_range(response, area().model.range(range));
     });
+}
+
+// Sends one Txn without writes after the other, until the write has ended. The first range of a Txn
+// fixes its revision. That range is often a count, which takes several turns if turns are short.
+void EtcdClient::read_during_write(NodeId node, int reads_left) {
+    std::vector<etcd::RangeRequest> ranges{some_range(), some_range()};
+    ranges.front().count_only = random_.below(4) != 0;
+    etcd::TxnRequest txn;
+    for (etcd::RangeRequest& range : ranges) {
+        range.serializable = true;
+        txn.success.emplace_back().request_range = std::make_unique<etcd::RangeRequest>(range);
+    }
+    const auto on_message = [=, this, &read = area(), turn = turn_](const std::string& message) {
+        if (!is_current(read)) return;
+        const auto response = etcd::protobuf::decode<etcd::TxnResponse>(message);
+        for (std::size_t i = 0; i < ranges.size(); ++i) {
+            read.reads.push_back({ranges[i], *response.responses.at(i).response_range});
+            read.reads.back().request.revision = response.header.revision;
+        }
+        judge_reads(read);
+        if (turn == turn_ && reads_left > 1) read_during_write(node, reads_left - 1);
+    };
+    const std::uint64_t number =
+        ports.call(node, "/v3/kv/txn", etcd::protobuf::encode(txn), kEtcdTimeout,
+                   {on_message, [](const etcd::RpcStatus&) {}});
+    cluster_.after(2 * kEtcdTimeout, [=, this] { ports.abandon(node, number); });
+}
+
+// The model is complete up to its newest event, because the client makes one write at a time.
+void EtcdClient::judge_reads(Area& area) {
+    if (area.model.events().empty()) return;
+    const auto is_known = [newest = area.model.events().back().kv.mod_revision](const Read& read) {
+        return read.request.revision <= newest;
+    };
+    for (const Read& read : area.reads)
+        if (is_known(read)) expect_range(read.response, area.model.range(read.request));
+    std::erase_if(area.reads, is_known);
 }
 
 void EtcdClient::compact() {

@@ -3,6 +3,7 @@
 //
 // It makes one call at a time, on keys of its own. After a write of unknown outcome, it takes
 // another prefix. A refused write must leave no trace, which its later reads and watches check.
+// Further reads overlap with its writes, and must be true at the revisions in their headers.
 #pragma once
 
 #include <deque>
@@ -32,13 +33,18 @@ private:
         // Each entry is a progress report: its revision, and the number of events before it.
         std::vector<std::pair<std::int64_t, std::size_t>> progress = {};
     };
+    struct Read {
+        etcd::RangeRequest request;  // Its revision is that of the response's header.
+        etcd::RangeResponse response;
+    };
     struct Area {
         std::string prefix;
         LogIndex incarnation;  // The area is abandoned when another incarnation begins.
         EtcdModel model = {};
         std::deque<Watch> watches = {};
-        std::int64_t compacted = 0;  // The revision of the client's last acknowledged Compact.
-        std::int64_t lease = 0;      // The id that the client chooses.
+        std::vector<Read> reads = {};  // These reads are newer than the model.
+        std::int64_t compacted = 0;    // The revision of the client's last acknowledged Compact.
+        std::int64_t lease = 0;        // The id that the client chooses.
         std::optional<Moment> granted = {};  // When the last successful grant was requested.
     };
 
@@ -56,6 +62,8 @@ private:
     void erase();
     void update();
     void range();
+    void read_during_write(NodeId node, int reads_left);
+    static void judge_reads(Area& area);
     void compact();
     void grant();
     void put_leased();
@@ -67,6 +75,7 @@ private:
     bool is_current(const Area& area) const;
     std::string some_key();
     std::int64_t some_revision();
+    etcd::RangeRequest some_range();
 
     Cluster& cluster_;
     Random random_;

@@ -53,6 +53,7 @@ etcd::RangeResponse EtcdModel::range(const etcd::RangeRequest& range) const {
             then[event.kv.key] = event.kv;
     }
     etcd::RangeResponse response{.count = std::ssize(then)};
+    if (range.count_only) return response;
     for (const auto& [key, held] : then) response.kvs.push_back(held);
     std::ranges::stable_sort(response.kvs, [&](const etcd::KeyValue& a, const etcd::KeyValue& b) {
         const auto first = sort_key(a, range.sort_target), second = sort_key(b, range.sort_target);
@@ -60,6 +61,8 @@ etcd::RangeResponse EtcdModel::range(const etcd::RangeRequest& range) const {
     });
     response.more = range.limit > 0 && response.count > range.limit;
     if (response.more) response.kvs.resize(static_cast<std::size_t>(range.limit));
+    if (range.keys_only)
+        for (etcd::KeyValue& held : response.kvs) held.value.clear();
     return response;
 }
 

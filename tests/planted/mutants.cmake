@@ -322,6 +322,9 @@ mutate(watch_misses_long_deletion actors/state_machine/watches/watch_registry.cp
     REPLACE [[!interval_of(state.key).overlaps(keys)]] BY true)
 mutate(pin_covers_all_keys storage/kv/history/pinned_keys.hpp
     AFTER [[for (const Pin& pin : pins_) if (]] REPLACE [[pin.keys.contains(keys)]] BY true)
+mutate(count_has_later_revision etcd/services/ranges.cpp
+    REPLACE [[signed_in(reply["at"])]]
+    BY [[signed_in(reply[request_.revision > 0 ? "at" : "applied"])]])
 mutate(retried_lock_withdrawn etcd/services/locks.cpp
     AFTER [[{"key", Binary{key_}}, {]] REPLACE [["if_revision"]] BY [["ignored_field"]])
 

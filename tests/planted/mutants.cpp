@@ -375,6 +375,8 @@ std::vector<Bug> mutants() {
          with_store},
         {"pin_covers_all_keys", "a pin on some keys is taken for one on all", "pinned_keys.hpp",
          200, with_store},
+        {"count_has_later_revision", "a long count reports the revision at which it ended",
+         "ranges.cpp", 1000, with_store},
         {"retried_lock_withdrawn", "a failed Lock call deletes the key of its retry", "locks.cpp",
          400, with_store},
         {"renewed_in_request_order",
