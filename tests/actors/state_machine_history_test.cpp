@@ -153,6 +153,24 @@ TEST_F(StateMachineHistory, AWatchContinuesAcrossTheInstallationOfASnapshot) {
     EXPECT_TRUE(node.take<WatchEnded>().empty());
 }
 
+TEST_F(StateMachineHistory, AWatchThatASnapshotOvertakesLearnsWhereTheHistoryBegins) {
+    watch(1, 0);
+    for (const char* value : {"4", "5", "6", "7"}) other.run(set("k", value));
+    other->history().begin_at(LogIndex(5));
+    install_other();
+    const auto ended = node.take<WatchEnded>();
+    ASSERT_EQ(ended.size(), 1U);
+    EXPECT_EQ(ended[0].first, LogIndex(6));
+}
+
+TEST_F(StateMachineHistory, ASnapshotDoesNotPassOnItsSendersLackOfSpace) {
+    for (const char* value : {"4", "5"}) other.run(set("k", value));
+    other->history().give_up(LogIndex(4));
+    ASSERT_EQ(other->history().cut(), HistoryCut::disk);
+    install_other();
+    EXPECT_EQ(replica->history().cut(), HistoryCut::none);
+}
+
 TEST_F(StateMachineHistory, AWatchEndsIfTheSnapshotHasAnotherIncarnation) {
     watch(1, 0);
     other.configure(kVersions.newest, /*restored=*/true);

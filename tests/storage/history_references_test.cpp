@@ -161,7 +161,7 @@ TEST(HistoryReferences, ASnapshotWithoutTheHistoryHasOnlyTheKeys) {
     Store from, to;
     const Values values = from.overwrite("key", 100);
     from.flush();
-    to.overwrite("key", 1);
+    to.write(testing::set("key", "old"));
     to.history().give_up(to.applied());
     const auto snapshot = from.state->begin_snapshot({.with_history = false})();
     const std::string bytes = snapshot->read(0, snapshot->size());
