@@ -66,7 +66,11 @@ bool AuditTrail::on(const LogRead& read, const OutcomeNotes* notes) {
     LogIndex next = query.from;
     for (const Batch& batch : read.batches) {
         if (!notes || batch.header.last() > applied || page.full()) break;
-        BatchAudit(batch).each_record(*notes, query.from, std::bind_front(&AuditPage::add, &page));
+        const auto add = std::bind_front(&AuditPage::add, &page);
+        if (query.refused)
+            BatchAudit(batch).each_refusal(*notes, add);
+        else
+            BatchAudit(batch).each_record(*notes, query.from, add);
         next = batch.header.end();
     }
     answer(std::move(page).finish(next));
@@ -77,7 +81,7 @@ bool AuditTrail::on(const LogRead& read, const OutcomeNotes* notes) {
 void AuditTrail::read_before(LogIndex first) {
     const ReadAudit& query = questions_.front().query;
     const AuditRead gap{.records = {audit_gap(query.from, first.previous())}, .next = first};
-    if (!writer().files()) return answer(gap);
+    if (!writer().files() || query.refused) return answer(gap);  // The files have no refusals.
     writer().write();
     page_ = std::make_shared<AuditRead>(gap);
     context_.run_in_background(

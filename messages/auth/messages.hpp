@@ -82,7 +82,8 @@ struct ReadAudit {
     // The number of matching records of `from` to skip. Without it, a page never ends within a
     // revision.
     std::optional<std::uint64_t> offset = {};
-    RAFTBUS_FIELDS(ReadAudit, ask, from, key, by, offset);
+    bool refused = false;  // The page lists the refused writes instead of what took effect.
+    RAFTBUS_FIELDS(ReadAudit, ask, from, key, by, offset, refused);
 };
 
 // state machine -> gateway: Returns one page of the audit log. The page may be empty although more

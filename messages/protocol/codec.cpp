@@ -436,10 +436,12 @@ private:
     }
 
     Audit read(As<Audit>) {
+        const auto only = fields_.text(Field::only);
+        if (only && *only != "refused") bad("field 'only' must be 'refused'");
         return {LogIndex(number(Field::from)),
                 fields_.bytes(Field::key, limits_.key_bytes_max).value_or(""),
                 fields_.bytes(Field::by, limits_.key_bytes_max).value_or(""),
-                fields_.number(Field::offset)};
+                fields_.number(Field::offset), only.has_value()};
     }
 
     Log read(As<Log>) { return {LogIndex(number(Field::from)), limit(Log().limit)}; }

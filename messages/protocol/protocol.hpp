@@ -370,6 +370,7 @@ struct Audit {
     LogIndex from;
     std::string_view key, by;                  // empty: any
     std::optional<std::uint64_t> offset = {};  // the number of records of `from` to skip
+    bool refused = false;                      // only the writes that were refused
 };
 
 // ---- the user's machine

@@ -39,6 +39,13 @@ bool did_nothing(LogIndex index, const OutcomeNotes& notes) {
                               &OutcomeNote::kind) > 0;
 }
 
+// A DELETE without a condition succeeds even if it finds no key to delete.
+bool is_refused_unless_it_changes_state(const Command& command) {
+    if (command.kind == CommandKind::erase) return command.if_revision || command.if_value;
+    return command.kind == CommandKind::set || command.kind == CommandKind::transaction ||
+           command.kind == CommandKind::lease || command.kind == CommandKind::revoke;
+}
+
 }  // namespace
 
 BatchAudit::BatchAudit(Batch batch) : batch_(std::move(batch)) {
@@ -105,6 +112,22 @@ void BatchAudit::each_record(const OutcomeNotes& notes, LogIndex from,
     if (const auto record = record_of_configuration()) use(*record);
 }
 
+void BatchAudit::each_refusal(const OutcomeNotes& notes,
+                              const std::function<bool(AuditRecord)>& use) const {
+    if (commands_.empty()) return;
+    for (const OutcomeNote& note : notes.between(batch_.header.first, batch_.header.last())) {
+        const LogIndex index(note.index);
+        const Command& command = command_at(index);
+        const bool took_else = note.kind == OutcomeNote::Kind::transaction && note.otherwise;
+        const bool refused =
+            note.kind == OutcomeNote::Kind::nothing && is_refused_unless_it_changes_state(command);
+        if (!took_else && !refused) continue;
+        if (!use(record_by(command.author, index, took_else ? "else" : "refused",
+                           SharedBytes::copy(command.key))))
+            return;
+    }
+}
+
 AuditRecord audit_gap(LogIndex first, LogIndex last) {
     return {.revision = last,
             .what = "gap",
@@ -116,8 +139,8 @@ AuditRecord audit_gap(LogIndex first, LogIndex last) {
 bool matches(const AuditRecord& record, const ReadAudit& query) {
     if (record.revision < query.from) return false;
     if (record.what == "gap") return true;
-    const bool of_a_key =
-        record.what == "set" || record.what == "delete" || record.what == "expire";
+    const bool of_a_key = record.what == "set" || record.what == "delete" ||
+                          record.what == "expire" || record.what == "refused";
     return (query.by.empty() || record.by == query.by.view()) &&
            (query.key.empty() || (of_a_key && record.subject == query.key));
 }

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: MPL-2.0
 // records: who did what in a batch.
 //
-// Only what took effect is told: no write that was denied, repeated, or whose condition failed.
+// The records report only what took effect. Writes that were denied or repeated, or whose condition
+// failed, are reported separately as refusals.
 // Must not know: where the records go.
 #pragma once
 
@@ -30,6 +31,10 @@ public:
     // false. A few thousand records may follow then. Most records before `from` are left out.
     void each_record(const OutcomeNotes& notes, LogIndex from,
                      const std::function<bool(AuditRecord)>& use) const;
+    // Produces one record for each refused write of a batch that was applied, until `use` returns
+    // false. Its `what` is "else" for a transaction whose conditions failed, and otherwise
+    // "refused".
+    void each_refusal(const OutcomeNotes& notes, const std::function<bool(AuditRecord)>& use) const;
 
 private:
     const Command& command_at(LogIndex index) const {

@@ -22,7 +22,7 @@ public:
         asked_[++last_ask_] = {key, from};
         context_.tell(ActorName::state_machine,
                       ReadAudit{last_ask_, from, SharedBytes::copy(audit.key),
-                                SharedBytes::copy(audit.by), audit.offset});
+                                SharedBytes::copy(audit.by), audit.offset, audit.refused});
     }
 
     void on_read(const AuditRead& page) {
