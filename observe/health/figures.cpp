@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "observe/health/figures.hpp"
 
+#include <algorithm>
 #include <charconv>
 #include <cmath>
 
@@ -64,6 +65,12 @@ void Figures::add_growth(const Figures& before, const Figures& after) {
         for (const auto& [labels, figure] : family) series_[name][labels] += figure;
     for (const auto& [name, family] : before.series_)
         for (const auto& [labels, figure] : family) series_[name][labels] -= figure;
+}
+
+void Figures::subtract(std::string_view name, std::string_view label, double amount) {
+    if (const auto family = series_.find(name); family != series_.end())
+        for (auto& [labels, figure] : family->second)
+            if (labels.find(label) != std::string::npos) figure = std::max(figure - amount, 0.0);
 }
 
 void Figures::drop(std::string_view label) {

@@ -26,6 +26,8 @@ public:
     // Adds how much each series has grown from `before` to `after`.
     void add_growth(const Figures& before, const Figures& after);
     void drop(std::string_view label);
+    // Lowers each matching series by `amount`, but not below 0.
+    void subtract(std::string_view name, std::string_view label, double amount);
 
 private:
     std::map<std::string, std::map<std::string, double>, std::less<>>

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "clients/cpp/core/endpoints.hpp"
+#include "messages/catalog.hpp"
 #include "os/clock.hpp"
 #include "toolkit/interrupt.hpp"
 
@@ -20,6 +21,28 @@ Figures NodeLook::since(const NodeLook* before) const {
         (*before)["uptime_ms"].number() <= (*this)["uptime_ms"].number())
         growth.add_growth(before->figures, figures);
     return growth;
+}
+
+Figures NodeLook::load_since(const NodeLook* before) const {
+    constexpr std::string_view kPoll = R"(op="STATUS")";
+    Figures growth = since(before);
+    const double polls = growth.sum("request_duration_seconds_count", kPoll);
+    growth.drop(kPoll);
+    for (MessageType type = 0; type < kMessageCount; ++type) {
+        const std::string label = "type=\"" + std::string(name_of(type)) + '"';
+        if (serves_only_polling(name_of(type))) growth.drop(label);
+        if (carries_client_frames(name_of(type)))
+            growth.subtract("actor_messages_total", label, polls);
+    }
+    return growth;
+}
+
+bool serves_only_polling(std::string_view type) {
+    return type.ends_with("Report") || type == "ClientsConnected" || type == "LongestTurn";
+}
+
+bool carries_client_frames(std::string_view type) {
+    return type == "ClientRequests" || type == "ClientReplies" || type == "RepliesTaken";
 }
 
 const NodeLook* Look::find(std::uint64_t node) const {

@@ -25,7 +25,14 @@ struct NodeLook : NodeView {
     std::string name() const { return "n" + std::to_string(node); }
     // How its counters have grown since then; nothing if that is not known.
     Figures since(const NodeLook* before) const;
+    // Like since(), but without the requests and messages that polling by monitors has caused.
+    Figures load_since(const NodeLook* before) const;
 };
+
+// True for the types of message with which a node collects the figures of its status.
+bool serves_only_polling(std::string_view type);
+// True for the types of message of which each request causes one, including a poll.
+bool carries_client_frames(std::string_view type);
 
 struct Look {
     Duration at{};  // by a clock that never jumps

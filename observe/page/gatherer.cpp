@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "observe/page/gatherer.hpp"
 
+#include <set>
+
 #include "messages/text.hpp"
+#include "observe/trace/draw.hpp"
 #include "observe/trace/source.hpp"
 #include "os/clock.hpp"
 #include "os/thread.hpp"
@@ -50,8 +53,7 @@ private:
         TraceQuery query{.rate = 200};
         for (MessageType type = 0; type < kMessageCount; ++type) {
             const std::string_view name = name_of(type);
-            const bool of_looking = name.ends_with("Report") || name == "ClientsConnected";
-            if (tells_of_elections(name) == elections && !of_looking)
+            if (tells_of_elections(name) == elections && !serves_only_polling(name))
                 query.types.emplace_back(name);
         }
         return query;
@@ -63,6 +65,22 @@ private:
     bool refused_ = false;
     std::map<std::uint64_t, Stream> streams_;
 };
+
+// The frames of a poll lead only to reports, which no tap asks for. A message with frames therefore
+// stays only if it is the cause or the effect of another kind of message, or a direct refusal.
+void drop_frames_of_polls(std::vector<TraceEvent>& events) {
+    std::set<MessageKey> shown, causes;
+    for (const TraceEvent& event : events) {
+        if (event.type == "RepliesTaken") continue;
+        if (event.cause) causes.insert(key_of(event.cause));
+        if (event.type != "ClientReplies") shown.insert(key_of(event.message));
+    }
+    std::erase_if(events, [&](const TraceEvent& event) {
+        if (!carries_client_frames(event.type)) return false;
+        return !causes.contains(key_of(event.message)) &&
+               !(event.cause && shown.contains(key_of(event.cause)));
+    });
+}
 
 }  // namespace
 
@@ -99,6 +117,7 @@ void Gatherer::gather(Looker& looker, const std::stop_token& stop) {
         Happenings happenings;
         elections.drain(looks.back(), happenings);
         others.drain(looks.back(), happenings);
+        drop_frames_of_polls(happenings.events);
         feed_.trends().add(at, looks.back());
         feed_.add(at, looks, happenings);
         feed_.pause(stop, next - steady_now());

@@ -27,9 +27,8 @@ Value::Map measures_of(const NodeLook& node, const Look& now, const Look* before
     put("data",
         figures.sum("log_bytes") + figures.sum("state_bytes") + figures.sum("value_file_bytes"));
 
-    Figures growth = node.since(before ? before->find(node.node) : nullptr);
+    const Figures growth = node.load_since(before ? before->find(node.node) : nullptr);
     if (!before || growth.empty() || now.at <= before->at) return measures;
-    growth.drop(R"(op="STATUS")");  // The web UI itself sends these requests.
     const double seconds = std::chrono::duration<double>(now.at - before->at).count();
     const double requests = growth.sum("request_duration_seconds_count");
     put("rate", requests / seconds);

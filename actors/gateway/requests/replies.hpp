@@ -75,8 +75,9 @@ public:
         const Duration took = context_.now() - request->taken;
         tally_.add(request->held ? std::nullopt : std::optional(request->op), error, took);
         const KeySummary& keys = in_flight_.keys(key);
+        // Monitors poll with STATUS, and must not appear as the load that they report.
         if (const double weight = sampler_.weight_of(request->bytes + size, context_.now());
-            weight > 0)
+            weight > 0 && request->op != client::kOp<client::Status>)
             add_load(request->route, request->caller, keys.first(), weight,
                      weight * static_cast<double>(request->bytes + size));
         if (took >= SlowRequest::kLeast && on_slow_)
