@@ -3,7 +3,6 @@
 
 #include <fmt/format.h>
 #include <langinfo.h>
-#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -30,6 +29,7 @@
 #include "toolkit/output.hpp"
 #include "toolkit/suggest.hpp"
 #include "toolkit/terminal/input.hpp"
+#include "toolkit/terminal/window_size.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -133,14 +133,11 @@ Format format_from(std::string_view name) {
     return name == "raw" ? Format::raw : Format::text;
 }
 
-// COLUMNS if it is set, else the terminal's own width. Serial lines and some containers report 0.
+// COLUMNS if it is set, else the terminal's own width.
 std::size_t columns_of_stdout() {
-    constexpr std::size_t kUsualColumns = 80;
     const auto wanted = number_from(environment_variable("COLUMNS").value_or(""));
     if (wanted && *wanted > 0 && *wanted < 100'000) return *wanted;
-    winsize size{};
-    const bool known = ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0;
-    return known ? size.ws_col : kUsualColumns;
+    return window_size(STDOUT_FILENO).columns;
 }
 
 void wait_if_asked(const Verb& verb, const Options& options, Client& client, const Output& output) {
@@ -241,12 +238,12 @@ Exit Runner::run_without_verb(const std::vector<std::string>& arguments) {
         return Exit::done;
     }
     if (options.on("help")) {
-        out_ << overview();
+        out_ << overview(output_for(options));
         return Exit::done;
     }
     if (terminal_.in && terminal_.out && !in_shell_)
         return run_verb(*find_verb("shell"), arguments);
-    err_ << overview();
+    err_ << overview(output_for(options));
     return Exit::refused;
 }
 
@@ -257,7 +254,7 @@ Exit Runner::run_verb(const Verb& verb, const std::vector<std::string>& argument
     else
         options = parse_arguments(options_of(verb), arguments);
     if (options.on("help")) {
-        out_ << help_for(verb);
+        out_ << help_for(verb, output_for(options));
         return Exit::done;
     }
     if (options.on("version")) {
@@ -313,6 +310,7 @@ Output Runner::output_for(const Options& options) const {
     output.err_terminal = terminal_.err;
     output.unicode = terminal_.utf8;
     output.columns = terminal_.columns();
+    if (output.columns > 0) output.rows = window_size(STDOUT_FILENO).rows;
     const std::string when = options.text("color", "auto");
     output.colour = when == "always" || (when == "auto" && terminal_.out && !terminal_.plain);
     return output;

@@ -5,6 +5,7 @@
 #include <locale.h>
 #include <wchar.h>
 
+#include <algorithm>
 #include <charconv>
 
 namespace raftbus::cli {
@@ -137,6 +138,16 @@ std::size_t width(std::string_view utf8) {
     return columns;
 }
 
+std::size_t height(std::string_view utf8, std::size_t columns) {
+    std::size_t rows = 0;
+    while (!utf8.empty()) {
+        const std::string_view line = utf8.substr(0, utf8.find('\n'));
+        rows += std::max<std::size_t>((width(line) + columns - 1) / columns, 1);
+        utf8.remove_prefix(std::min(line.size() + 1, utf8.size()));
+    }
+    return rows;
+}
+
 std::string padded(std::string_view utf8, std::size_t columns) {
     const std::size_t taken = width(utf8);
     std::string text(utf8);
@@ -155,6 +166,26 @@ std::string shortened(std::string_view utf8, std::size_t columns) {
         text += c.bytes;
     }
     return text + "…";
+}
+
+std::vector<std::string> wrapped_lines(std::string_view utf8, std::size_t columns,
+                                       std::size_t indent) {
+    std::vector<std::string> lines;
+    std::string margin;
+    while (!utf8.empty() && margin.size() + width(utf8) > columns) {
+        std::string_view rest = utf8;
+        std::size_t taken = margin.size() + columns_of(take_character(rest));
+        while (!rest.empty() && taken + columns_of(first_character(rest)) <= columns)
+            taken += columns_of(take_character(rest));
+        std::size_t end = utf8.size() - rest.size();
+        const std::size_t word_end = utf8.find_last_not_of(' ', utf8.rfind(' ', end));
+        if (word_end < end) end = word_end + 1;
+        lines.push_back(margin + std::string(utf8.substr(0, end)));
+        utf8.remove_prefix(std::min(utf8.find_first_not_of(' ', end), utf8.size()));
+        margin.assign(std::min(indent, columns / 2), ' ');
+    }
+    if (!utf8.empty() || lines.empty()) lines.push_back(margin + std::string(utf8));
+    return lines;
 }
 
 std::string milliseconds_text(std::chrono::microseconds duration) {

@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace raftbus::cli {
 
@@ -35,11 +36,19 @@ std::string in_quotes(std::string_view bytes);
 // Columns that the text takes on a terminal.
 std::size_t width(std::string_view utf8);
 
+// Rows that the lines take on a terminal of that width, which must not be 0.
+std::size_t height(std::string_view utf8, std::size_t columns);
+
 // The text, filled with spaces on the right to `columns`; longer text is left alone.
 std::string padded(std::string_view utf8, std::size_t columns);
 
 // The text cut to `columns`, with "…" in the last one if something was cut.
 std::string shortened(std::string_view utf8, std::size_t columns);
+
+// Breaks one line between words into lines of at most `columns`, and cuts a word that is longer.
+// Each further line begins with `indent` blanks. A text that fits is returned unchanged.
+std::vector<std::string> wrapped_lines(std::string_view utf8, std::size_t columns,
+                                       std::size_t indent = 0);
 
 // "0.04" milliseconds.
 std::string milliseconds_text(std::chrono::microseconds duration);

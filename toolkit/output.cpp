@@ -205,6 +205,11 @@ std::size_t width_as_text(const Records& records) {
     return sum;
 }
 
+std::size_t width_as_list(const Output& output, const Records& records) {
+    const bool has_borders = output.list_format() == Format::table;
+    return width_as_text(records) + (has_borders ? records.columns.size() + 3 : 0);
+}
+
 void print_list(const Output& output, const Records& records) {
     if (output.format == Format::json) return print_json(output, records.as_maps());
     output.out << (output.list_format() == Format::table

@@ -42,6 +42,7 @@ struct Output {
     // The width of the terminal that `out` is; 0 if it is not one. Wider cells are shortened only
     // on a terminal.
     std::size_t columns = 0;
+    std::size_t rows = 0;  // The height of that terminal, or 0.
 
     // The format for lists: a table on a terminal and text elsewhere, unless one was requested.
     Format list_format() const { return !format_given && out_terminal ? Format::table : format; }
@@ -69,6 +70,8 @@ std::string boxed(const Records& records, bool unicode, std::size_t columns = 0)
 std::string aligned(const Records& records, std::size_t columns = 0);
 // The width of a terminal on which aligned() shortens nothing.
 std::size_t width_as_text(const Records& records);
+// The width of a terminal on which print_list() shortens nothing.
+std::size_t width_as_list(const Output& output, const Records& records);
 // "1,234,567"
 std::string grouped(std::uint64_t number);
 

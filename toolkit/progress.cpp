@@ -2,8 +2,12 @@
 #include "toolkit/progress.hpp"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <algorithm>
+
+#include "toolkit/display.hpp"
+#include "toolkit/terminal/window_size.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -45,10 +49,13 @@ void Progress::count(std::string_view what, std::uint64_t done, std::uint64_t al
     shown_ = true;
     const std::string amounts = unit.empty() ? bytes_text(done) + " of " + bytes_text(all)
                                              : fmt::format("{} of {} {}", done, all, unit);
-    output_.err << fmt::format("\r{} {} {:3} %  {}\x1b[K", what,
-                               progress_bar(done, all, output_.unicode), percent(done, all),
-                               amounts)
-                << std::flush;
+    const std::string figures = fmt::format("{:3} %  {}", percent(done, all), amounts);
+    // A line that wraps cannot be redrawn, and a full one would lose its last character.
+    const std::size_t columns = window_size(STDERR_FILENO).columns - 1;
+    std::string line =
+        fmt::format("{} {} {}", what, progress_bar(done, all, output_.unicode), figures);
+    if (width(line) > columns) line = shortened(fmt::format("{} {}", what, figures), columns);
+    output_.err << '\r' << line << "\x1b[K" << std::flush;
 }
 
 void Progress::clear() {

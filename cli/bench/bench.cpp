@@ -260,7 +260,10 @@ bench::LoadResult run_load(Session& session, const LoadOptions& options, const s
     const auto tick = [&](const Histogram& lately, double seconds) {
         scheduling.look(steady_now());
         if (live)
-            session.output.err << "\r\033[K" << title << bench_line(lately, seconds) << std::flush;
+            session.output.err << "\r\033[K"
+                               << shortened(title + bench_line(lately, seconds),
+                                            session.output.columns - 1)
+                               << std::flush;
         return interrupt_pending() == 0;
     };
     try {

@@ -2,6 +2,7 @@
 #include "cli/help/help.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <sstream>
@@ -14,6 +15,7 @@ namespace {
 constexpr std::size_t kOptionColumns = 26;
 constexpr std::size_t kCommandColumns = 28;
 constexpr std::size_t kLineColumns = 100;
+constexpr std::size_t kLeastLineColumns = 50;
 constexpr std::string_view kCommonTitle = "Options for all commands that connect to a cluster";
 constexpr std::string_view kOverviewNotes =
     "\nThese options can also be set in the environment (RAFTBUS_ENDPOINTS, RAFTBUS_TIMEOUT, …)\n"
@@ -26,61 +28,92 @@ constexpr std::string_view kOverviewNotes =
     "Run raftbus help COMMAND for details, or raftbus cheat for examples of all commands.\n"
     "Run raftbus help messages for the messages that a trace shows.\n";
 
-// Breaks the text between words; lines after the first begin with `indent` blanks.
-std::string wrapped(std::string_view text, std::size_t indent) {
-    std::string lines;
-    std::size_t at = indent;
-    while (!text.empty()) {
-        const std::size_t end = std::min(text.find(' '), text.size());
-        const std::string_view word = text.substr(0, end);
-        if (at > indent && at + 1 + width(word) > kLineColumns) {
-            lines += "\n" + std::string(indent, ' ');
-            at = indent;
-        } else if (at > indent) {
-            lines += ' ';
-            ++at;
+// The width for which a text is laid out.
+struct HelpLayout {
+    explicit HelpLayout(const Output& output)
+        : on_terminal(output.columns > 0),
+          columns(on_terminal ? std::clamp(output.columns, kLeastLineColumns, kLineColumns)
+                              : kLineColumns),
+          rows(output.rows) {}
+
+    // True if the text and the next prompt fit the screen, or if there is no screen.
+    bool fits(std::string_view text) const {
+        return rows == 0 || static_cast<std::size_t>(std::ranges::count(text, '\n')) < rows;
+    }
+
+    // Breaks the text between words; lines after the first begin with `indent` blanks.
+    std::string wrapped(std::string_view text, std::size_t indent) const {
+        std::string lines;
+        std::size_t at = indent;
+        while (!text.empty()) {
+            const std::size_t end = std::min(text.find(' '), text.size());
+            const std::string_view word = text.substr(0, end);
+            if (at > indent && at + 1 + width(word) > columns) {
+                lines += "\n" + std::string(indent, ' ');
+                at = indent;
+            } else if (at > indent) {
+                lines += ' ';
+                ++at;
+            }
+            lines += word;
+            at += width(word);
+            text.remove_prefix(std::min(end + 1, text.size()));
         }
-        lines += word;
-        at += width(word);
-        text.remove_prefix(std::min(end + 1, text.size()));
+        return lines;
     }
-    return lines;
-}
 
-// Wraps each line on its own. Lines that begin with a blank are examples, and stay as they are.
-std::string paragraphs(std::string_view text) {
-    std::string lines;
-    while (!text.empty()) {
-        const std::size_t end = std::min(text.find('\n'), text.size());
-        const std::string_view line = text.substr(0, end);
-        lines += line.starts_with(' ') ? std::string(line) : wrapped(line, 0);
-        lines += '\n';
-        text.remove_prefix(std::min(end + 1, text.size()));
+    // Keeps the blanks of a line that was laid out by hand. Only a terminal makes it wrap.
+    std::string preformatted(std::string_view line, std::size_t indent) const {
+        if (!on_terminal) return std::string(line);
+        return fmt::to_string(fmt::join(wrapped_lines(line, columns, indent), "\n"));
     }
-    return lines;
-}
 
-// The text begins in column `indent`. It moves to the next line if `left` does not leave `gap`
-// blanks.
-std::string two_columns(const std::string& left, std::string_view text, std::size_t indent,
-                        std::size_t gap) {
-    const bool fits = width(left) + gap <= indent;
-    return (fits ? padded(left, indent) : left + "\n" + std::string(indent, ' ')) +
-           wrapped(text, indent) + "\n";
-}
+    // Wraps each line on its own. Lines that begin with a blank are examples or tables.
+    std::string paragraphs(std::string_view text) const {
+        constexpr std::size_t kContinued = 6;
+        std::string lines;
+        while (!text.empty()) {
+            const std::size_t end = std::min(text.find('\n'), text.size());
+            const std::string_view line = text.substr(0, end);
+            lines += line.starts_with(' ') ? preformatted(line, kContinued) : wrapped(line, 0);
+            lines += '\n';
+            text.remove_prefix(std::min(end + 1, text.size()));
+        }
+        return lines;
+    }
 
-std::string option_line(const OptionSpec& spec) {
-    const std::string letter = spec.letter != 0 ? fmt::format("-{}, ", spec.letter) : "    ";
-    const std::string value = spec.value.empty() ? "" : fmt::format(" {}", spec.value);
-    return two_columns(fmt::format("  {}--{}{}", letter, spec.name, value), spec.help,
-                       kOptionColumns + 4, 2);
-}
+    // The text begins in column `indent`. It moves to the next line if `left` does not leave `gap`
+    // blanks.
+    std::string two_columns(const std::string& left, std::string_view text, std::size_t indent,
+                            std::size_t gap) const {
+        const bool beside = width(left) + gap <= indent;
+        return (beside ? padded(left, indent)
+                       : preformatted(left, indent / 2) + "\n" + std::string(indent, ' ')) +
+               wrapped(text, indent) + "\n";
+    }
 
-std::string options_text(std::string_view title, const std::vector<OptionSpec>& specs) {
-    if (specs.empty()) return {};
-    std::string text = fmt::format("\n{}:\n", title);
-    for (const OptionSpec& spec : specs) text += option_line(spec);
-    return text;
+    std::string options_text(std::string_view title, const std::vector<OptionSpec>& specs) const {
+        if (specs.empty()) return {};
+        std::string text = fmt::format("\n{}:\n", title);
+        for (const OptionSpec& spec : specs) {
+            const std::string letter =
+                spec.letter != 0 ? fmt::format("-{}, ", spec.letter) : "    ";
+            const std::string value = spec.value.empty() ? "" : fmt::format(" {}", spec.value);
+            text += two_columns(fmt::format("  {}--{}{}", letter, spec.name, value), spec.help,
+                                kOptionColumns + 4, 2);
+        }
+        return text;
+    }
+
+    bool on_terminal;
+    std::size_t columns;
+    std::size_t rows;  // 0 unless the text is for a terminal
+};
+
+std::string common_option_names() {
+    std::vector<std::string_view> names;
+    for (const OptionSpec& spec : common_options()) names.push_back(spec.name);
+    return fmt::format("Common options: --{}", fmt::join(names, ", --"));
 }
 
 // Options go before a --: what follows it belongs to another program.
@@ -144,40 +177,78 @@ std::string roff_head(std::string_view name, std::string_view summary, std::stri
            roff_line(usage);
 }
 
+constexpr std::string_view kOverviewTitle = "raftbus: a replicated key-value store\n\n";
+
+// Describes the commands that a new user needs, and names all others. It fits 80x24.
+std::string short_overview(const HelpLayout& layout) {
+    constexpr std::size_t kNameColumns = 17;
+    std::string text = fmt::format("{}Usage: raftbus COMMAND [options]\n", kOverviewTitle);
+    for (const std::string_view name : {"set", "get", "no-op", "status", "log", "top"}) {
+        const Verb& verb = *find_verb(name);
+        text += layout.two_columns(fmt::format("  {} {}", verb.name, verb.synopsis), verb.summary,
+                                   kNameColumns, 1);
+    }
+    text += '\n';
+    for (const std::string_view group : verb_groups()) {
+        std::vector<std::string_view> names;
+        for (const Verb& verb : all_verbs())
+            if (verb.group == group) names.push_back(verb.name);
+        text += layout.two_columns(fmt::format("{}:", group), fmt::to_string(fmt::join(names, " ")),
+                                   kNameColumns - 4, 1);
+    }
+    return text + layout.paragraphs(
+                      "\nRun raftbus help COMMAND for details, raftbus cheat COMMAND for examples, "
+                      "or raftbus help | less for all summaries, common options and exit codes.");
+}
+
 }  // namespace
 
-std::string overview() {
-    std::string text =
-        "raftbus: a replicated key-value store\n\n"
-        "Usage: raftbus COMMAND [options]        Without a command, raftbus opens a shell on a "
-        "terminal.\n";
+std::string overview(const Output& output) {
+    const HelpLayout layout(output);
+    std::string text = fmt::format(
+        "{}Usage: raftbus COMMAND [options]        Without a command, raftbus opens a shell on a "
+        "terminal.\n",
+        kOverviewTitle);
     for (const std::string_view group : verb_groups()) {
         text += fmt::format("\n{}:\n", group);
         for (const Verb& verb : all_verbs()) {
             if (verb.group == group)
-                text += two_columns(fmt::format("  {} {}", verb.name, verb.synopsis), verb.summary,
-                                    kCommandColumns, 1);
+                text += layout.two_columns(fmt::format("  {} {}", verb.name, verb.synopsis),
+                                           verb.summary, kCommandColumns, 1);
         }
     }
-    text += options_text(kCommonTitle, common_options());
+    text += layout.options_text(kCommonTitle, common_options());
     text += kOverviewNotes;
-    return text;
+    return layout.fits(text) && layout.columns == kLineColumns ? text : short_overview(layout);
 }
 
-std::string help_for(const Verb& verb) {
+std::string help_for(const Verb& verb, const Output& output) {
     constexpr std::string_view kUsage = "Usage: ";
-    std::string text =
-        fmt::format("{}{}\n\n{}\n", kUsage, wrapped(usage_of(verb), kUsage.size()), verb.summary);
-    if (!verb.details.empty()) text += "\n" + paragraphs(verb.details);
-    text += options_text("Options", verb.options);
-    if (verb.speaks_to_cluster) {
-        text += options_text(kCommonTitle, common_options());
-    }
-    text += "\nExamples:\n";
+    constexpr std::size_t kExampleIndent = 6;
+    const HelpLayout layout(output);
+    std::string head =
+        fmt::format("{}{}\n\n{}\n", kUsage, layout.wrapped(usage_of(verb), kUsage.size()),
+                    layout.preformatted(verb.summary, 0));
+    if (!verb.details.empty()) head += "\n" + layout.paragraphs(verb.details);
+    head += layout.options_text("Options", verb.options);
+    // A command stays on one line, so that it can be copied.
+    std::string examples = "\nExamples:\n";
     for (const Example& example : verb.examples) {
-        text += fmt::format("  {}\n      {}\n", example.command, example.says);
+        const std::string says = std::string(kExampleIndent, ' ') + std::string(example.says);
+        examples +=
+            fmt::format("  {}\n{}\n", example.command, layout.preformatted(says, kExampleIndent));
     }
-    return text;
+    const std::string common =
+        verb.speaks_to_cluster ? layout.options_text(kCommonTitle, common_options()) : "";
+    if (layout.fits(head + common + examples)) return head + common + examples;
+    std::string text = head + (common.empty() ? "" : layout.paragraphs(common_option_names()));
+    text += examples;
+    if (layout.fits(text)) return text;
+    // The top of the page scrolls away, so the page repeats the usage at its end.
+    return fmt::format(
+        "{}\n{}{}\n{}", text, kUsage, layout.wrapped(usage_of(verb), kUsage.size()),
+        layout.paragraphs(fmt::format(
+            "To read this page from its start, run raftbus help {} | less.", verb.name)));
 }
 
 std::string cheat_sheet(const Verb& verb) {

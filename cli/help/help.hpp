@@ -8,8 +8,10 @@
 
 namespace raftbus::cli {
 
-std::string overview();
-std::string help_for(const Verb& verb);
+// Both texts are wrapped to the width of a terminal. If the overview is higher than the terminal, a
+// summary replaces it; a command's page then only names the common options.
+std::string overview(const Output& output);
+std::string help_for(const Verb& verb, const Output& output);
 // The verb's three examples.
 std::string cheat_sheet(const Verb& verb);
 

@@ -75,7 +75,8 @@ Exit run_help(Session& session) {
         write_manual(session.options.text("man"), words);
         return Exit::done;
     }
-    session.output.out << (words.empty() ? overview() : help_for(verb_named(words[0])));
+    session.output.out << (words.empty() ? overview(session.output)
+                                         : help_for(verb_named(words[0]), session.output));
     return Exit::done;
 }
 

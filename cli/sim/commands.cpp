@@ -362,7 +362,8 @@ auto set_free_space(std::uint64_t bytes) {
 // ---- looking
 
 Exit show(SimConsole& console, const Words&) {
-    console.output().out << aligned(picture_of(console.cluster(), console.output().unicode));
+    console.output().out << aligned(picture_of(console.cluster(), console.output().unicode),
+                                    console.output().columns);
     return Exit::done;
 }
 
@@ -376,7 +377,7 @@ Exit log(SimConsole& console, const Words& words) {
     const std::size_t earlier = records.rows.size() - std::min(records.rows.size(), kEntriesShown);
     records.rows.erase(records.rows.begin(),
                        records.rows.begin() + static_cast<std::ptrdiff_t>(earlier));
-    console.output().out << aligned(records);
+    console.output().out << aligned(records, console.output().columns);
     if (earlier > 0) console.output().out << fmt::format("{} earlier entries\n", grouped(earlier));
     return Exit::done;
 }
@@ -397,10 +398,21 @@ Exit seed(SimConsole& console, const Words&) {
 
 Exit show_help(SimConsole& console, const Words&) {
     std::ostream& out = console.output().out;
-    for (const ConsoleCommand& command : console_commands())
-        out << fmt::format("  {:<22}{}\n", fmt::format("{} {}", command.name, command.usage),
-                           command.summary);
-    out << fmt::format("  {:<22}{}\n", "quit", "leave");
+    // On a low terminal, the commands whose names explain them share the last line.
+    constexpr std::string_view kObvious[] = {"get", "delete", "no-op", "resume", "help"};
+    const std::size_t rows = console.output().rows;
+    const bool low = rows > 0 && rows < console_commands().size() + 2;
+    const int name_columns = rows > 0 ? 18 : 22;
+    std::string obvious;
+    for (const ConsoleCommand& command : console_commands()) {
+        const std::string usage = fmt::format("{} {}", command.name, command.usage);
+        if (low && std::ranges::count(kObvious, command.name) > 0)
+            obvious += (command.usage.empty() ? std::string(command.name) : usage) + ", ";
+        else
+            out << fmt::format("  {:<{}}{}\n", usage, name_columns, command.summary);
+    }
+    out << (low ? fmt::format("  {}quit\n", obvious)
+                : fmt::format("  {:<{}}{}\n", "quit", name_columns, "leave"));
     return Exit::done;
 }
 

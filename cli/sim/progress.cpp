@@ -6,6 +6,7 @@
 #include <cmath>
 
 #include "cli/sim/summary.hpp"
+#include "toolkit/display.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -23,16 +24,17 @@ std::string bar(const SeedTotals& totals, bool unicode) {
 
 }  // namespace
 
-std::string progress_line(const SeedTotals& totals, bool unicode) {
+std::string progress_line(const SeedTotals& totals, bool unicode, std::size_t columns) {
     const double rate = totals.wall_s > 0 ? static_cast<double>(totals.played) / totals.wall_s : 0;
     std::string text =
-        fmt::format("{}  {}/{} seeds, {} failed, {:.1f} a second, {}", bar(totals, unicode),
-                    grouped(totals.played), grouped(totals.planned), grouped(totals.failed), rate,
+        fmt::format("{}/{} seeds, {} failed, {:.1f} a second, {}", grouped(totals.played),
+                    grouped(totals.planned), grouped(totals.failed), rate,
                     speed_text(totals.took, totals.wall_s));
     if (rate > 0)
         text += fmt::format(", {} left",
                             clock_text(static_cast<double>(totals.planned - totals.played) / rate));
-    return text;
+    const std::string with_bar = bar(totals, unicode) + "  " + text;
+    return width(with_bar) <= columns ? with_bar : shortened(text, columns);
 }
 
 std::string clock_text(double seconds) {

@@ -23,7 +23,8 @@ struct SeedTotals {
 };
 
 // "[####······]  40/100 seeds, 2 failed, 45.1 a second, 8,120 times as fast, 0:13 left"
-std::string progress_line(const SeedTotals& totals, bool unicode);
+// The bar is left out if the line would be wider than `columns`.
+std::string progress_line(const SeedTotals& totals, bool unicode, std::size_t columns = SIZE_MAX);
 
 // "0:07", "1:02:09"
 std::string clock_text(double seconds);

@@ -176,12 +176,15 @@ private:
     std::ostream& words() const { return as_text() ? output_.out : output_.err; }
 
     void print_failure(const SimReport& report) const {
-        words() << output_.painted(fmt::format("{} at {} s: {}", verdict_of(report),
-                                               seconds_text(report.result.at), report.result.what),
-                                   Colour::red)
-                << '\n';
-        if (!settings_.trace && !report.result.in_machine)
+        const std::string cause =
+            output_.painted(fmt::format("{} at {} s: {}", verdict_of(report),
+                                        seconds_text(report.result.at), report.result.what),
+                            Colour::red);
+        words() << cause << '\n';
+        if (!settings_.trace && !report.result.in_machine) {
             words() << "The last messages before it:\n" << last_messages(report.result.at);
+            if (output_.rows > 0) words() << cause << '\n';  // The messages have scrolled it away.
+        }
         words() << "To replay it: " << replay_command(settings_.run) << '\n' << std::flush;
     }
 

@@ -3,6 +3,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 namespace raftbus::cli {
 namespace {
 
@@ -20,11 +22,11 @@ std::string up(std::size_t lines) {
 void SimScreen::draw(const std::vector<std::string>& lines) {
     std::string frame = up(drawn_);
     frame += kNoWrap;
-    for (const std::string& line : lines) frame += fmt::format("{}{}\n", line, kEraseLine);
+    drawn_ = std::min(lines.size(), size().rows - 1);  // The cursor needs a row below the lines.
+    for (std::size_t i = 0; i < drawn_; ++i) frame += fmt::format("{}{}\n", lines[i], kEraseLine);
     frame += kEraseBelow;
     frame += kWrap;
     out_ << frame << std::flush;
-    drawn_ = lines.size();
 }
 
 void SimScreen::clear() {

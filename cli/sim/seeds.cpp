@@ -121,7 +121,7 @@ public:
     SeedSearch(Session& session, const SimSettings& settings)
         : output_(session.output),
           settings_(settings),
-          bar_(session.output.err),
+          bar_(session.output.err, STDERR_FILENO),
           barred_(session.output.out_terminal) {
         totals_.planned = settings.seeds->last - settings.seeds->first + 1;
     }
@@ -177,11 +177,10 @@ private:
     void show_progress() {
         if (Clock::now() < next_progress_) return;
         next_progress_ = Clock::now() + (barred_ ? Clock::duration(kBarEvery) : kLineEvery);
-        const std::string line = progress_line(totals_, output_.unicode);
         if (barred_)
-            bar_.draw({line});
+            bar_.draw({progress_line(totals_, output_.unicode, bar_.size().columns - 1)});
         else
-            output_.note(line);
+            output_.note(progress_line(totals_, output_.unicode));
     }
 
     std::string failures_text() const {

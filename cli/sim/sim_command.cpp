@@ -80,8 +80,8 @@ Exit run_console(Session& session, const SimSettings& settings) {
     if (!session.runner.terminal().in)
         return SimConsole(session, settings, ScriptLines(*std::cin.rdbuf()), false).run();
     session.output.note(
-        "virtual time advances only while a command runs, such as run 2s or set k v; type help for "
-        "all commands");
+        "virtual time advances only while a command runs, such as run 2s or set k v;\n"
+        "type help for all commands");
     LineEditor editor("");
     const LineSource lines = [&](const std::string& prompt) {
         return editor.read(prompt, complete);
