@@ -7,6 +7,7 @@
 #include <sstream>
 #include <thread>
 
+#include "cli/observe/top_report.hpp"
 #include "cli/runner.hpp"
 #include "cli/verb.hpp"
 #include "observe/health/diagnosis.hpp"
@@ -138,16 +139,30 @@ Value read_bundle(const std::string& path) try {
 
 void print_bundle(const Output& output, const Value& summary) {
     if (output.format == Format::json) return print_json(output, summary);
-    output.out << fmt::format("As of {}\n{}\n", cell_text(summary["made"]),
-                              diagnosis_text(summary["diagnosis"]));
     Records records{{"node", "role", "term", "commit", "applied", "version", "uptime_ms"}, {}};
     records.add_rows(summary["nodes"]);
-    print_list(output, records);
+    const std::string made = fmt::format("As of {}\n", cell_text(summary["made"]));
+    const std::string head = made + diagnosis_text(summary["diagnosis"]) + "\n";
+    std::string tail;
     for (const Value& node : summary["nodes"].list())
         for (const Value& line : node["warnings"].list())
-            output.out << fmt::format("n{}: {}\n", node["node"].number(), escaped(line.text()));
+            tail += fmt::format("n{}: {}\n", node["node"].number(), escaped(line.text()));
     for (const Value& missing : summary["missing"].list())
-        output.out << "missing: " << escaped(missing.text()) << '\n';
+        tail += fmt::format("missing: {}\n", escaped(missing.text()));
+    constexpr std::size_t kOtherRows = 6;  // The table's header and rules, a note and the prompt.
+    if (output.rows <= kOtherRows ||
+        height(head + tail, output.columns) + records.rows.size() + kOtherRows <= output.rows) {
+        output.out << head;
+        print_list(output, records);
+        output.out << tail;
+        return;
+    }
+    output.out << made;
+    const TopReport report{.diagnosis = summary["diagnosis"], .nodes = std::move(records)};
+    for (const std::string& line :
+         top_frame(output, report, {output.columns, output.rows - kOtherRows + 1}, {}))
+        output.out << line << '\n';
+    output.out << "For all warnings and missing parts, run raftbus debug read FILE | less.\n";
 }
 
 Exit run_debug(Session& session) {

@@ -6,6 +6,7 @@
 #include <thread>
 
 #include "cli/observe/recordings.hpp"
+#include "cli/observe/top_report.hpp"
 #include "cli/runner.hpp"
 #include "cli/verb.hpp"
 #include "messages/text.hpp"
@@ -14,8 +15,8 @@
 #include "observe/health/lag.hpp"
 #include "observe/why/evidence.hpp"
 #include "os/clock.hpp"
-#include "toolkit/display.hpp"
 #include "toolkit/interrupt.hpp"
+#include "toolkit/terminal/live_screen.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -40,7 +41,7 @@ struct TopTables {
     }
 
     void add(const NodeLook& node, const Look& before, const Look& now) {
-        const Figures growth = node.since(before.find(node.node));
+        const Figures growth = node.load_since(&before == &now ? nullptr : before.find(node.node));
         const double seconds = std::chrono::duration<double>(now.at - before.at).count();
         const auto whole = [&](double figure) {
             return growth.empty() ? Value() : Value(std::lround(figure));
@@ -86,7 +87,8 @@ struct TopTables {
         for (const auto& [node, journal] : ask_nodes(like, views, {{"ask", "journal"}}, 1s))
             for (const Value& entry : journal.value.list())
                 if (const auto clue = clue_from({}, entry, journal.came);
-                    clue && clue->kind == Incident::slow_request && journal.came - clue->at < 1min)
+                    clue && clue->kind == Incident::slow_request && clue->code != "STATUS" &&
+                    journal.came - clue->at < 1min)
                     slowest.rows.push_back(
                         {node, entry["request"], entry["took_us"].number() / 1'000,
                          entry["ago_us"].number() / 1'000'000, clue->code, clue->keys});
@@ -101,41 +103,16 @@ bool is_among(const NodeView& node, const std::vector<NodeView>& only) {
     return only.empty() || std::ranges::count(only, node.node, &NodeView::node) > 0;
 }
 
-// On a narrow terminal the last columns are left out, so that each row keeps its single line.
-void print_titled(const Output& output, std::size_t columns, std::string_view title,
-                  Records records) {
-    if (records.rows.empty()) return;
-    while (columns > 0 && records.columns.size() > 2 && width_as_text(records) > columns)
-        records.columns.pop_back();
-    output.out << '\n'
-               << output.painted(shortened(title, columns > 0 ? columns : SIZE_MAX), Colour::bold)
-               << '\n'
-               << aligned(records, columns);
-}
-
-void print_tables(const Output& output, std::size_t columns, const TopTables& tables) {
-    print_titled(output, columns, "Nodes (lag: entries, requests: per second, cpu: %)",
-                 tables.nodes);
-    print_titled(output, columns, "Busiest prefixes (requests, bytes: per second)",
-                 tables.busiest.prefixes);
-    print_titled(output, columns, "Busiest clients (requests, bytes: per second)",
-                 tables.busiest.clients);
-    if (!tables.busiest.caveat.empty()) output.out << '\n' << tables.busiest.caveat << '\n';
-    print_titled(output, columns, "Actors (messages: per second, busy: %, queued: messages)",
-                 tables.actors);
-    print_titled(output, columns, "Replication (lag: entries)", tables.peers);
-    print_titled(output, columns, "Busiest connections (in_flight: requests)", tables.clients);
-    print_titled(output, columns, "Slowest requests of the last minute", tables.slowest);
-}
-
-void print_top(const Session& session, const Looks& looks, const PeerLags& lags,
-               const std::vector<NodeView>& only) {
+// The rates are unknown while there is only one look.
+TopReport report_of_looks(const Session& session, const Looks& looks, const PeerLags& lags,
+                          const std::vector<NodeView>& only) {
+    const Look& before = looks.size() > 1 ? looks[looks.size() - 2] : looks.back();
     TopTables tables{lags};
     std::vector<NodeView> shown;
     std::vector<const NodeLook*> loaded;
     for (const NodeLook& node : looks.back().nodes) {
         if (!is_among(node, only)) continue;
-        tables.add(node, looks[looks.size() - 2], looks.back());
+        tables.add(node, before, looks.back());
         tables.add_peers_and_clients(node, looks.back());
         loaded.push_back(&node);
         if (!node.figures.empty()) shown.push_back(static_cast<const NodeView&>(node));
@@ -149,24 +126,14 @@ void print_top(const Session& session, const Looks& looks, const PeerLags& lags,
         std::ranges::stable_sort(rows, std::greater(),
                                  [by = std::ranges::find(columns, sort->value) - columns.begin()](
                                      const auto& row) { return row.begin()[by].number(); });
-
-    const Output& output = session.output;
-    const Value diagnosis = diagnose(looks).record();
-    if (output.format == Format::json) {
-        print_json(output, Value::Map{{"diagnosis", diagnosis},
-                                      {"nodes", tables.nodes.as_maps()},
-                                      {"actors", tables.actors.as_maps()},
-                                      {"peers", tables.peers.as_maps()},
-                                      {"clients", tables.clients.as_maps()},
-                                      {"slowest", tables.slowest.as_maps()},
-                                      {"busiest_prefixes", tables.busiest.prefixes.as_maps()},
-                                      {"busiest_clients", tables.busiest.clients.as_maps()}});
-    } else {
-        if (output.out_terminal && !session.options.given("count")) output.out << "\x1b[H\x1b[J";
-        output.out << diagnosis_text(diagnosis);
-        print_tables(output, session.runner.terminal().columns(), tables);
-    }
-    output.out.flush();
+    return {.diagnosis = diagnose(looks).record(),
+            .nodes = std::move(tables.nodes),
+            .actors = std::move(tables.actors),
+            .peers = std::move(tables.peers),
+            .connections = std::move(tables.clients),
+            .slowest = std::move(tables.slowest),
+            .busiest = std::move(tables.busiest),
+            .actors_first = session.options.given("actor") || session.options.given("sort")};
 }
 
 // What the data actors report of themselves: names of docs/operations/monitoring.md.
@@ -217,6 +184,61 @@ Exit print_states(const Session& session, const std::vector<NodeView>& only) {
     return states.empty() ? Exit::unreachable : Exit::done;
 }
 
+// Shows the reports of one run, and waits between them. If it has a full screen, that screen shows
+// the newest report at the terminal's current size.
+class TopDisplay {
+public:
+    explicit TopDisplay(const Session& session) : output_(session.output) {
+        const auto count = session.options.number("count");
+        if (!output_.out_terminal || count == 1U) return;
+        const bool redraws = !count && output_.format != Format::json &&
+                             session.runner.environment()("TERM") != "dumb";
+        screen_.emplace(output_.out, redraws);
+    }
+
+    bool redraws() const { return screen_ && screen_->is_full_screen(); }
+
+    void show(TopReport report) {
+        report_ = std::move(report);
+        if (redraws()) return draw();
+        print_top_report(output_, report_);
+        output_.out.flush();
+    }
+
+    // Returns false if the user quits first. Throws Failure after a signal.
+    bool wait_until(Moment end) {
+        do {
+            throw_if_interrupted();
+            if (!screen_) {
+                std::this_thread::sleep_for(20ms);
+                continue;
+            }
+            if (screen_->read_keys(20ms).find_first_of("qQ") != std::string::npos) return false;
+            if (screen_->needs_drawing()) draw();
+        } while (steady_now() < end);
+        return true;
+    }
+
+private:
+    void draw() {
+        static constexpr TopFooter kFooter{
+            "Press q to quit.", "Press q to quit. For the whole report, run raftbus top | less."};
+        screen_->draw(
+            [this](WindowSize size) { return top_frame(output_, report_, size, kFooter); });
+    }
+
+    const Output& output_;
+    std::optional<LiveScreen> screen_;
+    TopReport report_;
+};
+
+// Returns the nodes that --node selects, or none if it is not given.
+std::vector<NodeView> selected_nodes(const Session& session) {
+    const std::vector<NodeView> all = survey(*session.client, 1s);
+    if (!session.options.given("node")) return {};
+    return nodes_named(all, session.options.text("node"), "--node");
+}
+
 Exit run_top(Session& session) {
     const Options& options = session.options;
     const Duration every = options.duration("every", 1s).value_or(2s);
@@ -224,19 +246,18 @@ Exit run_top(Session& session) {
         refuse("--every", options.text("every"), "is too short", "use at least 100ms");
     std::uint64_t left =
         options.number("count").value_or(session.output.out_terminal ? UINT64_MAX : 1);
-    std::vector<NodeView> only = survey(*session.client, 1s);
-    only = options.given("node") ? nodes_named(only, options.text("node"), "--node")
-                                 : std::vector<NodeView>();
-    if (options.on("state")) return print_states(session, only);
+    if (options.on("state")) return print_states(session, selected_nodes(session));
+    TopDisplay display(session);
+    const std::vector<NodeView> only = selected_nodes(session);
     Looker looker(*session.client);
     PeerLags lags(*session.client);
     const Looks& looks = looker.look();
     lags.observe(looks.back());
-    for (; left > 0 && session.output.out; --left) {
-        for (; steady_now() < Moment(looks.back().at + every); throw_if_interrupted())
-            std::this_thread::sleep_for(20ms);
+    if (display.redraws()) display.show(report_of_looks(session, looks, lags, only));
+    for (; left > 0 && session.output.out && display.wait_until(Moment(looks.back().at + every));
+         --left) {
         lags.observe(looker.look().back());
-        print_top(session, looks, lags, only);
+        display.show(report_of_looks(session, looks, lags, only));
     }
     return Exit::done;
 }
@@ -248,8 +269,10 @@ Verb top_verb() {
             .group = "Inspection",
             .summary = "show the cluster's health, its load, and who causes it",
             .details =
-                "The report starts with any problems and their remedies. Nodes must run with "
-                "--trace. The columns are:\n"
+                "The report starts with any problems and their remedies, followed by the nodes. A "
+                "terminal shows as much of the rest as fits, and q quits; a pipe receives the "
+                "whole report. STATUS requests, with which monitors poll, are left out. Nodes must "
+                "run with --trace. The columns are:\n"
                 "  requests, messages   rate per second\n"
                 "  cpu, busy            percentage of time\n"
                 "  lag                  number of log entries behind the leader; - if unknown\n"
@@ -282,7 +305,7 @@ Verb top_verb() {
                          .value = "COLUMN",
                          .help = "sort actors by this column, highest first",
                          .choices = "messages|busy|p50_us|p99_us|queued|wait_us"}},
-            .examples = {{{"raftbus top", "refresh until Ctrl-C"},
+            .examples = {{{"raftbus top", "refresh until you press q"},
                           {"raftbus top --sort busy", "find the busiest actor"},
                           {"raftbus top -n 1 -o json", "print one report as JSON"}}},
             .run = run_top};
