@@ -87,15 +87,24 @@ void note_settings(const Output& output, const std::vector<NodeView>& views) {
     const auto view =
         std::ranges::find_if(views, [](const NodeView& one) { return one.status.has_value(); });
     if (view == views.end()) return;
+    std::vector<std::string> notes;
+    std::size_t lines = 0;
     for (const Value& setting : (*view->status)["settings"].list()) {
         const std::string_view name = setting["name"].text();
         const std::uint64_t value = setting["value"].number();
-        if (setting["revision"].number() > 0 && value > 0)
-            output.note(
-                fmt::format("{} is {} on all nodes, set by raftbus config at revision {}", name,
-                            output.err_terminal ? setting_text(name, value) : std::to_string(value),
-                            setting["revision"].number()));
+        if (setting["revision"].number() == 0 || value == 0) continue;
+        notes.push_back(
+            fmt::format("{} is {} on all nodes, set by raftbus config at revision {}", name,
+                        output.err_terminal ? setting_text(name, value) : std::to_string(value),
+                        setting["revision"].number()));
+        if (output.columns > 0) lines += height(notes.back(), output.columns);
     }
+    // The table's header and rules, other notes and the prompt need about this many lines.
+    constexpr std::size_t kOtherLines = 9;
+    if (output.rows > 0 && notes.size() > 1 && views.size() + kOtherLines + lines > output.rows)
+        notes = {fmt::format("{} options are set on all nodes; raftbus config lists them",
+                             notes.size())};
+    for (const std::string& note : notes) output.note(note);
 }
 
 // A node whose program has a newer version than the one in force shows that an upgrade is under
@@ -153,9 +162,17 @@ void print_narrow_status(const Output& output, Records records,
         for (auto& row : records.rows) row.erase(row.begin() + at);
     }
     output.out << aligned(records, output.columns);
-    for (std::size_t i = 0; i < troubles.size(); ++i)
-        if (!troubles[i].empty())
-            output.out << node_name(records.rows[i][0].number()) << ": " << troubles[i] << '\n';
+    // Nodes with the same trouble share a line.
+    for (std::size_t i = 0; i < troubles.size(); ++i) {
+        std::vector<std::string> nodes;
+        for (std::size_t k = 0; k < troubles.size(); ++k)
+            if (troubles[k] == troubles[i]) nodes.push_back(node_name(records.rows[k][0].number()));
+        if (troubles[i].empty() || nodes.front() != node_name(records.rows[i][0].number()))
+            continue;
+        const std::string text = fmt::format("{}: {}", fmt::join(nodes, ", "), troubles[i]);
+        for (const std::string& line : wrapped_lines(text, output.columns, 2))
+            output.out << line << '\n';
+    }
 }
 
 void print_status(const Output& output, const std::vector<NodeView>& views) {
@@ -183,9 +200,7 @@ void print_status(const Output& output, const std::vector<NodeView>& views) {
         for (std::size_t i = 0; i < troubles.size(); ++i)
             whole.rows[i].push_back(troubles[i].empty() ? Value() : Value(troubles[i]));
     }
-    const std::size_t borders =
-        output.list_format() == Format::table ? whole.columns.size() + 3 : 0;
-    if (output.columns > 0 && width_as_text(whole) + borders > output.columns)
+    if (output.columns > 0 && width_as_list(output, whole) > output.columns)
         print_narrow_status(output, std::move(records), troubles);
     else
         print_list(output, whole);

@@ -61,13 +61,32 @@ Value::Map addresses_from(const Options& options) {
     return addresses;
 }
 
+// For a terminal on which a table would shorten the members' cells. Each member takes as few lines
+// as its whole addresses allow.
+void print_narrow_members(const Output& output, const Records& records) {
+    for (const auto& row : records.rows) {
+        std::string text = fmt::format("n{} {}", row[0].number(), cell_text(row[1]));
+        for (std::size_t i = 2; i < row.size(); ++i)
+            if (!row[i].text().empty())
+                text += fmt::format(" {}={}", records.columns[i], escaped(row[i].text()));
+        for (const std::string& line : wrapped_lines(text, output.columns, 2))
+            output.out << line << '\n';
+    }
+}
+
 void print_members(const Output& output, const Value& reply) {
     Records records{{"node", "kind", "peer", "client"}, {}};
     if (std::ranges::any_of(reply["members"].list(),
                             [](const Value& member) { return !member["name"].empty(); }))
         records.columns.insert(records.columns.end(), {"name", "client_urls"});
     records.add_rows(reply["members"]);
-    print_list(output, records);
+    if (output.columns == 0 || output.format == Format::json ||
+        width_as_list(output, records) <= output.columns)
+        print_list(output, records);
+    else if (width_as_text(records) <= output.columns)
+        output.out << aligned(records, output.columns);
+    else
+        print_narrow_members(output, records);
 }
 
 std::vector<Known> known_from(const Value& reply) {
