@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "cli/cluster/log_reader.hpp"
 #include "cli/cluster/log_table.hpp"
 #include "cli/verb.hpp"
 #include "toolkit/client/survey.hpp"
@@ -16,86 +17,129 @@ using namespace std::chrono_literals;
 
 constexpr std::uint64_t kLimit = 1000;
 
-// The entries to show: `limit` of them from index `from`, or the newest ones without `from`.
+// The part of a log to show: `limit` rows from index `from`, or the newest ones without `from`.
+// Only a folded table has fewer rows than entries.
 struct Window {
-    explicit Window(const Options& options)
-        : from(options.number("from")), limit(options.number("limit").value_or(kLimit)) {}
+    // `other_lines` is the number of lines that the command prints besides the rows.
+    Window(const Session& session, std::size_t other_lines)
+        : folded(folds_log(session.output)),
+          from(session.options.number("from")),
+          limit(session.options.number("limit").value_or(
+              default_limit(session.output, other_lines))) {}
 
+    bool folded;
     std::optional<std::uint64_t> from;
     std::uint64_t limit;
+
+    // On a terminal, the table and the next prompt fit the screen.
+    static std::uint64_t default_limit(const Output& output, std::size_t other_lines) {
+        if (!folds_log(output) || output.rows == 0) return kLimit;
+        return output.rows - std::min(output.rows - 1, other_lines + 1);
+    }
 
     std::uint64_t start_below(std::uint64_t last) const {
         if (from) return *from;
         return last > limit ? last - limit + 1 : 0;
     }
+
+    // `status` is the STATUS of the reader's node.
+    LogPart read(const NodeLogReader& reader, const Value& status) const {
+        const std::uint64_t last = status["last"].number();
+        if (!folded) return {reader.entries(start_below(last), limit)};
+        if (from) return reader.rows_from(*from, limit);
+        return reader.newest_rows(std::max<std::uint64_t>(status["first"].number(), 1), last,
+                                  limit);
+    }
 };
 
-// Fetches a window of one node's log, in as many requests as the node's limits require. All pages
-// come from the same node.
-Value::List fetch(Client& client, const std::string& endpoint, std::uint64_t from,
-                  std::uint64_t limit) {
-    Value::List entries;
-    while (entries.size() < limit) {
-        const Value::Map request{{"op", "LOG"}, {"from", from}, {"limit", limit - entries.size()}};
-        const Answer answer = client.ask_each({endpoint}, request, client.timeout()).front();
-        if (!answer.reply)
-            throw Failure(Exit::unreachable, fmt::format("{}: {}", endpoint, answer.reason),
-                          "check the nodes with `raftbus status`");
-        const Value& reply = succeeded(*answer.reply).body;
-        const Value::List& page = reply["entries"].list();
-        if (page.empty()) break;
-        entries.insert(entries.end(), page.begin(), page.end());
-        from = entries.back()["index"].number() + 1;
-        if (!reply["more"].is_true()) break;
-    }
-    return entries;
+// A box has a header and three rules.
+constexpr std::size_t kBoxLines = 4;
+
+// Returns a note of at most 80 columns for logs of usual length, or an empty text.
+std::string note_on_folded_rows(const Window& window, const LogPart& part, const Value& status) {
+    if (part.entries.empty()) return {};
+    const std::uint64_t oldest = part.entries.front()["index"].number();
+    const std::uint64_t newest = part.entries.back()["index"].number();
+    if (part.gave_up)
+        return fmt::format("stopped searching after {} entries; use --from to see {} ones",
+                           grouped(part.entries.size()), window.from ? "newer" : "older");
+    if (window.from && newest < status["last"].number())
+        return fmt::format("the log continues to index {}; see more with --from or --limit",
+                           status["last"].number());
+    if (!window.from && oldest > status["first"].number())
+        return fmt::format("the log begins at index {}; see more with --from or --limit",
+                           status["first"].number());
+    return {};
+}
+
+std::string note_on_entries(const Window& window, const Value::List& entries, const Value& status) {
+    if (entries.empty()) return {};
+    const std::uint64_t node = status["node"].number();
+    const std::uint64_t first = status["first"].number();
+    const std::uint64_t last = status["last"].number();
+    if (!window.from && window.start_below(last) > first)
+        return fmt::format(
+            "showing the newest {} of n{}'s entries {} to {}; use --from and --limit to see others",
+            entries.size(), node, first, last);
+    if (entries.back()["index"].number() < last)
+        return fmt::format("n{}'s log continues to index {}; use --from and --limit to see more",
+                           node, last);
+    return {};
 }
 
 Exit run_one(Session& session) {
-    Client& client = *session.client;
-    const Reply status = client.call({{"op", "STATUS"}}, Effect::reads);
+    const Output& output = session.output;
+    const Reply status = session.client->call({{"op", "STATUS"}}, Effect::reads);
     const std::uint64_t node = succeeded(status).body["node"].number();
-    const Window window(session.options);
-    const std::uint64_t last = status.body["last"].number();
-    const std::uint64_t start = window.start_below(last);
-    const Value::List entries = fetch(client, status.endpoint, start, window.limit);
-    print_log(session.output, node, entries);
-    const std::uint64_t first = status.body["first"].number();
-    const bool earlier_left_out = !window.from && !entries.empty() && start > first;
-    if (earlier_left_out) {
-        session.output.note(fmt::format(
-            "showing the newest {} of n{}'s entries {} to {}; use --from and --limit to see others",
-            entries.size(), node, first, last));
-    } else if (!entries.empty() && entries.back()["index"].number() < last) {
-        session.output.note(fmt::format(
-            "n{}'s log continues to index {}; use --from and --limit to see more", node, last));
-    }
+    const Window window(session, (output.format == Format::table ? kBoxLines : 1) + 1);
+    const NodeLogReader reader(*session.client, status.endpoint);
+    const LogPart part = window.read(reader, status.body);
+    print_log(output, node, part.entries,
+              window.folded ? reader.refusals(part.entries) : LogRefusals());
+    const std::string note = window.folded ? note_on_folded_rows(window, part, status.body)
+                                           : note_on_entries(window, part.entries, status.body);
+    if (!note.empty()) output.note(note);
     return Exit::done;
 }
 
 Exit run_all(Session& session) {
     Client& client = *session.client;
     const auto views = survey(client, std::min<std::chrono::microseconds>(client.timeout(), 1s));
-    std::uint64_t last = 0;
-    for (const NodeView& view : views) {
-        if (view.status) last = std::max(last, (*view.status)["last"].number());
+    const NodeView& longest = *std::ranges::max_element(views, {}, [](const NodeView& view) {
+        return view.status ? std::optional((*view.status)["last"].number()) : std::nullopt;
+    });
+    const auto unreachable =
+        std::ranges::count_if(views, [](const NodeView& view) { return !view.status; });
+    const Window window(session, kBoxLines + 2 + static_cast<std::size_t>(unreachable));
+    std::uint64_t start = window.start_below((*longest.status)["last"].number());
+    std::uint64_t count = window.limit;
+    // The longest log determines which entries make the rows.
+    LogPart model;
+    if (window.folded) {
+        const NodeLogReader reader(client, longest.client,
+                                   NodeLogReader::kSearchedMax / views.size());
+        model = window.read(reader, *longest.status);
+        count = model.entries.size();
+        if (count > 0) start = model.entries.front()["index"].number();
     }
-    const Window window(session.options);
-    const std::uint64_t start = window.start_below(last);
     std::vector<NodeLog> logs;
     for (const NodeView& view : views) {
         if (!view.status) {
             session.output.note(fmt::format("n{} is unreachable: {}", view.node, view.reason));
             continue;
         }
+        const NodeLogReader reader(client, view.client);
+        Value::List entries = reader.entries(start, count);
         NodeLog log{view.node, (*view.status)["commit"].number(), {}};
-        for (Value& entry : fetch(client, view.client, start, window.limit)) {
+        if (window.folded) log.refusals = reader.refusals(entries);
+        for (Value& entry : entries) {
             const std::uint64_t index = entry["index"].number();
             log.entries.emplace(index, std::move(entry));
         }
         logs.push_back(std::move(log));
     }
     const std::uint64_t differing = print_side_by_side(session.output, logs);
+    if (model.gave_up) session.output.note(note_on_folded_rows(window, model, *longest.status));
     session.output.note(differing == 0
                             ? "the logs agree wherever they overlap"
                             : fmt::format("{} entries differ (marked !): they are not committed, "
@@ -118,13 +162,18 @@ Verb log_verb() {
         .details =
             "Shows the newest 1000 entries unless --from or --limit is given. Entries before a "
             "node's `first` index (see raftbus status) have been compacted into the state and "
-            "cannot be shown.",
-        .options =
-            {{.name = "from",
-              .value = "INDEX",
-              .help = "first index to show; 0 for the oldest entry"},
-             {.name = "limit", .value = "N", .help = "maximum number of entries (default 1000)"},
-             {.name = "all", .help = "show all nodes' logs side by side, with differences marked"}},
+            "cannot be shown.\n"
+            "On a terminal, a run of ticks and lease renewals takes one row, --limit counts rows, "
+            "and the default is one screen. A write that had no effect, for example because its "
+            "condition failed, is marked (refused).",
+        .options = {{.name = "from",
+                     .value = "INDEX",
+                     .help = "first index to show; 0 for the oldest entry"},
+                    {.name = "limit",
+                     .value = "N",
+                     .help = "maximum number of entries (default 1000; on a terminal, one screen)"},
+                    {.name = "all",
+                     .help = "show all nodes' logs side by side, with differences marked"}},
         .examples = {{{"raftbus log", "show the newest entries of one node"},
                       {"raftbus log -e :7258 --from 1 --limit 20",
                        "show the first entries of a specific node"},

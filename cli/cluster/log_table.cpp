@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <set>
+#include <span>
 
 #include "toolkit/display.hpp"
 
@@ -70,12 +71,92 @@ std::set<std::string> versions_at(const std::vector<NodeLog>& logs, std::uint64_
     return versions;
 }
 
-std::string cell_of(const NodeLog& log, std::uint64_t index) {
-    const auto entry = log.entries.find(index);
-    if (entry == log.entries.end()) return "";
-    const char* open = index > log.commit ? " (open)" : "";
-    return fmt::format("t{} {}{}", entry->second["term"].number(),
-                       shortened(entry_text(entry->second), kCellColumns), open);
+// Returns "25 ticks" or "25 ticks, 1 renewal".
+std::string run_text(std::uint64_t entries, std::uint64_t ticks) {
+    std::vector<std::string> counts;
+    for (const auto& [count, noun] : {std::pair(ticks, "tick"), {entries - ticks, "renewal"}})
+        if (count > 0)
+            counts.push_back(fmt::format("{} {}{}", grouped(count), noun, count == 1 ? "" : "s"));
+    return fmt::to_string(fmt::join(counts, ", "));
+}
+
+bool is_tick(const Value& entry) {
+    return entry["kind"].text() == "tick";
+}
+
+// Returns an empty text unless the entry was refused.
+std::string_view refusal_mark(const Value& entry, const LogRefusals& refusals) {
+    const auto refusal = refusals.find(entry["index"].number());
+    if (refusal == refusals.end()) return {};
+    const bool ran_else = refusal->second == LogRefusal::took_else &&
+                          std::ranges::any_of(entry["steps"].list(), [](const Value& step) {
+                              return step["branch"].text() == "else";
+                          });
+    return ran_else ? "(refused; else ran) " : "(refused) ";
+}
+
+// The mark comes first, so that it survives when the text is shortened.
+std::string row_text(std::span<const Value> run, const LogRefusals& refusals) {
+    if (run.size() == 1) return std::string(refusal_mark(run[0], refusals)) + entry_text(run[0]);
+    const auto ticks = static_cast<std::uint64_t>(std::ranges::count_if(run, is_tick));
+    return fmt::format("{} from index {}", run_text(run.size(), ticks), run[0]["index"].number());
+}
+
+// Returns the entries of each row.
+std::vector<std::span<const Value>> log_rows(std::span<const Value> entries, bool folded) {
+    std::vector<std::span<const Value>> rows;
+    while (!entries.empty()) {
+        std::size_t size = 1;
+        while (folded && size < entries.size() && share_a_row(entries[0], entries[size])) ++size;
+        rows.push_back(entries.first(size));
+        entries = entries.subspan(size);
+    }
+    return rows;
+}
+
+// The cell for the indexes from `first` to `last`, which are one entry or one run.
+std::string cell_of(const NodeLog& log, std::uint64_t first, std::uint64_t last) {
+    const auto begin = log.entries.lower_bound(first);
+    const auto end = log.entries.upper_bound(last);
+    if (begin == end) return "";
+    const auto count = static_cast<std::uint64_t>(std::distance(begin, end));
+    const auto ticks = static_cast<std::uint64_t>(
+        std::count_if(begin, end, [](const auto& entry) { return is_tick(entry.second); }));
+    const std::string text =
+        count > 1 ? run_text(count, ticks) : row_text({&begin->second, 1}, log.refusals);
+    return fmt::format("t{} {}{}", begin->second["term"].number(), shortened(text, kCellColumns),
+                       std::prev(end)->first > log.commit ? " (open)" : "");
+}
+
+// True if no log differs from the others at the two indexes, and both belong to one run.
+bool share_a_row_in_all(const std::vector<NodeLog>& logs, std::uint64_t one, std::uint64_t other) {
+    const Value* model = nullptr;
+    for (const std::uint64_t index : {one, other}) {
+        for (const NodeLog& log : logs) {
+            const auto entry = log.entries.find(index);
+            if (entry == log.entries.end()) continue;
+            if (model == nullptr) model = &entry->second;
+            if (!share_a_row(*model, entry->second)) return false;
+        }
+    }
+    return true;
+}
+
+// Joins the columns of nodes whose cells are all equal, under a heading such as "n1,n3".
+void join_equal_columns(Records& records) {
+    for (std::size_t kept = 1; kept < records.columns.size(); ++kept) {
+        for (std::size_t other = kept + 1; other < records.columns.size();) {
+            if (!std::ranges::all_of(records.rows,
+                                     [&](const auto& row) { return row[kept] == row[other]; })) {
+                ++other;
+                continue;
+            }
+            const auto offset = static_cast<std::ptrdiff_t>(other);
+            records.columns[kept] += "," + records.columns[other];
+            records.columns.erase(records.columns.begin() + offset);
+            for (auto& row : records.rows) row.erase(row.begin() + offset);
+        }
+    }
 }
 
 void print_side_by_side_json(const Output& output, const std::vector<NodeLog>& logs) {
@@ -129,7 +210,20 @@ std::string entry_text(const Value& entry) {
            escaped(entry["value"].text());
 }
 
-void print_log(const Output& output, std::uint64_t node, const Value::List& entries) {
+bool is_upkeep(const Value& entry) {
+    return is_tick(entry) || entry["kind"].text() == "renew";
+}
+
+bool share_a_row(const Value& one, const Value& other) {
+    return is_upkeep(one) && is_upkeep(other) && one["term"].number() == other["term"].number();
+}
+
+bool folds_log(const Output& output) {
+    return output.out_terminal && output.format != Format::json;
+}
+
+void print_log(const Output& output, std::uint64_t node, const Value::List& entries,
+               const LogRefusals& refusals) {
     if (output.format == Format::json) {
         Value::List items;
         for (const Value& entry : entries) {
@@ -142,12 +236,15 @@ void print_log(const Output& output, std::uint64_t node, const Value::List& entr
         return print_json(output, items);
     }
     Records records{{"Machine ID", "Index", "Term", "Value", "Leader Id"}, {}};
-    for (const Value& entry : entries)
+    const auto rows = log_rows(entries, folds_log(output));
+    for (const std::span<const Value> row : rows) {
+        const Value& entry = row.back();
         records.rows.push_back({node, entry["index"], entry["term"], "", entry["leader"]});
+    }
     const std::size_t room = value_columns(output, records);
     const bool too_narrow = room < kLeastColumns;
-    for (std::size_t i = 0; i < entries.size(); ++i) {
-        std::string text = entry_text(entries[i]);
+    for (std::size_t i = 0; i < rows.size(); ++i) {
+        std::string text = row_text(rows[i], refusals);
         if (output.out_terminal)
             text = shortened(with_unicode_escapes(text), too_narrow ? output.columns : room);
         records.rows[i][kValue] = std::move(text);
@@ -168,13 +265,21 @@ std::uint64_t print_side_by_side(const Output& output, const std::vector<NodeLog
     Records records{{"index"}, {}};
     for (const NodeLog& log : logs) records.columns.push_back(fmt::format("n{}", log.node));
     std::uint64_t differing = 0;
-    for (const std::uint64_t index : indexes) {
-        const bool differs = versions_at(logs, index).size() > 1;
+    for (auto index = indexes.begin(); index != indexes.end();) {
+        const std::uint64_t first = *index;
+        std::uint64_t last = first;
+        for (++index; index != indexes.end(); ++index) {
+            if (!folds_log(output) || !share_a_row_in_all(logs, first, *index)) break;
+            last = *index;
+        }
+        const bool differs = versions_at(logs, first).size() > 1;
         differing += differs ? 1 : 0;
-        std::vector<Value> row{fmt::format("{}{}", index, differs ? " !" : "")};
-        for (const NodeLog& log : logs) row.emplace_back(cell_of(log, index));
+        std::vector<Value> row{fmt::format("{}{}", last, differs ? " !" : "")};
+        for (const NodeLog& log : logs) row.emplace_back(cell_of(log, first, last));
         records.rows.push_back(std::move(row));
     }
+    if (output.columns > 0 && width_as_list(output, records) > output.columns)
+        join_equal_columns(records);
     if (output.format == Format::json)
         print_side_by_side_json(output, logs);
     else

@@ -1,0 +1,142 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "cli/cluster/log_reader.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <thread>
+
+#include "os/clock.hpp"
+
+namespace raftbus::cli {
+namespace {
+
+using namespace std::chrono_literals;
+
+// Collects entries, forwards or backwards, until they make a given number of rows.
+// Invariant: the entries make at most that many rows.
+class RowSearch {
+public:
+    RowSearch(std::uint64_t rows, std::uint64_t searched_max, Duration patience)
+        : rows_left_(rows), folded_max_(searched_max), end_(steady_now() + patience) {}
+
+    // Returns false once the search has ended. A full table still completes its last run.
+    bool wants_more() {
+        if (full_ || (rows_left_ == 0 && (found_.empty() || !is_upkeep(found_.back()))))
+            return false;
+        const bool bounded = folded_ >= folded_max_ || (folded_ > 0 && steady_now() >= end_);
+        gave_up_ = bounded && rows_left_ > 0;
+        return !bounded;
+    }
+    // Pages grow only with the number of folded entries, because other entries can be large.
+    std::uint64_t page_size() const {
+        constexpr std::uint64_t kPageMax = 1'000;
+        return std::clamp<std::uint64_t>(std::max(rows_left_, folded_), 1, kPageMax);
+    }
+    void add(Value entry) {
+        if (full_) return;
+        if (!found_.empty() && share_a_row(found_.back(), entry)) {
+            ++folded_;
+        } else if (rows_left_ > 0) {
+            --rows_left_;
+        } else {
+            full_ = true;
+            return;
+        }
+        found_.push_back(std::move(entry));
+    }
+    // The entries are in the order in which they were added.
+    LogPart result() && { return {std::move(found_), gave_up_}; }
+
+private:
+    std::uint64_t rows_left_;
+    const std::uint64_t folded_max_;
+    const Moment end_;
+    std::uint64_t folded_ = 0;  // The number of entries that took no row of their own.
+    bool full_ = false;         // An entry was left out for lack of a row.
+    bool gave_up_ = false;
+    Value::List found_;
+};
+
+bool can_be_refused(const Value& entry) {
+    const std::string_view kind = entry["kind"].text();
+    return !is_upkeep(entry) && kind != "no-op" && kind != "session" && kind != "config";
+}
+
+}  // namespace
+
+Value::List NodeLogReader::entries(std::uint64_t from, std::uint64_t limit) const {
+    Value::List entries;
+    while (entries.size() < limit) {
+        const Value::Map request{{"op", "LOG"}, {"from", from}, {"limit", limit - entries.size()}};
+        const Answer answer = client_.ask_each({endpoint_}, request, client_.timeout()).front();
+        if (!answer.reply)
+            throw Failure(Exit::unreachable, fmt::format("{}: {}", endpoint_, answer.reason),
+                          "check the nodes with `raftbus status`");
+        const Value& reply = succeeded(*answer.reply).body;
+        const Value::List& page = reply["entries"].list();
+        if (page.empty()) break;
+        entries.insert(entries.end(), page.begin(), page.end());
+        from = entries.back()["index"].number() + 1;
+        if (!reply["more"].is_true()) break;
+    }
+    return entries;
+}
+
+LogPart NodeLogReader::rows_from(std::uint64_t from, std::uint64_t rows) const {
+    RowSearch search(rows, searched_max_, client_.timeout());
+    while (search.wants_more()) {
+        Value::List page = entries(from, search.page_size());
+        if (page.empty()) break;
+        from = page.back()["index"].number() + 1;
+        for (Value& entry : page) search.add(std::move(entry));
+    }
+    return std::move(search).result();
+}
+
+LogPart NodeLogReader::newest_rows(std::uint64_t first, std::uint64_t last,
+                                   std::uint64_t rows) const {
+    RowSearch search(rows, searched_max_, client_.timeout());
+    for (std::uint64_t end = last + 1; end > first && search.wants_more();) {
+        const std::uint64_t from = end - std::min(end - first, search.page_size());
+        Value::List page = entries(from, end - from);
+        std::erase_if(page, [end](const Value& entry) { return entry["index"].number() >= end; });
+        // The log was compacted meanwhile, or a restore has skipped these indexes.
+        if (page.empty()) break;
+        std::ranges::reverse(page);
+        for (Value& entry : page) search.add(std::move(entry));
+        end = from;
+    }
+    LogPart part = std::move(search).result();
+    std::ranges::reverse(part.entries);
+    return part;
+}
+
+LogRefusals NodeLogReader::refusals(const Value::List& entries) const {
+    // A follower applies an entry shortly after it has stored the entry.
+    const Moment patience_end = steady_now() + 500ms;
+    LogRefusals refusals;
+    std::uint64_t next = 0;  // The outcomes before this index are known.
+    for (const Value& entry : entries) {
+        const std::uint64_t index = entry["index"].number();
+        while (index >= next && can_be_refused(entry)) {
+            // An older node ignores `only`, and returns records of other kinds.
+            const Value::Map request{{"op", "AUDIT"}, {"from", index}, {"only", "refused"}};
+            const Answer answer = client_.ask_each({endpoint_}, request, client_.timeout()).front();
+            if (!answer.reply || !answer.reply->ok()) return refusals;
+            for (const Value& record : answer.reply->body["records"].list()) {
+                const std::string_view what = record["what"].text();
+                if (what == "refused" || what == "else")
+                    refusals[record["revision"].number()] =
+                        what == "else" ? LogRefusal::took_else : LogRefusal::no_effect;
+            }
+            next = answer.reply->body["next"].number();
+            if (index < next) break;
+            if (steady_now() >= patience_end) return refusals;
+            std::this_thread::sleep_for(50ms);
+        }
+    }
+    return refusals;
+}
+
+}  // namespace raftbus::cli
