@@ -70,7 +70,7 @@ class MainPath(unittest.TestCase):
         self.assertIn("set size\n", path)
 
     def read_the_log(self):
-        lines = self.raftbus("log").splitlines()
+        lines = self.raftbus("log", "--limit", "1000").splitlines()
         self.assertEqual([cell.strip() for cell in lines[0].split("|")], LOG_COLUMNS)
         separators = {tuple(at.start() for at in re.finditer(r" \| ", line)) for line in lines}
         self.assertEqual(len(separators), 1, "\n".join(lines))

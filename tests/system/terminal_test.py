@@ -145,7 +145,8 @@ class Output(OnTerminal):
 class Inspection(OnTerminal):
     def test_top_and_a_traced_write_fit_and_state_their_units(self) -> None:
         cluster = self.cluster(size=3)
-        top = self.screen(cluster, "top", "-n", 1, "--every", "100ms", columns=60).partition("\nNodes ")[2]
+        top = self.screen(cluster, "top", "-n", 1, "--every", "100ms", "--sort", "busy", columns=60)
+        top = top.partition("\nNodes ")[2]
         self.assertRegex(top, r"(?s)requests: per second.*\nnode +role.*busy: %.*\nnode +actor")
         self.assertLessEqual(widest(top), 60)
         path = self.screen(cluster, "set", "k", "v", "--trace")
