@@ -149,6 +149,8 @@ using EventsByNode = std::map<NodeId, std::vector<TraceEvent>>;
 void add_past_marks(Session& session, const TracedNodes& nodes, const std::set<NodeId>& complete,
                     EventsByNode& events) {
     const bool needed = session.options.given("key") || session.options.given("type");
+    // Marks contain keys, and a written recording is meant to be attached to a bug report.
+    if (session.options.given("write") && !needed) return;
     std::vector<NodeView> asked = nodes.views;
     std::erase_if(asked, [&](const NodeView& view) {
         return !complete.contains(NodeId(static_cast<NodeId::rep>(view.node)));

@@ -88,7 +88,7 @@ class Traces(OnTerminal):
                            ("SCAN", {"prefix": "k"})):
             self.done(cluster, op, **fields)
         file = self.home / "past.rbt"
-        self.cli(cluster, "trace", "last", "10m", "--heartbeats", "-w", file)
+        self.cli(cluster, "trace", "last", "10m", "--heartbeats", "--type", "*", "-w", file)
         steps = list(STEP.finditer(self.screen(cluster, "trace", "read", file)))
         names = {step["name"] for step in steps}
         self.assertLessEqual({"Set", "Get", "NoOp", "Scan", "Reply", "RequestVote", "AppendEntries"}, names)
