@@ -227,6 +227,9 @@ bool SideSteps::includes(const TraceEvent& event) {
         CHECK(sessions_.size() <= kSessionsMax);
     }
     if (sessions_.contains(event.request) || event.type == LeaderHeard::kName) return true;
+    // A secured node confirms its keyring with reads of its own, several times per second.
+    if (!event.request && (event.type == ReadIndex::kName || event.type == ReadIndexReply::kName))
+        return true;
     if (event.type != OutcomesReady::kName) return false;
     // Recorded events have no fields, but the request's ID contains the node of its client.
     return event.request ? event.request.node != event.node

@@ -51,9 +51,9 @@ private:
 };
 
 // Recognizes the events that are not steps of a user's request: the results at nodes where no
-// client waits for them, the news that the leader was heard, and optionally the SESSION request
-// with which a client prepares its first write. Invariant: at most kSessionsMax sessions are
-// remembered.
+// client waits for them, the news that the leader was heard, a node's own reads, and optionally the
+// SESSION request with which a client prepares its first write. Invariant: at most kSessionsMax
+// sessions are remembered.
 class SideSteps {
 public:
     explicit SideSteps(bool with_sessions) : with_sessions_(with_sessions) {}

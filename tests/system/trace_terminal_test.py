@@ -146,6 +146,18 @@ class Traces(OnTerminal):
             return None if "private" in text else text
         self.assertIn(" Set ", eventually(hidden, "n1 hides the key", seconds=90))
 
+    def test_an_idle_secured_cluster_shows_only_the_reads_of_clients(self) -> None:
+        cluster = self.enterContext(SecureCluster(1))
+        words = "trace", "last", "10m", "--key-file", cluster.key_file
+
+        def unnamed_reads(*options: str) -> list[str]:
+            return [step["name"] for step in STEP.finditer(self.screen(cluster, *words, *options))
+                    if step["name"].startswith("ReadIndex") and not step["request"]]
+        cluster.done(1, "GET", key="k")
+        eventually(lambda: unnamed_reads("--type", "ReadIndex"), "the node has confirmed its keyring")
+        self.assertEqual(unnamed_reads(), [])
+        self.assertIn("ReadIndexReply", self.screen(cluster, *words))
+
     def test_an_election_of_five_nodes_fits_in_every_view(self) -> None:
         cluster = self.cluster(*CALM, size=5)
         leader = cluster.wait_until_ready()
