@@ -1,13 +1,51 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "actors/state_machine/audit_trail.hpp"
 
+#include <map>
+#include <string>
+#include <utility>
+
 #include "actors/state_machine/limits.hpp"
 #include "storage/audit/page.hpp"
+#include "storage/kv/commands/command_body.hpp"
 
 namespace raftbus {
 namespace {
 
 constexpr StorageNumber kAuditRequest{kIndexEnd};  // far from those of watches
+
+// Tells a client's retries from refusals, because both are entries without an effect. It knows only
+// the batches of one read of the log, which bounds its memory.
+class RetriedWrites {
+public:
+    // Batches must be added in the order of the log.
+    void add(const Batch& batch) {
+        if (batch.header.kind != BatchKind::commands) return;
+        CommandBody body(batch.body.view());
+        for (LogIndex index = batch.header.first; index <= batch.header.last();
+             index = index.next()) {
+            const Command command = body.next().value_or(Command());
+            if (command.seq == 0) continue;
+            const auto [first, is_new] = firsts_.try_emplace({command.session, command.seq}, index);
+            if (!is_new) originals_.emplace(index, first->second);
+        }
+    }
+
+    // Turns the refusal of a retry into a record whose subject is the index of the first attempt.
+    AuditRecord labelled(AuditRecord refusal) const {
+        if (const auto original = originals_.find(refusal.revision); original != originals_.end()) {
+            if (refusal.what != "refused") return refusal;  // The retry itself was executed.
+            refusal.what = "retry";
+            refusal.subject = SharedBytes::own(std::to_string(original->second.value));
+        }
+        return refusal;
+    }
+
+private:
+    // The index of each write's first attempt, by its session and its number.
+    std::map<std::pair<std::uint64_t, std::uint64_t>, LogIndex> firsts_;
+    std::map<LogIndex, LogIndex> originals_;  // The first attempt of each retry.
+};
 
 }  // namespace
 
@@ -64,13 +102,18 @@ bool AuditTrail::on(const LogRead& read, const OutcomeNotes* notes) {
     }
     AuditPage page(query);
     LogIndex next = query.from;
+    RetriedWrites retries;
     for (const Batch& batch : read.batches) {
         if (!notes || batch.header.last() > applied || page.full()) break;
-        const auto add = std::bind_front(&AuditPage::add, &page);
-        if (query.refused)
-            BatchAudit(batch).each_refusal(*notes, add);
-        else
-            BatchAudit(batch).each_record(*notes, query.from, add);
+        if (query.refused) {
+            retries.add(batch);
+            BatchAudit(batch).each_refusal(*notes, [&](AuditRecord refusal) {
+                return page.add(retries.labelled(std::move(refusal)));
+            });
+        } else {
+            BatchAudit(batch).each_record(*notes, query.from,
+                                          std::bind_front(&AuditPage::add, &page));
+        }
         next = batch.header.end();
     }
     answer(std::move(page).finish(next));

@@ -7,6 +7,7 @@
 #include <thread>
 
 #include "os/clock.hpp"
+#include "toolkit/parsing/values.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -116,22 +117,28 @@ LogRefusals NodeLogReader::refusals(const Value::List& entries) const {
     // A follower applies an entry shortly after it has stored the entry.
     const Moment patience_end = steady_now() + 500ms;
     LogRefusals refusals;
-    std::uint64_t next = 0;  // The outcomes before this index are known.
+    // A node recognizes a retry only if its page also contains the first attempt.
+    constexpr std::uint64_t kEarlierEntries = 1'000;
+    std::uint64_t next = 1;  // The outcomes before this index are known.
     for (const Value& entry : entries) {
         const std::uint64_t index = entry["index"].number();
         while (index >= next && can_be_refused(entry)) {
             // An older node ignores `only`, and returns records of other kinds.
-            const Value::Map request{{"op", "AUDIT"}, {"from", index}, {"only", "refused"}};
+            const std::uint64_t from = std::max(next, index - std::min(index, kEarlierEntries));
+            const Value::Map request{{"op", "AUDIT"}, {"from", from}, {"only", "refused"}};
             const Answer answer = client_.ask_each({endpoint_}, request, client_.timeout()).front();
             if (!answer.reply || !answer.reply->ok()) return refusals;
             for (const Value& record : answer.reply->body["records"].list()) {
                 const std::string_view what = record["what"].text();
-                if (what == "refused" || what == "else")
-                    refusals[record["revision"].number()] =
-                        what == "else" ? LogRefusal::took_else : LogRefusal::no_effect;
+                const std::uint64_t at = record["revision"].number();
+                if (what == "refused") refusals[at] = {LogRefusal::Kind::no_effect};
+                if (what == "else") refusals[at] = {LogRefusal::Kind::took_else};
+                if (what == "retry")
+                    refusals[at] = {LogRefusal::Kind::retry,
+                                    number_from(record["subject"].text()).value_or(0)};
             }
             next = answer.reply->body["next"].number();
-            if (index < next) break;
+            if (next > from) continue;
             if (steady_now() >= patience_end) return refusals;
             std::this_thread::sleep_for(50ms);
         }

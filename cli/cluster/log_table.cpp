@@ -85,10 +85,12 @@ bool is_tick(const Value& entry) {
 }
 
 // Returns an empty text unless the entry was refused.
-std::string_view refusal_mark(const Value& entry, const LogRefusals& refusals) {
+std::string refusal_mark(const Value& entry, const LogRefusals& refusals) {
     const auto refusal = refusals.find(entry["index"].number());
     if (refusal == refusals.end()) return {};
-    const bool ran_else = refusal->second == LogRefusal::took_else &&
+    if (refusal->second.kind == LogRefusal::Kind::retry)
+        return fmt::format("(retry of {}) ", refusal->second.original);
+    const bool ran_else = refusal->second.kind == LogRefusal::Kind::took_else &&
                           std::ranges::any_of(entry["steps"].list(), [](const Value& step) {
                               return step["branch"].text() == "else";
                           });
@@ -97,7 +99,7 @@ std::string_view refusal_mark(const Value& entry, const LogRefusals& refusals) {
 
 // The mark comes first, so that it survives when the text is shortened.
 std::string row_text(std::span<const Value> run, const LogRefusals& refusals) {
-    if (run.size() == 1) return std::string(refusal_mark(run[0], refusals)) + entry_text(run[0]);
+    if (run.size() == 1) return refusal_mark(run[0], refusals) + entry_text(run[0]);
     const auto ticks = static_cast<std::uint64_t>(std::ranges::count_if(run, is_tick));
     return fmt::format("{} from index {}", run_text(run.size(), ticks), run[0]["index"].number());
 }

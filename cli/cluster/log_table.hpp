@@ -21,9 +21,14 @@ bool share_a_row(const Value& one, const Value& other);
 // True if the tables are folded and refusals are marked, which only people at a terminal want.
 bool folds_log(const Output& output);
 
-enum class LogRefusal {
-    no_effect,  // The write changed nothing.
-    took_else,  // The conditions of the transaction failed.
+struct LogRefusal {
+    enum class Kind {
+        no_effect,  // The write changed nothing.
+        took_else,  // The conditions of the transaction failed.
+        retry,      // The client has sent the write at the index `original` again.
+    };
+    Kind kind = Kind::no_effect;
+    std::uint64_t original = 0;
 };
 using LogRefusals = std::map<std::uint64_t, LogRefusal>;  // by index
 

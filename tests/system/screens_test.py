@@ -198,6 +198,15 @@ class Log(OnScreen):
         self.assertNotIn("refused", self.cli(cluster, "audit").stdout)
         self.assertEqual(cluster.ask(1, "AUDIT", only="set")["error"], "BAD_REQUEST")
 
+    def test_a_retry_is_told_from_the_refused_write_of_a_rival(self) -> None:
+        cluster = self.cluster()
+        own, rival = (self.done(cluster, "SESSION")["session"] for _ in range(2))
+        first, *_ = [cluster.ask(1, "SET", key="k", value="v", if_revision=0, session=session, seq=1, timeout_ms=19_000)
+                     for session in (own, rival, own)]
+        text = self.fitting(self.command(cluster, "log", "--limit", 2))
+        self.assertEqual([line.split(" | ")[3].strip() for line in text.splitlines() if " | " in line][1:],
+                         ["(refused) set k = v", f"(retry of {first['revision']}) set k = v"])
+
 
 class Reports(OnScreen):
     def add_learners(self, cluster: Cluster) -> None:
