@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "cli/data/requests.hpp"
 
+#include <unistd.h>
+
 #include <iostream>
 
 #include "messages/protocol/protocol.hpp"
@@ -37,7 +39,14 @@ Value write(Session& session, Value::Map request) {
 
 std::string value_from(const Options& options, const std::string& word) {
     if (options.on("literal")) return word;
-    if (word == "-") return read_all(std::cin, kMessageBytesMax);
+    if (word == "-") {
+        std::string value = read_all(std::cin, kMessageBytesMax);
+        // Ctrl-D at an empty prompt cancels, as it does in the menu.
+        if (value.empty() && isatty(STDIN_FILENO) != 0)
+            throw Failure(Exit::refused, "nothing was typed, so nothing was sent",
+                          "for an empty value, pass \"\" instead of -");
+        return value;
+    }
     if (!word.starts_with('@')) return word;
     if (word.starts_with("@@")) return word.substr(1);
     return read_file(word.substr(1), "the value", kMessageBytesMax,

@@ -121,6 +121,18 @@ class Interruption(WithOneNode):
         menu.read_until("cancelled")
         self.assertEqual(self.stored("city"), b"Paris")
 
+    def test_neither_an_empty_input_nor_a_line_that_the_terminal_has_cut_is_stored(self):
+        self.store("city", "Paris")
+        for keys, message in (CTRL_D, "nothing was typed"), (b"x" * 4_100 + ENTER, "cuts lines"):
+            terminal = self.terminal("set", "city", "-", locale="C")
+            terminal.read_until(READER_PROMPT)
+            terminal.type(keys)
+            terminal.read_until(message)
+            self.assertEqual((terminal.finish()[0], self.stored("city")), (2, b"Paris"))
+        terminal = self.terminal("set", "city", "-", locale="C")
+        terminal.type(b"x" * 4_094 + ENTER + CTRL_D)
+        self.assertEqual((terminal.finish()[0], self.stored("city")), (0, b"x" * 4_094 + b"\n"))
+
     def test_sigterm_ends_the_shell_during_a_command(self):
         shell = self.terminal("shell", locale="C")
         shell.type("set city -\r")

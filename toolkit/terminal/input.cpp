@@ -3,6 +3,7 @@
 
 #include <poll.h>
 #include <sys/stat.h>
+#include <termios.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -35,6 +36,16 @@ bool consumes_standard_input(int fd) {
            file.st_ino == standard.st_ino;
 }
 
+// In line mode, Linux keeps 4,095 bytes of a line, and silently discards the rest. `line` is the
+// result of one read.
+bool may_be_truncated(int terminal, std::string_view line) {
+    constexpr std::size_t kLineBytesMax = 4'095;
+    if (line.ends_with('\n')) line.remove_suffix(1);
+    termios modes{};
+    return line.size() >= kLineBytesMax && tcgetattr(terminal, &modes) == 0 &&
+           (modes.c_lflag & ICANON) != 0;
+}
+
 }  // namespace
 
 InputBuffer::InputBuffer(int fd, std::string failure, std::string next)
@@ -65,6 +76,12 @@ InputBuffer::int_type InputBuffer::underflow() {
         if (count == 0 && is_terminal_ && isatty(fd_) == 0)
             throw Failure(Exit::refused, "the terminal was closed before the end of the input");
         if (count == 0) return traits_type::eof();
+        if (is_terminal_ &&
+            may_be_truncated(fd_, {bytes_.data(), static_cast<std::size_t>(count)})) {
+            tcflush(fd_, TCIFLUSH);  // The remaining lines are data, and must not run as commands.
+            throw Failure(Exit::refused, "the terminal cuts lines after 4,095 bytes",
+                          "nothing was written; pass the input in a file or through a pipe");
+        }
         setg(bytes_.data(), bytes_.data(), bytes_.data() + count);
         return traits_type::to_int_type(bytes_.front());
     }
@@ -91,8 +108,8 @@ std::optional<std::string> ScriptInput::next_line() {
 void prepare_standard_input(std::string_view command) {
     static InputBuffer buffer(STDIN_FILENO, "cannot read stdin");
     buffer.set_prompt(std::string(command) +
-                      ": reading from the terminal; press Ctrl-D on an empty line to finish, or "
-                      "Ctrl-C to cancel");
+                      ": reading from the terminal\n"
+                      "Press Ctrl-D on an empty line to finish, or Ctrl-C to cancel");
     std::cin.rdbuf(&buffer);  // also clears the end of file that an earlier command has seen
     std::cin.exceptions(std::ios::badbit);
 }
