@@ -17,13 +17,16 @@
 namespace raftbus::cli {
 namespace {
 
-struct OpenInputFile {
+posix::Fd open_input_file(const std::string& path) {
     // Without O_NONBLOCK, opening a named pipe would wait for a writer.
+    posix::Fd fd(::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
+    if (!fd) throw Failure(Exit::refused, with_reason("cannot read " + path));
+    return fd;
+}
+
+struct OpenInputFile {
     explicit OpenInputFile(const std::string& path)
-        : fd(::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC)),
-          buffer(fd.get(), "cannot read " + path) {
-        if (!fd) throw Failure(Exit::refused, with_reason("cannot read " + path));
-    }
+        : fd(open_input_file(path)), buffer(fd.get(), "cannot read " + path) {}
     posix::Fd fd;
     InputBuffer buffer;
 };
