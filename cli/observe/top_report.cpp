@@ -102,8 +102,8 @@ public:
         if (nodes.rows.empty()) return;
         const std::size_t needed = nodes.rows.size() + 1;
         if (room() < needed)
-            std::ranges::stable_partition(nodes.rows,
-                                          [](const auto& row) { return row[1].text() == "down"; });
+            std::stable_partition(nodes.rows.begin(), nodes.rows.end(),
+                                  [](const auto& row) { return row[1].text() == "down"; });
         if (room() >= needed + 2) add({""}, 1);
         if (room() >= needed + 1) add_title(kNodesTitle);
         const FrameLines lines = table_lines(std::move(nodes), size_.columns);
