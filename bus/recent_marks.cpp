@@ -17,13 +17,15 @@ std::size_t cost_of_mark(const RecentMarks::Mark& mark) {
 void RecentMarks::add(Mark mark) {
     if (!wants(mark.when)) return;
     if (mark.when >= second_end_) {
-        second_end_ = mark.when + std::chrono::seconds(1);
-        spent_ = 0;
+        constexpr std::chrono::seconds kSecond(1);
+        const auto seconds = static_cast<std::size_t>(1 + (mark.when - second_end_) / kSecond);
+        spent_ -= std::min(spent_, seconds * kBytesPerSecond);
+        second_end_ = mark.when + kSecond;
     }
     spent_ += cost_of_mark(mark);
 
     const std::scoped_lock lock(mutex_);
-    if (spent_ >= kBytesPerSecond) complete_since_ = second_end_;
+    if (spent_ >= kBurstBytes) complete_since_ = second_end_;
     bytes_ += cost_of_mark(mark);
     marks_.push_back(std::move(mark));
     while (bytes_ > kBytesMax) {

@@ -13,13 +13,15 @@ namespace raftbus {
 
 // Keeps the newest marks, also while nobody listens to the trace.
 //
-// Invariants: the kept marks cost at most kBytesMax. In each second, wants() is true only until
-// kBytesPerSecond are spent, so a busy gateway formats a few hundred marks and skips the rest.
+// Invariants: the kept marks cost at most kBytesMax. wants() is true only while a budget of
+// kBurstBytes lasts, which refills by kBytesPerSecond. Formatting a mark is expensive,
+// so a busy gateway formats only the marks of a few dozen requests per second.
 // One thread calls wants() and add(); any thread may call contents().
 class RecentMarks {
 public:
     static constexpr std::size_t kBytesMax = 1 << 20;
-    static constexpr std::size_t kBytesPerSecond = 128 << 10;
+    static constexpr std::size_t kBurstBytes = 256 << 10;
+    static constexpr std::size_t kBytesPerSecond = 16 << 10;
 
     struct Mark {
         Moment when;
@@ -32,13 +34,13 @@ public:
         Moment complete_since;    // Earlier marks may be missing; 0 if no mark is missing.
     };
 
-    bool wants(Moment now) const { return spent_ < kBytesPerSecond || now >= second_end_; }
+    bool wants(Moment now) const { return spent_ < kBurstBytes || now >= second_end_; }
     // Ignores the mark unless wants(mark.when) is true.
     void add(Mark mark);
     Contents contents() const;
 
 private:
-    std::size_t spent_ = 0;  // The cost of the marks in the current second.
+    std::size_t spent_ = 0;  // The part of the budget that has not been refilled yet.
     Moment second_end_;
 
     mutable std::mutex mutex_;  // Guards the members below.
