@@ -120,6 +120,7 @@ Gateway::Gateway(Context& context, const GatewayOptions& options)
     replies_.on_own_failure(decided);
     status_.on_settings(settings_in_force(options, {}));
     writes_.guarded_by(access_);
+    reads_.guarded_by(access_);
     status_.guarded_by(access_);
 }
 
@@ -234,8 +235,10 @@ client::Consistency Gateway::consistency_of(const client::Operation& operation) 
     return ahead ? client::Consistency::linearizable : view.consistency;
 }
 
-std::uint32_t Gateway::lease_user_of(auth::Caller caller) const {
-    return caller ? lease_user(caller, access_.keys.keyring()) : 0;
+LeaseQuery Gateway::asked_by(auth::Caller caller, LeaseQuery query) const {
+    query.owner = lease_user(caller, access_.keys.keyring());
+    if (query.owner == Leases::kAnyAccount) query.account = caller.holder;
+    return query;
 }
 
 // Copies what is kept of the request: its frame may share the memory of a whole burst.
@@ -244,9 +247,12 @@ void Gateway::begin(RequestKey key, const client::Request& request, auth::Caller
     const Op op = client::op_of(operation);
     const bool is_command = takes_session(op) || op == kOp<client::OpenSession>;
     in_flight_.keys(key).describe(operation);
-    if (is_query(op))
-        return reads_.add(key, consistency_of(operation),
-                          query_of(operation, options_, lease_user_of(caller), read_keys_));
+    if (is_query(op)) {
+        Query query = query_of(operation, options_, read_keys_);
+        if (auto* leases = std::get_if<LeaseQuery>(&query))
+            *leases = asked_by(caller, std::move(*leases));
+        return reads_.add(key, consistency_of(operation), std::move(query));
+    }
     if (!is_command) return begin_other(key, operation, caller);
     std::string bytes;
     Command command = command_of(operation, options_, limits_, bytes);
@@ -273,8 +279,9 @@ void Gateway::begin_other(RequestKey key, const client::Operation& operation, au
     std::visit(
         Overloaded{
             [&](const client::Renew& renew) {
-                renewals_.add(key, {renew.many ? LeaseForm::renewed_many : LeaseForm::renewed_one,
-                                    client::read_renewal(renew), lease_user_of(caller)});
+                const LeaseForm form =
+                    renew.many ? LeaseForm::renewed_many : LeaseForm::renewed_one;
+                renewals_.add(key, asked_by(caller, {form, client::read_renewal(renew)}));
             },
             [&](const client::Heartbeat&) { reads_.add_heartbeat(key); },
             [&](const client::Status&) { status_.add(key); },

@@ -151,7 +151,7 @@ private:
                      auth::Caller caller);
     RequestId next_request();
     client::Consistency consistency_of(const client::Operation& operation) const;
-    std::uint32_t lease_user_of(auth::Caller caller) const;
+    LeaseQuery asked_by(auth::Caller caller, LeaseQuery query) const;
     void begin(RequestKey key, const client::Request& request, auth::Caller caller);
     void begin_other(RequestKey key, const client::Operation& operation, auth::Caller caller);
     bool awaits_version(const client::Request& request) const;

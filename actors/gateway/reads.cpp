@@ -5,6 +5,7 @@
 #include <iterator>
 #include <utility>
 
+#include "actors/gateway/auth/access.hpp"
 #include "actors/gateway/write_failures.hpp"
 #include "messages/check.hpp"
 #include "storage/kv/commands/transaction_plan.hpp"
@@ -447,6 +448,13 @@ void GatewayReads::give_query(RequestKey key, const client::QueryReply& reply) {
 }
 
 void GatewayReads::give_leases(RequestKey key, const LeaseAnswer& answer) {
+    if (answer.denied) {
+        const char* const needs = answer.form == LeaseForm::list ? "read the keys of all leases"
+                                                                 : "write the lease's keys";
+        if (const InFlightRequest* request = in_flight_.find(key))
+            replies_.give(key, access_->unauthorized(request->caller, needs));
+        return;
+    }
     if (answer.form == LeaseForm::renewed_one && answer.leases.at(0).ttl_ms == 0)
         replies_.give(key, write_failures::not_done(lease_is_gone(answer.leases[0].lease)));
     else

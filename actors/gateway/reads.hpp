@@ -25,9 +25,13 @@
 
 namespace raftbus {
 
+class GatewayAccess;
+
 class GatewayReads {
 public:
     GatewayReads(Context& context, InFlight& in_flight, Replies& replies, TimerId retry_timer);
+
+    void guarded_by(GatewayAccess& access) { access_ = &access; }
 
     // Takes the read of a request that is in flight.
     void add(RequestKey key, client::Consistency consistency, Query query);
@@ -124,6 +128,7 @@ private:
     Context& context_;
     InFlight& in_flight_;
     Replies& replies_;
+    GatewayAccess* access_ = nullptr;  // The gateway sets it before its first turn.
     Newest newest_;
     LeaderChanged leader_;
     std::array<Group, 2> waiting_;  // by ReadMode

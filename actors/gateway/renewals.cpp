@@ -61,7 +61,7 @@ void GatewayRenewals::answer(const Entry& entry, const Outcome& outcome) {
         for (const Waiting& waiting : entry.requests) parts_.replies.give(waiting.key, *failure);
         return;
     }
-    const std::vector<std::uint64_t>& ttls = std::get<Renewed>(outcome).ttl_ms;
+    const auto& [ttls, denied] = std::get<Renewed>(outcome);
     CHECK(ttls.size() == entry.leases.size(), "the state tells of each");
     forget_old();
     auto ttl_ms = ttls.begin();
@@ -69,6 +69,7 @@ void GatewayRenewals::answer(const Entry& entry, const Outcome& outcome) {
         LeaseAnswer answer{waiting.query.form};
         for (const std::uint64_t lease : waiting.query.leases) {
             answer.leases.push_back({lease, *ttl_ms++});
+            answer.denied = answer.denied || std::ranges::binary_search(denied, lease);
             const Moment until = entry.sent + renewal_slack(answer.leases.back().ttl_ms) / 2;
             if (until <= context_.now()) continue;
             covered_until_[lease] = until;

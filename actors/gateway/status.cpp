@@ -156,6 +156,7 @@ void GatewayStatus::answer(const Asked& asked) {
 
 client::StatusReply GatewayStatus::shown_to(auth::Caller caller, client::StatusReply status) const {
     if (caller) status.user = access_->holder(caller).name;
+    status.login_required = access_->keys.login_required();
     const bool sees_all = caller ? access_->keys.keyring().needs(caller).inspect().met()
                                  : !caller.is_guest() || access_->honours(caller);
     if (sees_all) return status;

@@ -192,7 +192,6 @@ RangeQuery range_query_of(const client::Scan& scan, const GatewayOptions& option
 
 struct QueryMaker {
     const GatewayOptions& options;
-    std::uint32_t lease_user;
     ShortCopies& keys;
 
     Query operator()(const client::Get& get) {
@@ -221,7 +220,7 @@ struct QueryMaker {
                             history.get.as_of, history.offset};
     }
     Query operator()(const client::ListLeases& list) {
-        LeaseQuery query{LeaseForm::list, {}, lease_user, list.after, list.limit, list.all_ids};
+        LeaseQuery query{LeaseForm::list, {}, 0, list.after, list.limit, list.all_ids};
         if (list.lease) query.leases = {list.lease};
         if (list.span)
             query.keys = range_query_of({.keys = *list.span, .limit = list.limit}, options).scan;
@@ -266,8 +265,8 @@ std::optional<std::uint64_t> expensive_steps(const Command& command) {
 }
 
 Query query_of(const client::Operation& operation, const GatewayOptions& options,
-               std::uint32_t lease_user, ShortCopies& keys) {
-    return std::visit(QueryMaker{options, lease_user, keys}, operation);
+               ShortCopies& keys) {
+    return std::visit(QueryMaker{options, keys}, operation);
 }
 
 }  // namespace raftbus

@@ -19,9 +19,9 @@ namespace raftbus {
 Command command_of(const client::Operation& operation, const GatewayOptions& options,
                    const client::Limits& limits, std::string& bytes);
 
-// For an op that is a query; copies what it needs. `lease_user`: see Leases::Lease::usable_by().
+// For an op that is a query; copies what it needs.
 Query query_of(const client::Operation& operation, const GatewayOptions& options,
-               std::uint32_t lease_user, ShortCopies& keys);
+               ShortCopies& keys);
 
 // The number of the valid command's steps whose work does not follow from their size
 // (actors/gateway/requests/write_pacer.hpp). Returns nullopt for a malformed transaction.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "actors/state_machine/queries.hpp"
 
+#include "storage/kv/commands/permission.hpp"
 #include "storage/kv/deletion/long_deletion.hpp"
 #include "storage/kv/metadata/key_ttl.hpp"
 #include "storage/kv/past_reads.hpp"
@@ -15,6 +16,18 @@ constexpr std::size_t kUnfinishedSearchesMax = 4;
 
 std::string name_of_owner(std::uint32_t owner, const auth::Keyring& keyring) {
     return owner > 0 && owner <= keyring.holders().size() ? keyring.holder({owner}).name : "";
+}
+
+// Like etcd's users, an account needs permission to write the keys of a lease that it renews, and
+// to read the keys of all leases that it lists. It needs none to ask for the time of one lease.
+bool permits_lease(const LeaseQuery& query, const Leases::Lease& lease, const KvParts& parts,
+                   Work& work) {
+    const bool renews = query.form != LeaseForm::list;
+    const bool checked = renews ? parts.version >= kKnowsRenewalPermissions : query.leases.empty();
+    if (query.account == 0 || !checked) return true;
+    return query.account <= parts.keyring.holders().size() &&
+           permits_keys(lease, renews ? auth::Access::write : auth::Access::read, {query.account},
+                        parts.keyring, work);
 }
 
 // Adds one page of the lease's keys to the answer.
@@ -119,6 +132,7 @@ LeaseAnswer Queries::leases(const LeaseQuery& query, Work& work) const {
     const auto add = [&](std::uint64_t id, const Leases::Lease* lease) {
         work.spend(Work::kItem);
         if (lease && lease->usable_by(query.owner) && lease->expires_at > state_.clock()) {
+            answer.denied = answer.denied || !permits_lease(query, *lease, state_.parts(), work);
             const std::int64_t left_us = lease->expires_at.value - time.value;
             const auto left_ms =
                 static_cast<std::uint64_t>(std::max<std::int64_t>(left_us, 0) / 1'000);
@@ -137,7 +151,12 @@ LeaseAnswer Queries::leases(const LeaseQuery& query, Work& work) const {
     const auto listed = [&] {
         return next != leases.ids().end() && (query.all_ids || *next < kIndexEnd);
     };
-    for (; listed() && answer.leases.size() < query.limit; ++next) add(*next, leases.find(*next));
+    // A page ends early if the checks of permissions have used up the turn.
+    const auto has_room = [&] {
+        return answer.leases.size() < query.limit && !answer.denied &&
+               (query.account == 0 || answer.leases.empty() || work.left());
+    };
+    for (; listed() && has_room(); ++next) add(*next, leases.find(*next));
     answer.more = listed();
     return answer;
 }

@@ -100,7 +100,11 @@ public:
         renewals_.push_back({lease.id});
         NativeRequest renewal{{"op", "RENEW"}};
         renewal.fields().add_list("leases").add(native_number(lease.id));
-        exchange_.ask(std::move(renewal), [this, number](const ValueView& reply) {
+        exchange_.try_to(std::move(renewal), [this, number](const ValueView& reply) {
+            if (!succeeded(reply)) {
+                renewals_.at(number - answered_).failure = status_of(reply);
+                return answer();
+            }
             const std::int64_t ttl = seconds_in(reply["leases"][0]["ttl_ms"]);
             exchange_.with_status([this, number, ttl](const ValueView&) {
                 renewals_.at(number - answered_).ttl = ttl;
@@ -117,12 +121,17 @@ private:
     struct Renewal {
         std::int64_t id;
         std::optional<std::int64_t> ttl = {};  // It is 0 if the lease is gone.
+        std::optional<RpcStatus> failure = {};
     };
 
+    // A failure ends the stream only after the earlier renewals are answered. The client would
+    // otherwise give up their leases too.
     void answer() {
         for (; !renewals_.empty() && renewals_.front().ttl; renewals_.pop_front(), ++answered_)
             exchange_.send(
                 LeaseResponse{exchange_.header(), renewals_.front().id, *renewals_.front().ttl});
+        if (!renewals_.empty() && renewals_.front().failure)
+            return exchange_.finish(*renewals_.front().failure);
         if (ended_ && renewals_.empty()) exchange_.finish();
     }
 

@@ -45,13 +45,10 @@ RpcStatus status_of(const ValueView& failure) {
     if (error == "CONDITION_FAILED") return etcd_error(Code::invalid_argument, "key not found");
     for (const auto& [reason, code, text] : kAuthErrors)
         if (failed_because(failure, reason)) return etcd_error(code, text);
-    if (error == "UNAUTHORIZED") return etcd_error(Code::permission_denied, "permission denied");
+    if (error == "UNAUTHORIZED") return permission_denied();
     if (error == "NO_SPACE" || error == "QUOTA_EXCEEDED")
         return etcd_error(Code::resource_exhausted, "mvcc: database space exceeded");
-    // A node that is stopping or has diverged sends its clients to another node.
-    if (error == "DAMAGED" || failed_because(failure, Incident::Reason::stopping) ||
-        failed_because(failure, Incident::Reason::state_wrong))
-        return server_stopped();
+    if (error == "DAMAGED" || sends_clients_away(failure)) return server_stopped();
     if (error == "BUSY") return too_many_requests();
     if (error == "TOO_LARGE")
         return own_error(failed_because(failure, Incident::Reason::transaction_limit)

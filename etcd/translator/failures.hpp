@@ -36,6 +36,9 @@ bool is_throttled(const ValueView& reply);
 inline RpcStatus no_leader() {
     return etcd_error(Code::unavailable, "no leader");
 }
+inline RpcStatus permission_denied() {
+    return etcd_error(Code::permission_denied, "permission denied");
+}
 inline RpcStatus compacted() {
     return etcd_error(Code::out_of_range, "mvcc: required revision has been compacted");
 }

@@ -40,9 +40,9 @@ Needs& Needs::write(std::string_view key) {
     return *this;
 }
 
-std::optional<std::string> Needs::write_from(std::string_view key) {
-    if (write(key).decided()) return std::nullopt;
-    return end_of_permission(Access::write, key);
+std::optional<std::string> Needs::access_from(Access access, std::string_view key) {
+    if ((access == Access::read ? read(key) : write(key)).decided()) return std::nullopt;
+    return end_of_permission(access, key);
 }
 
 Needs& Needs::read(std::string_view key) {

@@ -50,9 +50,9 @@ public:
 
     Needs& role(Role least);
     Needs& write(std::string_view key);
-    // Adds write(key), and returns the first later key that the same permission does not cover.
-    // Returns nullopt if no later key can change the outcome.
-    std::optional<std::string> write_from(std::string_view key);
+    // Adds read(key) or write(key), and returns the first later key that the same permission does
+    // not cover. Returns nullopt if no later key can change the outcome.
+    std::optional<std::string> access_from(Access access, std::string_view key);
     Needs& read(std::string_view key);
     Needs& read_prefix(std::string_view prefix);
     // `end` is exclusive; nullopt: to the last key. Adjacent prefixes may cover a range together.

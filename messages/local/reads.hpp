@@ -105,7 +105,10 @@ struct LeaseQuery {
     bool all_ids = false;  // The list includes the ids from 2^53 on.
     // If it is set, the answer lists the keys of the one lease that are in this range.
     std::optional<ScanQuery> keys = {};
-    RAFTBUS_FIELDS(LeaseQuery, form, leases, owner, after, limit, all_ids, keys);
+    // The place in the keyring of the user with a password who asks, or 0. Such a user needs
+    // permissions for the keys of the leases that it lists or renews.
+    std::uint32_t account = 0;
+    RAFTBUS_FIELDS(LeaseQuery, form, leases, owner, after, limit, all_ids, keys, account);
 };
 struct QuotaQuery {
     RAFTBUS_FIELDS(QuotaQuery);
@@ -197,7 +200,8 @@ struct LeaseAnswer {
     std::vector<LeaseInfo> leases;
     bool more = false;
     std::optional<std::vector<SharedBytes>> keys = {};  // If it is set, `more` is about these keys.
-    RAFTBUS_FIELDS(LeaseAnswer, form, leases, more, keys);
+    bool denied = false;  // The user lacks a permission, so the other fields must not be sent.
+    RAFTBUS_FIELDS(LeaseAnswer, form, leases, more, keys, denied);
 };
 // How much there may be under a prefix, and how much is. Bytes are those of keys and values.
 struct Quota {

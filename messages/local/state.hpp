@@ -122,7 +122,10 @@ struct Obstructed {
 // Leases were renewed.
 struct Renewed {
     std::vector<std::uint64_t> ttl_ms;  // of each, in their order; 0: it is gone
-    RAFTBUS_FIELDS(Renewed, ttl_ms);
+    // The ids, in ascending order, of the leases with a key that the author may not write. These
+    // leases were not renewed, and their ttl_ms is 0.
+    std::vector<std::uint64_t> denied = {};
+    RAFTBUS_FIELDS(Renewed, ttl_ms, denied);
 };
 using CommandOutcome =
     std::variant<Written, ConditionFailed, Transacted, AnswerTooLarge, SessionExpired,

@@ -26,7 +26,7 @@ struct Versions {
 };
 
 // Known by this release.
-inline constexpr Versions kVersions{1, 12};
+inline constexpr Versions kVersions{1, 13};
 // From this version on, the addresses of a member can change.
 inline constexpr std::uint32_t kKnowsUpdate = 2;
 // From this version on, nodes know each other by their data directories
@@ -76,6 +76,10 @@ inline constexpr std::uint32_t kKnowsLargeTransactions = 12;
 inline constexpr std::uint32_t kKnowsAccounts = 12;
 // From this version on, the state may have a user's machine (storage/machine/).
 inline constexpr std::uint32_t kKnowsMachines = 12;
+// From this version on, a user with a password renews only the leases whose keys it may write.
+inline constexpr std::uint32_t kKnowsRenewalPermissions = 13;
+// From this version on, a node answers pings (bus/peers/round_trips.hpp).
+inline constexpr std::uint32_t kKnowsPings = 13;
 
 // "1", or "1..2".
 inline std::string to_text(const Versions& versions) {

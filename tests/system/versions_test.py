@@ -9,6 +9,8 @@ import unittest
 
 from client import NO
 from cluster import NEWEST, PROGRAM, TEST_PROGRAM, Cluster, eventually
+from etcd_members import cluster_of
+from etcd_users_test import DENIED, Scene
 
 
 def pretend(cluster, number, versions):
@@ -39,6 +41,30 @@ class TheReleasedProgram(unittest.TestCase):
         for name in (b"RAFTBUS_FAULT", b"RAFTBUS_FAKE_VERSIONS"):
             self.assertFalse(name in product, name)
             self.assertTrue(name in with_hooks, name)
+
+
+class MembersOfEtcd(Scene):
+    def member(self, *flags):
+        member = super().member(*flags)
+        if member.number == 2:
+            member.program, member.hooks = TEST_PROGRAM, {"RAFTBUS_FAKE_VERSIONS": "1..12"}
+        return member
+
+    def test_renewals_need_permissions_once_all_members_check_them(self):
+        self.prepare(2)
+        self.enable()
+        lease = self.root.done("lease/grant", TTL=600)["ID"]
+        self.root.put("bank", lease=lease)
+        for at in 1, 1, 2:
+            self.assertEqual(self.guest(at, self.shop.token).renew(lease), [600])
+        old = self.members[1]
+        old.stop()
+        self.assertNotIn("dropped a message", old.log.read_text())
+        old.program, old.hooks = PROGRAM, {}
+        old.start(cluster_of(*self.members))
+        old.wait()
+        for at in 1, 2:
+            eventually(lambda at=at: self.guest(at, self.shop.token).renew(lease) == [DENIED], "the version has risen")
 
 
 class RollingUpgrade(unittest.TestCase):

@@ -70,11 +70,14 @@ bool uses_foreign_lease(const Command& command, const Transaction& transaction, 
 }
 
 // Skips the keys that a permission covers, so the work does not grow with the size of the lease.
-void add_needs(const LeaseKeys& keys, auth::Needs& needs) {
-    for (auto key = keys.begin(); key != keys.end();) {
-        const std::optional<std::string> uncovered = needs.write_from(*key);
+// Returns the number of keys for which a permission was looked up.
+std::uint64_t add_needs(const LeaseKeys& keys, auth::Access access, auth::Needs& needs) {
+    std::uint64_t lookups = 0;
+    for (auto key = keys.begin(); key != keys.end(); ++lookups) {
+        const std::optional<std::string> uncovered = needs.access_from(access, *key);
         key = uncovered ? keys.lower_bound(*uncovered) : keys.end();
     }
+    return lookups;
 }
 
 // Like etcd's users, an account may attach a key to a lease only if it may write all its keys.
@@ -83,7 +86,7 @@ void add_needs_of_leases(const Transaction& transaction, const Leases& leases, a
     for (const auto* steps : {&transaction.then, &transaction.otherwise})
         for (const TransactionStep& step : *steps)
             if (leases.find(step.lease) != nullptr) ids.insert(step.lease);
-    for (const std::uint64_t id : ids) add_needs(leases.find(id)->keys, needs);
+    for (const std::uint64_t id : ids) add_needs(leases.find(id)->keys, auth::Access::write, needs);
 }
 
 }  // namespace
@@ -95,6 +98,13 @@ std::uint32_t lease_user(auth::Caller caller, const auth::Keyring& keyring) {
 
 std::uint32_t lease_owner(auth::Caller caller, const auth::Keyring& keyring) {
     return caller && !keyring.holder(caller).account ? caller.holder : 0;
+}
+
+bool permits_keys(const Leases::Lease& lease, auth::Access access, auth::Caller caller,
+                  const auth::Keyring& keyring, Work& work) {
+    auth::Needs needs = keyring.needs(caller);
+    work.spend(add_needs(lease.keys, access, needs) * Work::kItem);
+    return needs.met();
 }
 
 std::optional<Denied> denial(const Command& command, const Transaction& transaction,

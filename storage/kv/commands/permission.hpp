@@ -9,6 +9,7 @@
 #include "storage/kv/commands/command.hpp"
 #include "storage/kv/commands/transaction.hpp"
 #include "storage/kv/metadata/parts.hpp"
+#include "storage/kv/work.hpp"
 
 namespace raftbus {
 
@@ -21,5 +22,9 @@ std::optional<Denied> denial(const Command& command, const Transaction& transact
 std::uint32_t lease_user(auth::Caller caller, const auth::Keyring& keyring);
 // Returns Lease::owner for a lease that the caller creates.
 std::uint32_t lease_owner(auth::Caller caller, const auth::Keyring& keyring);
+
+// Returns true if the caller, who must have a name, has that access to every key of the lease.
+bool permits_keys(const Leases::Lease& lease, auth::Access access, auth::Caller caller,
+                  const auth::Keyring& keyring, Work& work);
 
 }  // namespace raftbus

@@ -160,6 +160,8 @@ private:
 
     std::optional<CommandOutcome> renew(Work& work) {
         const std::uint32_t user = lease_user(caller_, parts_.keyring);
+        const bool checks_keys =
+            user == Leases::kAnyAccount && parts_.version >= kKnowsRenewalPermissions;
         if (order_.empty()) begin_renewal();
         for (; next_ < order_.size(); ++next_) {
             if (!work.left()) return std::nullopt;
@@ -167,6 +169,11 @@ private:
             const std::uint64_t id = numbers_[order_[next_]];
             const Leases::Lease* lease = parts_.leases.alive(id, clock_);
             if (!lease || !lease->usable_by(user)) continue;
+            if (checks_keys &&
+                !permits_keys(*lease, auth::Access::write, caller_, parts_.keyring, work)) {
+                renewed_.denied.push_back(id);
+                continue;
+            }
             renewed_.ttl_ms[order_[next_]] = lease->ttl_ms;
             parts_.leases.renew(id, clock_);
             keys_.tell(PartChange::Kind::renew, {&id, 1});
