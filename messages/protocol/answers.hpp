@@ -136,6 +136,7 @@ struct StatusReply {
     WallTime epoch = {};  // As in the configuration.
     NodeId highest_removed = {};
     std::uint64_t machine_supports = 0;  // The version of the program's machine; 0 without one.
+    bool login_required = false;         // The cluster requires passwords.
 };
 
 // A watch has begun: every change after the revision will be reported.

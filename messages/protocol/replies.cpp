@@ -94,6 +94,7 @@ void append_reply(std::string& out, const ReplyHead& head, const StatusReply& re
     if (!reply.options.empty()) map.field("options", reply.options);
     if (!reply.page.empty()) map.field("page", reply.page);
     if (!reply.user.empty()) map.field("user", reply.user);
+    if (reply.login_required) map.field("login_required", true);
     if (reply.machine_supports) {
         map.field("machine", machine_of_cluster(reply.cluster_name));
         map.field("machine_version", reply.counts.machine.version);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "etcd/services/cluster/cluster.hpp"
 
+#include "etcd/services/cluster/guarded_status.hpp"
 #include "etcd/services/health.hpp"
 #include "etcd/translator/failures.hpp"
 
@@ -11,16 +12,8 @@ namespace {
 constexpr Duration kRecoveryPatience = std::chrono::seconds(3);
 constexpr Duration kRecoveryPoll = std::chrono::milliseconds(20);
 
-// Asks in the name of the user, who must be known.
-void with_status(Exchange& exchange, OnReply then) {
-    exchange.ask({{"op", "STATUS"}}, [&exchange, then = std::move(then)](const ValueView& status) {
-        exchange.translator().on_status(status);
-        then(status);
-    });
-}
-
 void report_status(Exchange& exchange) {
-    with_status(exchange, [&exchange](const ValueView& status) {
+    with_guarded_status(exchange, Audience::root, [&exchange](const ValueView& status) {
         const auto bytes = static_cast<std::int64_t>(exchange.translator().options().data_bytes());
         StatusResponse response{.header = exchange.header(),
                                 .version = {kEtcdVersion},
@@ -67,13 +60,15 @@ void serve_status(Exchange& exchange, const Empty&) {
 }
 
 void serve_alarm(Exchange& exchange, const AlarmRequest& request) {
-    if (request.action == AlarmAction::activate)
-        return exchange.finish(
-            own_error(Code::unimplemented,
-                      "an alarm cannot be raised by hand: to limit writes, use raftbus quota"));
-    if (request.action == AlarmAction::deactivate)
-        return exchange.reply(AlarmResponse{exchange.header()});
-    with_status(exchange, [&exchange, type = request.alarm](const ValueView& status) {
+    const Audience audience = request.action == AlarmAction::get ? Audience::users : Audience::root;
+    with_guarded_status(exchange, audience, [&exchange, request](const ValueView& status) {
+        if (request.action == AlarmAction::activate)
+            return exchange.finish(
+                own_error(Code::unimplemented,
+                          "an alarm cannot be raised by hand: to limit writes, use raftbus quota"));
+        if (request.action == AlarmAction::deactivate)
+            return exchange.reply(AlarmResponse{exchange.header()});
+        const AlarmType type = request.alarm;
         std::vector<AlarmMember> alarms = alarms_in(status);
         if (type != AlarmType::none)
             std::erase_if(alarms, [type](const AlarmMember& one) { return one.alarm != type; });
@@ -82,7 +77,9 @@ void serve_alarm(Exchange& exchange, const AlarmRequest& request) {
 }
 
 void serve_defragment(Exchange& exchange, const Empty&) {
-    exchange.reply(HeaderResponse{exchange.header()});
+    with_guarded_status(exchange, Audience::root, [&exchange](const ValueView&) {
+        exchange.reply(HeaderResponse{exchange.header()});
+    });
 }
 
 void serve_move_leader(Exchange& exchange, const MoveLeaderRequest& request) {

@@ -4,6 +4,7 @@
 #include <absl/strings/str_split.h>
 
 #include "etcd/api/url.hpp"
+#include "etcd/services/cluster/guarded_status.hpp"
 #include "etcd/translator/failures.hpp"
 #include "etcd/translator/methods.hpp"
 
@@ -66,20 +67,12 @@ MemberListResponse list_in(Exchange& exchange, const ValueView& reply) {
     return response;
 }
 
-// The request is made in the name of the user, who must be known.
-void with_members(Exchange& exchange, OnReply then) {
-    exchange.ask({{"op", "STATUS"}}, [&exchange, then = std::move(then)](const ValueView& status) {
-        exchange.translator().on_status(status);
-        then(status);
-    });
-}
-
 // Calls `then` with a status that has every change which completed before this call.
 void with_current_members(Exchange& exchange, OnReply then) {
     exchange.ask_as_node(read_barrier(),
                          [&exchange, then = std::move(then)](const ValueView& reply) {
                              if (!succeeded(reply)) return exchange.finish(status_of(reply));
-                             with_members(exchange, then);
+                             with_guarded_status(exchange, Audience::users, then);
                          });
 }
 
@@ -196,7 +189,7 @@ std::string peer_urls_of(const ValueView& member, bool tls) {
 
 void serve_member_list(Exchange& exchange, const MemberListRequest& request) {
     if (request.linearizable) return list_committed_members(exchange, std::nullopt, 0);
-    with_members(exchange, [&exchange](const ValueView& status) {
+    with_guarded_status(exchange, Audience::users, [&exchange](const ValueView& status) {
         exchange.reply(list_in(exchange, status));
     });
 }
