@@ -22,7 +22,9 @@ Server::Server(const ServerOptions& options, LocalClients& gateway, spdlog::logg
       names_users_(options.names_users),
       needs_user_(options.needs_user),
       tls_(options.tls),
-      logins_(options.logins, [&gateway] { gateway.wake_receiver(); }),
+      logins_(
+          options.logins, [&gateway] { gateway.wake_receiver(); },
+          std::bind_front(&Server::on_complaint, this)),
       scrapes_([&gateway] { gateway.wake_receiver(); }),
       translator_(gateway, translator_options(options), steady_now()),
       compaction_(translator_, options.retention),
@@ -116,8 +118,15 @@ void Server::on_woken() {
 
 // The gateway gets the new requests before this thread turns to the responses.
 void Server::end_turn(Moment now) {
+    logins_.advance(now);
     translator_.advance(now);
     gateway_.flush();
+}
+
+std::optional<Moment> Server::next_due() const {
+    const std::optional<Moment> calls = translator_.next_due(), logins = logins_.next_due();
+    if (calls && logins) return std::min(calls, logins);
+    return calls ? calls : logins;
 }
 
 void Server::on_flushed() {

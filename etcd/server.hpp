@@ -61,7 +61,7 @@ private:
     void begin_turn(Moment now) override { translator_.advance(now); }
     void end_turn(Moment now) override;
     void on_flushed() override;
-    std::optional<Moment> next_due() const override { return translator_.next_due(); }
+    std::optional<Moment> next_due() const override;
     void on_complaint(const std::string& text) override { log_.warn("etcd port: {}", text); }
     void on_reload(const Result<bool>& reloaded) override;
 

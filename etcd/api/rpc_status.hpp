@@ -50,8 +50,10 @@ inline RpcStatus etcd_error(Code code, std::string_view text) {
 inline RpcStatus own_error(Code code, std::string_view text) {
     return {code, "raftbus: " + std::string(text)};
 }
+// etcd's client repeats only calls that are unavailable. It takes the code of an error from etcd's
+// text if it knows that text, and etcd's "too many requests" is final.
 inline RpcStatus too_many_requests() {
-    return etcd_error(Code::resource_exhausted, "too many requests");
+    return own_error(Code::unavailable, "too many requests: try again");
 }
 inline RpcStatus server_stopped() {
     return etcd_error(Code::unavailable, "server stopped");

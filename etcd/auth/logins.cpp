@@ -1,28 +1,30 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "etcd/auth/logins.hpp"
 
-#include <openssl/crypto.h>
+#include <fmt/format.h>
 
 #include <utility>
 
+#include "messages/protocol/protocol.hpp"
 #include "os/clock.hpp"
 #include "os/peer_address.hpp"
 
 namespace raftbus::etcd {
 namespace {
 
-constexpr Duration kFailureBurst = std::chrono::seconds(10);  // One failure costs a second.
-// Beyond this number of clients with recent failures, only the hasher's speed limits the others.
-constexpr std::size_t kFailingClientsMax = 4'096;
-
-bool equal_in_constant_time(const std::string& a, const std::string& b) {
-    return a.size() == b.size() && CRYPTO_memcmp(a.data(), b.data(), a.size()) == 0;
-}
+constexpr std::size_t kWaitingPasswordsMax = 1'024;  // This limit applies to new passwords.
+// No name and no password is this long, so a waiting login need not keep more of either.
+constexpr std::size_t kLoginTextBytesMax = 512;
+constexpr Duration kLoginLogBurst = std::chrono::seconds(20);  // One line costs a second.
 
 }  // namespace
 
-Logins::Logins(const LoginOptions& options, std::function<void()> wake)
-    : bcrypt_cost_(options.bcrypt_cost), tokens_(options.token_ttl), hasher_(std::move(wake)) {}
+Logins::Logins(const LoginOptions& options, std::function<void()> wake,
+               std::function<void(const std::string&)> warn)
+    : bcrypt_cost_(options.bcrypt_cost),
+      warn_(std::move(warn)),
+      tokens_(options.token_ttl, options.token_expiry),
+      hasher_(std::move(wake)) {}
 
 std::string Logins::issue_token(std::string_view user, std::uint32_t generation) {
     return tokens_.issue(user, generation, wall_now());
@@ -32,36 +34,60 @@ auth::Login Logins::check_token(const std::string& token, Moment now) {
     return tokens_.check(token, now, wall_now());
 }
 
-bool Logins::hash(std::string password, std::function<void(std::string hash)> then) {
-    return hasher_.add(std::move(password), PasswordHasher::new_setting(bcrypt_cost_),
-                       std::move(then));
+bool Logins::hash(std::string password, std::string current,
+                  std::function<void(std::string hash)> then) {
+    if (hasher_.unfinished() >= kWaitingPasswordsMax) return false;
+    const auto salt_unless_unchanged = [this, password, current,
+                                        then = std::move(then)](const std::string& hash) {
+        if (!current.empty() && hash == current) return then(current);
+        hasher_.add(password, PasswordHasher::new_setting(bcrypt_cost_), then);
+    };
+    hasher_.add(std::move(password), std::move(current), salt_unless_unchanged);
+    return true;
 }
 
-bool Logins::verify(Attempt attempt, std::function<void(bool correct)> then) {
+void Logins::verify(Attempt attempt) {
+    for (std::string* const text : {&attempt.user, &attempt.password}) {
+        text->resize(std::min(text->size(), kLoginTextBytesMax));
+        text->shrink_to_fit();
+    }
     const std::string address = peer_address(attempt.socket);
-    const std::string client = address.substr(0, address.rfind(':')) + ' ' + attempt.user;
-    const auto failed = failures_.find(client);
-    if (failed != failures_.end() && !failed->second.left(steady_now(), kFailureBurst))
-        return false;
-    // An unknown user takes as long as a known one, so that the time reveals no names.
-    std::string setting = attempt.password_hash.empty() ? PasswordHasher::new_setting(bcrypt_cost_)
-                                                        : attempt.password_hash;
-    return hasher_.add(std::move(attempt.password), std::move(setting),
-                       [this, client, expected = std::move(attempt.password_hash),
-                        then = std::move(then)](const std::string& hash) {
-                           const bool correct =
-                               !hash.empty() && equal_in_constant_time(hash, expected);
-                           if (!correct) count_failure(client);
-                           then(correct);
-                       });
+    queue_.add({std::move(attempt), address.substr(0, address.rfind(':')), steady_now()});
+    check_next();
 }
 
-void Logins::count_failure(const std::string& client) {
+void Logins::advance(Moment now) {
+    if (const std::optional<Moment> due = queue_.next_due(); due && now >= *due) check_next();
+}
+
+void Logins::check_next() {
+    const LoginQueue::Login* const login = queue_.begin_check(steady_now());
+    if (login == nullptr) return;
+    const std::string& expected = login->attempt.password_hash;
+    // An unknown user takes as long as a known one, so that the time reveals no names.
+    hasher_.add(login->attempt.password,
+                expected.empty() ? PasswordHasher::new_setting(bcrypt_cost_) : expected,
+                [this, login](const std::string& hash) {
+                    const bool correct =
+                        !hash.empty() && equal_in_constant_time(hash, login->attempt.password_hash);
+                    if (!correct) log_failure(*login);
+                    queue_.end_check(correct, steady_now());
+                    check_next();
+                });
+}
+
+void Logins::log_failure(const LoginQueue::Login& login) {
+    ++unlogged_;
     const Moment now = steady_now();
-    if (failures_.size() >= kFailingClientsMax)
-        std::erase_if(failures_, [&](const auto& entry) { return entry.second.left(now, {}); });
-    if (failures_.size() < kFailingClientsMax || failures_.contains(client))
-        failures_[client].spend(1, 1, now);
+    if (!log_lines_.left(now, kLoginLogBurst)) return;
+    log_lines_.spend(1, 1, now);
+    const std::uint64_t omitted = std::exchange(unlogged_, 0) - 1;
+    warn_(fmt::format(
+        "failed login of the user \"{}\" from {}: {}{}", client::printable(login.attempt.user),
+        login.host,
+        login.attempt.password_hash.empty() ? "the user is unknown, or has no password"
+                                            : "the password is wrong",
+        omitted > 0 ? fmt::format(" ({} earlier failures were not logged)", omitted) : ""));
 }
 
 }  // namespace raftbus::etcd

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MPL-2.0
-// logins: the passwords and tokens of the etcd port, and the limit on failed attempts.
+// logins: the passwords and tokens of the etcd port, and the log of failed logins.
 #pragma once
 
 #include <chrono>
 #include <functional>
 #include <string>
-#include <unordered_map>
 
+#include "etcd/auth/login_queue.hpp"
 #include "etcd/auth/password_hasher.hpp"
 #include "etcd/auth/tokens.hpp"
 #include "etcd/translator/secrets.hpp"
@@ -17,29 +17,37 @@ namespace raftbus::etcd {
 struct LoginOptions {
     Duration token_ttl = std::chrono::minutes(5);
     unsigned bcrypt_cost = 10;
+    Tokens::Expiry token_expiry = Tokens::Expiry::after_last_use;
 };
 
-// Failures count for each pair of a client's host and a user, so that one host cannot lock a user
-// out for the others. A pair may fail ten times at once, and then once a second.
 class Logins final : public Secrets {
 public:
-    // Another thread calls `wake` when finish_jobs() has something to do.
-    Logins(const LoginOptions& options, std::function<void()> wake);
+    // Another thread calls `wake` when finish_jobs() has something to do. `warn` logs a line.
+    Logins(const LoginOptions& options, std::function<void()> wake,
+           std::function<void(const std::string&)> warn);
 
     void finish_jobs() { hasher_.finish_jobs(); }
+    // Resumes the logins that earlier failures have delayed. Call it at next_due() at the latest.
+    void advance(Moment now);
+    std::optional<Moment> next_due() const { return queue_.next_due(); }
 
     const std::string& signer() const override { return tokens_.signer(); }
     std::string issue_token(std::string_view user, std::uint32_t generation) override;
     auth::Login check_token(const std::string& token, Moment now) override;
-    bool hash(std::string password, std::function<void(std::string hash)> then) override;
-    bool verify(Attempt attempt, std::function<void(bool correct)> then) override;
+    void verify(Attempt attempt) override;
+    bool hash(std::string password, std::string current,
+              std::function<void(std::string hash)> then) override;
 
 private:
-    void count_failure(const std::string& client);
+    void check_next();
+    void log_failure(const LoginQueue::Login& login);
 
     const unsigned bcrypt_cost_;
+    const std::function<void(const std::string&)> warn_;
     Tokens tokens_;
-    std::unordered_map<std::string, auth::Budget> failures_;  // The key is a host and a user.
+    LoginQueue queue_;
+    auth::Budget log_lines_;
+    std::uint64_t unlogged_ = 0;  // The number of failures since the last line.
     PasswordHasher hasher_;
 };
 

@@ -36,8 +36,7 @@ std::string PasswordHasher::new_setting(unsigned cost) {
     return made != nullptr ? made : "";
 }
 
-bool PasswordHasher::add(std::string password, std::string setting, OnHash then) {
-    if (callbacks_.size() >= kJobsMax) return false;
+void PasswordHasher::add(std::string password, std::string setting, OnHash then) {
     callbacks_.push_back(std::move(then));
     {
         const std::lock_guard lock(mutex_);
@@ -46,7 +45,6 @@ bool PasswordHasher::add(std::string password, std::string setting, OnHash then)
     job_added_.notify_one();
     if (!thread_.joinable())
         thread_ = std::jthread([this](const std::stop_token& stop) { run(stop); });
-    return true;
 }
 
 void PasswordHasher::finish_jobs() {

@@ -19,7 +19,6 @@ class PasswordHasher {
 public:
     // The hash is empty if the password or the setting is invalid.
     using OnHash = std::function<void(std::string hash)>;
-    static constexpr std::size_t kJobsMax = 128;
 
     // The hashing thread calls `wake_owner` when finish_jobs() has something to do.
     explicit PasswordHasher(std::function<void()> wake_owner)
@@ -27,9 +26,10 @@ public:
 
     // Returns a setting with a random salt. The work doubles with each step of the cost.
     static std::string new_setting(unsigned cost);
-    // An existing hash can be the setting; the result equals it if the password is correct. Returns
-    // false, and does nothing, if kJobsMax jobs are unfinished.
-    bool add(std::string password, std::string setting, OnHash then);
+    // An existing hash can be the setting; the result equals it if the password is correct.
+    void add(std::string password, std::string setting, OnHash then);
+    // The owner must bound this number of jobs.
+    std::size_t unfinished() const { return callbacks_.size(); }
     // Calls the functions of the jobs that are done.
     void finish_jobs();
 

@@ -57,8 +57,10 @@ Number take_decimal(std::string_view& frames) {
 
 }  // namespace
 
-Tokens::Tokens(Duration ttl)
-    : ttl_(ttl), key_(EVP_PKEY_Q_keygen(nullptr, nullptr, "ED25519"), EVP_PKEY_free) {
+Tokens::Tokens(Duration ttl, Expiry expiry)
+    : ttl_(ttl),
+      expiry_(expiry),
+      key_(EVP_PKEY_Q_keygen(nullptr, nullptr, "ED25519"), EVP_PKEY_free) {
     std::array<unsigned char, kPublicKeyBytes> raw{};
     std::size_t size = raw.size();
     const bool made = key_ && EVP_PKEY_get_raw_public_key(key_.get(), raw.data(), &size) == 1;
@@ -78,18 +80,18 @@ std::string Tokens::issue(std::string_view user, std::uint32_t generation, WallT
 auth::Login Tokens::check(const std::string& token, Moment now, WallTime time) {
     const Content* content = nullptr;
     if (const auto known = remembered_.find(token);
-        known != remembered_.end() && now - known->second.used_at < ttl_) {
-        known->second.used_at = now;
+        known != remembered_.end() && now - known->second.valid_from < ttl_) {
+        if (expiry_ == Expiry::after_last_use) known->second.valid_from = now;
         content = &known->second;
-    } else if (std::optional<Content> fresh = verified(token, time)) {
-        fresh->used_at = now;
-        content = &remember(token, *std::move(fresh));
+    } else if (std::optional<Content> fresh = verified(token, now, time)) {
+        content = &remember(token, *std::move(fresh), now);
     }
     if (content == nullptr) return {};
     return {content->user, content->signer, content->generation};
 }
 
-std::optional<Tokens::Content> Tokens::verified(std::string_view token, WallTime time) const {
+std::optional<Tokens::Content> Tokens::verified(std::string_view token, Moment now,
+                                                WallTime time) const {
     std::string bytes;
     if (!absl::WebSafeBase64Unescape({token.data(), token.size()}, &bytes) ||
         bytes.size() < kSignatureBytes)
@@ -104,14 +106,15 @@ std::optional<Tokens::Content> Tokens::verified(std::string_view token, WallTime
     const auto issued = take_decimal<std::int64_t>(frames);
     if (issued <= time.value - ttl_.count() || !has_signed(content.signer, message, signature))
         return std::nullopt;
+    const Duration age(time.value - std::min(issued, time.value));
+    content.valid_from = expiry_ == Expiry::after_issue ? now - age : now;
     return content;
 }
 
-const Tokens::Content& Tokens::remember(const std::string& token, Content content) {
-    const Moment now = content.used_at;
+const Tokens::Content& Tokens::remember(const std::string& token, Content content, Moment now) {
     if (now >= purge_at_) {
         std::erase_if(remembered_,
-                      [&](const auto& entry) { return now - entry.second.used_at >= ttl_; });
+                      [&](const auto& entry) { return now - entry.second.valid_from >= ttl_; });
         purge_at_ = now + std::chrono::seconds(10);
     }
     if (remembered_.size() >= kRememberedMax) return unremembered_ = std::move(content);

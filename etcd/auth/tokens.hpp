@@ -21,14 +21,17 @@
 
 namespace raftbus::etcd {
 
-// Like etcd's, a token expires at a node once that node has not seen it for the TTL. One thread
-// uses an instance.
+// One thread uses an instance.
 class Tokens {
 public:
     // If more tokens are in use, the others expire one TTL after their issue.
     static constexpr std::size_t kRememberedMax = 16'384;
 
-    explicit Tokens(Duration ttl);
+    // A simple token of etcd expires at a node once that node has not seen it for the TTL. A JWT
+    // expires one TTL after its issue.
+    enum class Expiry : std::uint8_t { after_last_use, after_issue };
+
+    Tokens(Duration ttl, Expiry expiry);
 
     const std::string& signer() const { return signer_; }
     std::string issue(std::string_view user, std::uint32_t generation, WallTime time) const;
@@ -40,12 +43,13 @@ private:
     struct Content {
         std::string user, signer;
         std::uint32_t generation = 0;
-        Moment used_at;
+        Moment valid_from;  // The TTL counts from this time.
     };
-    std::optional<Content> verified(std::string_view token, WallTime time) const;
-    const Content& remember(const std::string& token, Content content);
+    std::optional<Content> verified(std::string_view token, Moment now, WallTime time) const;
+    const Content& remember(const std::string& token, Content content, Moment now);
 
     const Duration ttl_;
+    const Expiry expiry_;
     std::shared_ptr<EVP_PKEY> key_;
     std::string signer_;  // The public key, in base64.
     std::unordered_map<std::string, Content> remembered_;

@@ -91,22 +91,38 @@ void change(Exchange& exchange, AccountAction action, NativeRequest fields = Nat
     });
 }
 
+// The same password keeps its hash. It is not stored again, because that would end its logins.
+void hash_and_store(Exchange& exchange, AccountAction action, const std::string& user,
+                    const std::string& password, const std::string& current) {
+    const auto store = [&exchange, action, user, current](const std::string& hash) {
+        if (hash.empty())
+            return exchange.finish(
+                own_error(Code::invalid_argument, "a password must have no zero byte"));
+        if (hash == current) return exchange.reply(HeaderResponse{exchange.header()});
+        change(exchange, action, {{"name", user}, {"password_hash", hash}});
+    };
+    if (!exchange.translator().options().secrets->hash(password, current,
+                                                       if_open<std::string>(exchange, store)))
+        exchange.finish(too_many_requests());
+}
+
 // The permission is checked before the password is hashed, because hashing is expensive.
 void change_password(Exchange& exchange, AccountAction action, const std::string& user,
                      const std::string& password) {
-    Secrets* const secrets = exchange.translator().options().secrets;
-    if (secrets == nullptr) return exchange.finish(needs_secrets());
-    const auto store = if_open<std::string>(exchange, [&exchange, action, user](std::string hash) {
-        if (hash.empty())
-            return exchange.finish(
-                own_error(Code::invalid_argument,
-                          "a password must have fewer than 512 bytes, and no zero byte"));
-        change(exchange, action, {{"name", user}, {"password_hash", std::move(hash)}});
+    constexpr std::size_t kPasswordBytesMax = 72;  // bcrypt ignores further bytes.
+    if (exchange.translator().options().secrets == nullptr) return exchange.finish(needs_secrets());
+    if (password.size() > kPasswordBytesMax)
+        return exchange.finish(own_error(
+            Code::invalid_argument, "password length exceeds 72 bytes: choose a shorter password"));
+    const auto hash = [&exchange, action, user, password](const ValueView& reply) {
+        const auth::Accounts accounts = accounts_in(reply);
+        const auth::Account* const known =
+            action == AccountAction::set_password ? accounts.user(user) : nullptr;
+        hash_and_store(exchange, action, user, password, known ? known->password_hash : "");
+    };
+    once_current(exchange, [&exchange, user, hash] {
+        exchange.ask({{"op", "KEYS"}, {"name", user}}, hash);
     });
-    exchange.ask({{"op", "KEYS"}, {"name", user}},
-                 [&exchange, secrets, password, store](const ValueView&) {
-                     if (!secrets->hash(password, store)) exchange.finish(too_many_requests());
-                 });
 }
 
 // ---- logging in
@@ -136,15 +152,30 @@ void log_in(Exchange& exchange, const AuthenticateRequest& request,
     const auth::Account* const known = accounts.user(request.name.value);
     const auth::Account user = known != nullptr ? *known : auth::Account{};
     const bool signer_known = accounts.has_signer(secrets->signer());
-    const auto conclude =
-        if_open<bool>(exchange, [&exchange, secrets, user, signer_known](bool correct) {
-            if (correct) return reply_with_token(exchange, *secrets, user, signer_known);
-            exchange.finish(invalid("authentication failed, invalid user ID or password"));
-        });
-    if (!secrets->verify(
-            {exchange.call().route.socket, user.name, request.password.value, user.password_hash},
-            conclude))
-        exchange.finish(too_many_requests());
+    const auto conclude = [&exchange, secrets, user, signer_known](Secrets::Verdict verdict) {
+        switch (verdict) {
+            case Secrets::Verdict::correct:
+                return reply_with_token(exchange, *secrets, user, signer_known);
+            case Secrets::Verdict::wrong:
+                return exchange.finish(
+                    invalid("authentication failed, invalid user ID or password"));
+            case Secrets::Verdict::unchecked:
+                return exchange.finish(too_many_requests());
+        }
+    };
+    const auto awaited = [weak = exchange.weak_from_this()] {
+        const auto call = weak.lock();
+        return call && call->open();
+    };
+    secrets->verify({exchange.call().route.socket, request.name.value, request.password.value,
+                     user.password_hash, awaited, if_open<Secrets::Verdict>(exchange, conclude)});
+}
+
+// etcd's client logs in before it resumes a watch. If that login fails with a text of etcd, the
+// client loses the code, and ends the watch even if the error is temporary.
+RpcStatus retryable_login_failure(const RpcStatus& status) {
+    if (status.code != Code::unavailable) return status;
+    return own_error(Code::unavailable, "the login cannot be checked now (" + status.message + ")");
 }
 
 // Returns false, and ends the call, if a name is empty. No user and no role has such a name.
@@ -183,6 +214,7 @@ auth::Accounts accounts_in(const ValueView& reply) {
 }
 
 void serve_authenticate(Exchange& exchange, const AuthenticateRequest& request) {
+    if (!exchange.call().needs_leader) exchange.reword = retryable_login_failure;
     once_current(exchange, [&exchange, request] {
         // Without a name, the reply would have all accounts.
         const std::string name = request.name.value.empty() ? "\n" : request.name.value;

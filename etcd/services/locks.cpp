@@ -97,8 +97,7 @@ private:
         if (!failed_ || created_ == 0) return;
         const auto retry = [self = shared_from_this()](const ValueView& reply) {
             const bool may_pass_later =
-                !succeeded(reply) &&
-                (is_throttled(reply) || status_of(reply).code == Code::unavailable);
+                !succeeded(reply) && status_of(reply).code == Code::unavailable;
             if (may_pass_later && ++self->attempts_ < kAttemptsMax)
                 self->translator_.run_at(self->translator_.now() + kLockRetry,
                                          [self] { self->withdraw_if_due(); });

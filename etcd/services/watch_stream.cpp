@@ -218,9 +218,9 @@ private:
         const RpcStatus status = status_of(failure);
         const std::string_view message = failure["message"].text();
         const bool at_limit = failed_because(failure, Incident::Reason::watch_limit);
-        if (status.code == Code::unavailable) return interrupt(status);
-        if (failed_with(failure, "BUSY") && !at_limit)
-            return interrupt(own_error(Code::unavailable, message));
+        if (status.code == Code::unavailable && !at_limit)
+            return interrupt(is_throttled(failure) ? own_error(Code::unavailable, message)
+                                                   : status);
         const std::string reason = at_limit ? "raftbus: " + std::string(message)
                                    : failed_with(failure, "UNAUTHORIZED") ? as_go_error(status)
                                                                           : status.message;

@@ -57,11 +57,10 @@ void Exchange::supervise() {
 // A client resumes a stream that ends as unavailable.
 void Exchange::receive(std::string_view request) {
     if (!open()) return;
+    translator_.meters().count_received(*call_.method, request.size());
     const Budget& budget = translator_.budget();
     if (!budget.admits(request.size()) || responder_->unsent() >= 2 * budget.share())
-        return finish(call_.method->shape == Shape::both_stream
-                          ? own_error(Code::unavailable, "the node is short of memory for requests")
-                          : too_many_requests());
+        return finish(too_many_requests());
     if (started_) return deliver(request);
     held_bytes_.add(sizeof(std::string) + held_.emplace_back(request).size());
 }
@@ -143,7 +142,7 @@ void Exchange::on_admitted(ListQueue::Ticket ticket) {
 
 void Exchange::finish(const RpcStatus& status) {
     if (!open()) return;
-    std::exchange(responder_, nullptr)->finish(status);
+    std::exchange(responder_, nullptr)->finish(reword ? reword(status) : status);
     close(status.code);
 }
 

@@ -72,6 +72,8 @@ public:
     // exchange ends in any other way than with Code::ok.
     std::function<void(std::string_view request)> on_request;
     std::function<void()> on_requests_end, on_failure;
+    // If a method sets this function, the client gets its result in place of the call's status.
+    RpcStatus (*reword)(const RpcStatus& status) = nullptr;
 
     template <class Message>
     Message decode(std::string_view request) const {

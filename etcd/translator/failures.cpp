@@ -32,6 +32,12 @@ constexpr auto kAuthErrors = [] {
     });
 }();
 
+// A node that is stopping or has diverged sends its clients to another node.
+bool sends_clients_away(const ValueView& failure) {
+    return failed_because(failure, Incident::Reason::stopping) ||
+           failed_because(failure, Incident::Reason::state_wrong);
+}
+
 }  // namespace
 
 RpcStatus status_of(const ValueView& failure) {
@@ -66,7 +72,8 @@ RpcStatus status_of(Incident::Reason reason) {
 }
 
 bool is_throttled(const ValueView& reply) {
-    return failed_with(reply, "BUSY") && status_of(reply).code == Code::resource_exhausted;
+    return failed_with(reply, "BUSY") && reply["executed"].text() != "unknown" &&
+           !sends_clients_away(reply);
 }
 
 }  // namespace raftbus::etcd

@@ -23,16 +23,26 @@ public:
     // next call.
     virtual auth::Login check_token(const std::string& token, Moment now) = 0;
 
+    enum class Verdict : std::uint8_t {
+        correct,
+        wrong,
+        unchecked,  // Too many logins wait, or this one has waited too long.
+    };
     struct Attempt {
         int socket = -1;  // The client's connection. Failures are counted by its address.
         std::string user, password;
-        std::string password_hash;  // It is empty if the user is unknown, or has no password.
+        std::string password_hash;      // It is empty if the user is unknown, or has no password.
+        std::function<bool()> awaited;  // It returns false once the client has given up.
+        std::function<void(Verdict)> then;
     };
-    // These two methods call `then` in a later turn. They return false, and never call it, if too
-    // many passwords are waiting, or if this client has failed too often. The hash is empty if the
-    // password cannot be hashed.
-    virtual bool hash(std::string password, std::function<void(std::string hash)> then) = 0;
-    virtual bool verify(Attempt attempt, std::function<void(bool correct)> then) = 0;
+    // Calls `then` at most once: at once, or in a later turn.
+    virtual void verify(Attempt attempt) = 0;
+
+    // Calls `then` in a later turn, with an empty hash if the password cannot be hashed. If the
+    // password matches the hash `current`, the result is that hash. Returns false, and never calls
+    // `then`, if too many passwords are waiting.
+    virtual bool hash(std::string password, std::string current,
+                      std::function<void(std::string hash)> then) = 0;
 
 protected:
     ~Secrets() = default;

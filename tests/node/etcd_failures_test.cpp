@@ -10,11 +10,21 @@ namespace raftbus::etcd_failures_test {
 using client::ErrorCode;
 using enum Incident::Reason;
 
-etcd::Code code_for(ErrorCode code, Incident::Reason reason, const char* message) {
+etcd::RpcStatus status_for(ErrorCode code, Incident::Reason reason, const char* message) {
     std::string reply;
     client::append_reply(reply, {},
                          client::Failure{.code = code, .message = message, .reason = reason});
-    return etcd::status_of(etcd::ParsedReply(reply).root()).code;
+    return etcd::status_of(etcd::ParsedReply(reply).root());
+}
+
+etcd::Code code_for(ErrorCode code, Incident::Reason reason, const char* message) {
+    return status_for(code, reason, message).code;
+}
+
+TEST(EtcdFailures, ClientsRepeatACallThatALimitOnTheLoadHasRefused) {
+    const etcd::RpcStatus status = status_for(ErrorCode::busy, none, "");
+    EXPECT_EQ(status.code, etcd::Code::unavailable);
+    EXPECT_FALSE(status.message.starts_with("etcdserver:")) << "the text would replace the code";
 }
 
 TEST(EtcdFailures, TheReasonSelectsTheCode) {
@@ -25,8 +35,8 @@ TEST(EtcdFailures, TheReasonSelectsTheCode) {
 }
 
 TEST(EtcdFailures, TheWordingDoesNot) {
-    EXPECT_EQ(code_for(ErrorCode::busy, none, "go to another node"),
-              etcd::too_many_requests().code);
+    EXPECT_EQ(status_for(ErrorCode::busy, none, "go to another node").message,
+              etcd::too_many_requests().message);
     EXPECT_EQ(code_for(ErrorCode::too_large, none, "the transaction"),
               etcd::Code::invalid_argument);
 }

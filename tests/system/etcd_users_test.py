@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: MPL-2.0
 """Users with passwords: etcd's rules, on the one keyring, with etcdctl and the JSON gateway."""
 
-import concurrent.futures
 import json
+import select
 import signal
 import socket
 import subprocess
@@ -37,6 +37,14 @@ class User(JsonClient):
 
     def error(self, path, **fields):
         return self.ask(path, **fields).get("error")
+
+    def renew(self, *leases):
+        """Renews the leases on one stream. Returns their TTLs, followed by the error if there is one."""
+        self.connection.request("POST", "/v3/lease/keepalive", "".join(json.dumps({"ID": one}) for one in leases),
+                                {"Authorization": self.token})
+        answers = map(json.loads, self.connection.getresponse().read().splitlines())
+        return [int(one["result"]["TTL"]) if "result" in one else one.get("message") or one["error"]["message"]
+                for one in answers]
 
     def watch(self, key):
         self.connection.request("POST", "/v3/watch", json.dumps(encoded({"create_request": {"key": key}})),
@@ -135,7 +143,7 @@ class Permissions(Scene):
         self.shop.put("shop/a", lease=shared)
         report = self.shop.raw("/v3/lease/timetolive", json.dumps({"ID": shared, "keys": True}))[1]
         self.assertEqual(decoded(report)["keys"], ["shop/a"])
-        self.assertEqual(next(self.shop_stream("lease/keepalive", ID=shared))["TTL"], 600)
+        self.assertEqual(self.shop.renew(shared), [600])
         self.assertEqual(self.shop.error("kv/put", key="shop/b", lease=foreign), DENIED)
         self.assertEqual(self.shop.error("lease/revoke", ID=foreign), DENIED)
         self.assertEqual(self.shop.raw("/v3/lease/timetolive", json.dumps({"ID": foreign, "keys": True}))[0], 403)
@@ -149,13 +157,53 @@ class Permissions(Scene):
         for key in "a", "inbox/n", "notice", "shop0":
             self.root.put(key, lease=lease)
             self.assertEqual(self.shop.error("kv/put", key="shop/b", lease=lease), DENIED, key)
+            self.assertEqual(self.shop.renew(lease), [DENIED], key)
             self.root.done("kv/deleterange", key=key)
+            self.assertEqual(self.shop.renew(lease), [600])
             self.shop.put("shop/b", lease=lease)
 
-    def shop_stream(self, path, **request):
-        client = self.user("shop", "till")
-        client.connection.request("POST", f"/v3/{path}", json.dumps(request), {"Authorization": client.token})
-        return (decoded(json.loads(line)["result"]) for line in client.connection.getresponse())
+    def test_a_user_cannot_keep_the_key_of_another_user_alive(self):
+        self.enable()
+        own, foreign = (self.root.done("lease/grant", TTL=ttl)["ID"] for ttl in (600, 3))
+        self.shop.put("shop/a", lease=own)
+        self.root.put("notice", lease=foreign)
+        self.assertEqual(self.root.renew(foreign), [3])
+        self.assertEqual(self.shop.renew(own, foreign, own), [600, DENIED])
+
+        def has_expired():
+            self.shop.raw("/v3/lease/keepalive", json.dumps({"ID": foreign}))
+            return "kvs" not in self.root.done("kv/range", key="notice")
+        eventually(has_expired, "the key has expired")
+
+    def test_listing_the_leases_needs_permission_to_read_all_their_keys(self):
+        self.enable()
+        lease = self.root.done("lease/grant", TTL=600)["ID"]
+        self.root.put("notice", lease=lease)
+        self.assertEqual(self.shop.done("lease/leases")["leases"], [{"ID": lease}])
+        self.shop.put("inbox/b", lease=self.root.done("lease/grant", TTL=600)["ID"])
+        self.assertEqual(self.shop.error("lease/leases"), DENIED)
+        self.assertEqual(len(self.root.done("lease/leases")["leases"]), 2)
+
+    def test_reports_on_the_cluster_need_a_user_or_root(self):
+        self.enable()
+        for path, request, for_shop in (("cluster/member/list", {}, None),
+                                        ("cluster/member/list", {"linearizable": True}, None),
+                                        ("maintenance/alarm", {}, None), ("maintenance/alarm", {"action": 2}, DENIED),
+                                        ("maintenance/status", {}, DENIED), ("maintenance/defragment", {}, DENIED)):
+            errors = [client.raw(f"/v3/{path}", json.dumps(request))[1].get("error")
+                      for client in (self.guest(), self.shop, self.root)]
+            self.assertEqual(errors, [NO_USER, for_shop, None], path)
+
+    def test_setting_the_same_password_again_ends_no_watch(self):
+        self.enable()
+        events = self.user("shop", "till").watch("notice")
+        self.assertTrue(next(events)["created"])
+        self.assertNotIn("error", self.root.auth("user/changepw", name="shop", password="till"))
+        revision = self.root.put("notice")
+        self.assertEqual(next(events)["events"][0]["kv"]["mod_revision"], revision)
+        self.root.auth("user/changepw", name="shop", password="x" * 72)
+        self.assertIn(BAD_TOKEN, next(events)["cancel_reason"])
+        self.user("shop", "x" * 72)
 
     def test_a_watch_ends_with_its_permission_and_not_before(self):
         self.enable()
@@ -184,6 +232,8 @@ class Permissions(Scene):
                 ("user/add", {"name": ""}, "user name is empty"),
                 ("user/add", {"name": "a\nb", "password": "x"}, "no control character"),
                 ("user/add", {"name": "a", "password": "x\0"}, "no zero byte"),
+                ("user/add", {"name": "a", "password": "é" * 37}, "exceeds 72 bytes"),
+                ("user/changepw", {"name": "shop", "password": "x" * 73}, "exceeds 72 bytes"),
                 ("user/get", {"name": "eve"}, "user name not found"),
                 ("user/delete", {"name": "root"}, "invalid auth management"),
                 ("user/revoke", {"name": "root", "role": "root"}, "invalid auth management"),
@@ -228,14 +278,60 @@ class Tokens(Scene):
         eventually(lambda: time.monotonic() > expired, "the TTL has passed")
         self.assertEqual(self.root.error("kv/range", key="k"), BAD_TOKEN)
 
-    def test_failed_logins_are_limited_for_that_user_alone(self):
+    def test_with_jwt_a_token_expires_although_it_is_used(self):
+        self.prepare(1, "--auth-token", "jwt,priv-key=token.key,sign-method=RS256,ttl=2s")
+        self.enable()
+        eventually(lambda: self.root.error("kv/range", key="k") == BAD_TOKEN, "the token has expired")
+        self.user("root", "top").put("k")
+
+    def send_logins(self, name, passwords):
+        """Sends each login on its own connection, and returns the connections without waiting for an answer."""
+        connections = [self.guest().connection for _ in passwords]
+        for connection in connections:
+            connection.connect()
+        for connection, password in zip(connections, passwords):
+            connection.request("POST", "/v3/auth/authenticate", json.dumps({"name": name, "password": password}))
+        return connections
+
+    def test_many_logins_at_once_all_succeed(self):
+        self.prepare(1, "--bcrypt-cost", "10")
+        self.enable()
+        logins = self.send_logins("shop", ["till"] * 200)
+        self.assertEqual({one.getresponse().status for one in logins}, {200})
+
+    def test_a_wrong_password_on_the_same_host_is_logged_and_locks_nobody_out(self):
         self.prepare()
         self.enable()
-        guest = self.guest()
-        eventually(lambda: guest.auth("authenticate", name="shop", password="guess")["code"] == 8,
-                   "the attempts are refused")
-        with concurrent.futures.ThreadPoolExecutor(30) as pool:
-            self.assertEqual(len(set(pool.map(lambda _: self.user("root", "top").token, range(30)))), 30)
+        for number in range(10):
+            self.assertEqual(self.guest().auth("authenticate", name="shop", password=f"guess {number}")["code"], 3)
+        wrong = self.send_logins("shop", ["outdated"] * 100)
+        self.user("shop", "till").put("shop/a")
+        self.assertEqual({one.getresponse().status for one in wrong}, {400})
+        self.first.logs(r'failed login of the user \"shop\" from 127.0.0.1: the password is wrong')
+        self.guest().auth("authenticate", name="eve\n", password="guess")
+        self.first.logs(r'failed login of the user \"eve\\x0a\" from 127.0.0.1: the user is unknown')
+        self.assertNotIn("guess", self.first.log.read_text())
+
+    def test_guesses_are_slowed_down_for_that_user_alone(self):
+        self.prepare()
+        self.enable()
+        begun = time.monotonic()
+        guesses = self.send_logins("shop", [f"guess {number}" for number in range(100)])
+
+        def answered():
+            return len(select.select([one.sock for one in guesses], [], [], 0)[0])
+        eventually(lambda: answered() > 10, "the guesses go on after the first ten")
+        self.user("root", "top")
+        self.assertLessEqual(answered(), 10 + time.monotonic() - begun)
+
+    def test_a_login_without_a_leader_fails_with_an_error_that_clients_repeat(self):
+        self.prepare(2)
+        self.enable()
+        self.members[1].kill()
+        self.assertEqual(self.root.raw("/v3/maintenance/status", "{}")[0], 200)
+        with JsonClient(self.first.url.removeprefix("http://")) as client:
+            failure = client.raw("/v3/auth/authenticate", '{"name": "root", "password": "top"}', {"grpc-timeout": "1S"})
+        self.assertEqual((failure[1]["code"], failure[1]["error"][:8]), (14, "raftbus:"))
 
     def test_no_file_of_a_node_has_a_password_or_a_token(self):
         self.prepare(1, "--log-level", "debug", RAFTBUS_RECORDING_BYTES="1MiB", RAFTBUS_RECORD_VALUES="8MiB")
