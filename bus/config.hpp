@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "actors/actor.hpp"
+#include "bus/peers/link_options.hpp"
 #include "messages/auth/key_files.hpp"
 #include "messages/local/local.hpp"
 #include "messages/raft/versions.hpp"
@@ -46,21 +47,6 @@ inline WorkerLayout layout_for_machine() {
             {"storage", {ActorName::storage}},
             {"machine", {ActorName::state_machine}}};
 }
-
-// How connections between nodes are kept. The defaults detect a silent peer within 1.25 s, and
-// connect again 0.1 s after the network has healed.
-struct LinkOptions {
-    Duration heartbeat = 250ms;
-    Duration heartbeat_timeout = 1s;
-    Duration connect_timeout = 500ms;
-    Duration reconnect = 100ms;
-    Duration reconnect_max = 400ms;
-    Duration handshake_timeout = 1s;
-    Duration rebuild_after = 5s;      // without any sign of life from the socket itself
-    Duration takeover = 1s;           // see messages/peers/admission.hpp
-    int messages_waiting_max = 1000;  // for one peer; further ones are dropped
-    std::int64_t frame_bytes_max = 64 << 20;
-};
 
 struct ClientPortOptions {
     std::int64_t frame_bytes_max = 16 << 20;  // a longer frame ends the connection

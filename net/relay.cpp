@@ -20,7 +20,6 @@ namespace {
 constexpr int kSourceBits = 3;
 constexpr Duration kRelayCheckEvery = std::chrono::seconds(1);
 constexpr Duration kRelayComplainEvery = std::chrono::seconds(10);
-constexpr Duration kHandshakeWithin = std::chrono::seconds(5);
 constexpr std::chrono::seconds kRelayIdle(10), kRelayProbeEvery(5);
 
 }  // namespace
@@ -32,6 +31,7 @@ Relay::Relay(RelayOptions options)
       epoll_(::epoll_create1(EPOLL_CLOEXEC)) {
     CHECK(!options_.server.authority.empty() && !options_.client.authority.empty());
     CHECK(options_.connections_max > 0);
+    CHECK(options_.connect_timeout > Duration() && options_.handshake_timeout > Duration());
 }
 
 Relay::~Relay() {
@@ -253,8 +253,9 @@ void Relay::check_all() {
     for (auto next = connections_.begin(); next != connections_.end();) {
         const auto connection = next++;
         const Carried& carried = connection->second;
-        if (!carried.splice->established() && now_ - carried.begun >= kHandshakeWithin)
-            close(connection);
+        const Duration timeout =
+            carried.splice->connecting() ? options_.connect_timeout : options_.handshake_timeout;
+        if (!carried.splice->established() && now_ - carried.begun >= timeout) close(connection);
     }
     const Result<bool> server = server_tls_.reload(), client = client_tls_.reload();
     if (!server || !client || *server || *client) options_.on_reload(server ? client : server);

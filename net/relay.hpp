@@ -31,6 +31,9 @@ struct RelayOptions {
     // This limit applies to the established connections, and separately to the incoming handshakes.
     // A further connection is refused, whereas a further handshake replaces the oldest one.
     std::size_t connections_max = 0;
+    // An outgoing connection must be accepted within the first time. The TLS handshake of any
+    // connection must be complete within the second time. Both times count from its beginning.
+    Duration connect_timeout{}, handshake_timeout{};
     // The relay's thread calls these functions; the second one at most once in ten seconds.
     std::function<void(const Result<bool>& reloaded)> on_reload;
     std::function<void(const std::string& text)> on_complaint;

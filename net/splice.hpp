@@ -32,6 +32,7 @@ public:
     std::uint32_t awaited(Side side) const;
     // True if the secure side has more input, although its socket may not be readable.
     bool has_backlog() const { return has_backlog_; }
+    bool connecting() const { return phase_ == Phase::connecting; }
     bool established() const { return phase_ == Phase::established; }
     // True once the other side has sent data. With TLS 1.3, only that proves that it has accepted
     // this side's certificate.

@@ -85,6 +85,7 @@ EtcdPort::EtcdPort(const NodeSettings& settings, const Options& options, bool ne
     etcd::ServerOptions server{.needs_user = !settings.keys.empty(),
                                .connections_max = connections_max(settings),
                                .translator = {settings.memory / 4, DirectorySize(settings.data)}};
+    server.translator.election_timeout = settings.raft.election_timeout_min;
     server.startup = {.new_node = new_node,
                       .keeps_history = options.given("history"),
                       .keeps_value_limit = options.given("value-bytes-max")};

@@ -16,6 +16,7 @@
 #include "messages/peers/machine_cluster.hpp"
 #include "node/discovery.hpp"
 #include "node/drop_in/member_process.hpp"
+#include "node/drop_in/member_settings.hpp"
 #include "node/etcd_port.hpp"
 #include "node/host/data_watch.hpp"
 #include "node/http/etcd_metrics.hpp"
@@ -380,6 +381,14 @@ void refuse_etcd_directory(const std::string& data) {
                   "(docs/start/migrate/etcd.md)");
 }
 
+// Returns the election timeout as a measure of the network. A leader lease lengthens that timeout,
+// however fast the network is.
+Duration network_timeout(const RaftOptions& raft) {
+    constexpr Duration kTimeoutMaxWithLease = 1s;
+    const Duration timeout = raft.election_timeout_min;
+    return raft.lease ? std::min(timeout, kTimeoutMaxWithLease) : timeout;
+}
+
 Parts open_parts(const NodeSettings& settings, Inspector& inspector, spdlog::logger& log) {
     refuse_etcd_directory(settings.data);
     Parts parts;
@@ -445,6 +454,9 @@ NodeConfig config_for(const NodeSettings& settings, const Parts& parts,
     config.client_port.connections_per_address_max = settings.connections_per_address_max;
     config.client_port.handshakes_per_second = settings.handshakes_per_second;
     config.threads = settings.threads;
+    config.link = settings.ports.etcd.member
+                      ? settings.ports.etcd.member->link
+                      : link_options_for(network_timeout(settings.raft), /*tunnelled=*/false);
     if (settings.state.machine) {
         config.layout = layout_for_machine();
         config.state_failure_delay = std::max<Duration>(1s, 3 * settings.raft.heartbeat);

@@ -58,6 +58,9 @@ struct GatewayOptions {
     Duration proxied_silence_scarce = 30s;
     // A node that knows no leader for this long ends its watches: others may have news.
     Duration watch_leaderless_max = 20s;
+    // Local reads and watches of users need a confirmation of the keyring that is younger than
+    // this.
+    Duration confirmation_lasts = 1s;
     StreamLimits streams;  // for clients that watch
     PieceOptions pieces;
     BatchDelayOptions batching;

@@ -11,7 +11,9 @@
 namespace raftbus {
 namespace {
 
-Result<ClusterDescription> inquire_at_endpoint(const std::string& endpoint, Duration patience) try {
+Result<ClusterDescription> inquire_at_endpoint(const std::string& endpoint, Duration patience,
+                                               const PeerTunnel* tunnel = nullptr) try {
+    constexpr std::chrono::milliseconds kLookAtTunnelEvery(100);
     constexpr std::int64_t kDescriptionBytesMax = 1 << 20;
     zmq::context_t context;
     zmq::socket_t socket(context, zmq::socket_type::dealer);
@@ -21,7 +23,9 @@ Result<ClusterDescription> inquire_at_endpoint(const std::string& endpoint, Dura
     socket.connect(endpoint);
     socket.send(zmq::buffer(kMembersQuestion), zmq::send_flags::dontwait);
     zmq::pollitem_t item{socket.handle(), 0, ZMQ_POLLIN, 0};
-    zmq::poll(&item, 1, std::chrono::milliseconds(milliseconds_of(patience)));
+    const Moment end = steady_now() + patience;
+    while (zmq::poll(&item, 1, kLookAtTunnelEvery) == 0 && steady_now() < end)
+        if (tunnel != nullptr && !tunnel->trouble().empty()) break;
     Frames answer;
     if (receive_frames(socket, answer, {2, kDescriptionBytesMax}) != Receipt::whole ||
         answer.size() != 2)
@@ -40,7 +44,8 @@ Result<ClusterDescription> inquire_at_address(const std::string& host, const std
     if (tunnels == nullptr) return inquire_at_endpoint(address, patience);
     const auto tunnel = tunnels->open({}, host, address);
     if (!tunnel) return tunnel.error();
-    Result<ClusterDescription> answer = inquire_at_endpoint((*tunnel)->endpoint(), patience);
+    Result<ClusterDescription> answer =
+        inquire_at_endpoint((*tunnel)->endpoint(), patience, tunnel->get());
     if (!answer && !(*tunnel)->trouble().empty()) return Error{(*tunnel)->trouble()};
     return answer;
 }

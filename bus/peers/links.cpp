@@ -13,9 +13,9 @@ namespace raftbus {
 namespace {
 
 constexpr Duration kAskAgain = std::chrono::seconds(1);  // to resolve a name, without a connection
-constexpr Duration kTryEach = std::chrono::seconds(2);   // each place where a peer may be
+constexpr Duration kTryEach = std::chrono::seconds(2);   // each place that turns this node away
 constexpr Duration kHurry = std::chrono::milliseconds(100);  // the first ones, if they refuse
-constexpr Duration kTryNext = std::chrono::seconds(10);
+constexpr int kTimeoutsForNext = 5;  // A peer's new address is tried for this many timeouts.
 
 }  // namespace
 
@@ -248,6 +248,8 @@ void PeerLinks::check_key(Wanted& wanted, Moment now, Poller& watched) {
 
 // A place that refuses is soon given up for another, but ever more slowly.
 Duration PeerLinks::patience(const Wanted& wanted) const {
+    if (!wanted.link->in_vain() && !wanted.link->rejected())
+        return shared_.config.link.address_timeout;
     if (!wanted.link->in_vain() || !wanted.places.several()) return kTryEach;
     return std::min(kTryEach, kHurry * (1 + wanted.passed_on));
 }
@@ -262,7 +264,8 @@ void PeerLinks::take_over(Wanted& wanted, Poller& watched) {
 void PeerLinks::check_next(Wanted& wanted, Moment now, Poller& watched) {
     if (wanted.next && wanted.next->up()) return take_over(wanted, watched);
     const std::string there = wanted.places.current();
-    if (now - wanted.next_since >= kTryNext) return drop(wanted.next, watched);
+    if (now - wanted.next_since >= kTimeoutsForNext * shared_.config.link.address_timeout)
+        return drop(wanted.next, watched);
     if (wanted.next || there.empty() || there == wanted.link->address() ||
         !wanted.places.is_configured(there))
         return;

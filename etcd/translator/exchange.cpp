@@ -209,7 +209,10 @@ void Exchange::persist(NativeRequest request, OnReply on_reply, OnReply on_any_r
 }
 
 NativeField Exchange::native_timeout(Duration least) const {
-    const Duration left = deadline_ ? *deadline_ - translator_.now() : kNativeTimeoutDefault;
+    // Without a deadline, a call waits as long as in etcd.
+    const Duration usual =
+        std::max<Duration>(kNativeTimeoutDefault, 5s + 2 * translator_.options().election_timeout);
+    const Duration left = deadline_ ? *deadline_ - translator_.now() : usual;
     const Duration timeout = std::clamp(left, least, kNativeTimeoutMax);
     return {"timeout_ms", static_cast<std::uint64_t>(timeout / 1ms)};
 }

@@ -12,8 +12,8 @@ using namespace std::chrono_literals;
 
 // The status is refreshed at the first age, and calls wait for a new one from the second age on.
 constexpr Duration kRefreshStatusAfter = 500ms, kStatusUsableFor = 2s;
-// A call that requires a leader ends after about three election timeouts without one.
-constexpr Duration kLeaderlessMax = 1500ms;
+// A call that requires a leader ends after three election timeouts without one, or this time.
+constexpr Duration kLeaderlessMin = 1500ms;
 
 }  // namespace
 
@@ -151,7 +151,8 @@ void Translator::check_later() {
 }
 
 void Translator::check_supervised() {
-    const bool lost_leader = view_.leaderless_for() >= kLeaderlessMax;
+    const bool lost_leader =
+        view_.leaderless_for() >= std::max(kLeaderlessMin, 3 * options_.election_timeout);
     for (const std::weak_ptr<Exchange>& supervised : std::exchange(supervised_, {})) {
         const std::shared_ptr<Exchange> exchange = supervised.lock();
         if (!exchange) continue;

@@ -29,6 +29,8 @@ struct TranslatorOptions {
     Secrets* secrets = nullptr;
     // The limits on a request, and on each list of a Txn. The initial values are etcd's defaults.
     std::size_t request_bytes_max = 1536 << 10, txn_ops_max = 128;
+    // The node's minimum election timeout. A longer one lengthens the waits for a leader.
+    Duration election_timeout{};
 
     // Only `raftbus etcd` sets the remaining fields. The first tells whether peer URLs are https.
     std::optional<bool> peer_tls = {};

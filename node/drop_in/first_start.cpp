@@ -115,7 +115,7 @@ Identity founding_identity(const EtcdMemberSettings& settings) {
 
 Identity joining_identity(const EtcdMemberSettings& settings, PeerTunnels* tunnels,
                           spdlog::logger& log) {
-    constexpr Duration kJoinWithin = 10s, kAnswerWithin = 1s, kAskAgainAfter = 200ms;
+    constexpr Duration kJoinWithin = 10s, kAskAgainAfter = 200ms;
     UrlsByName others = initial_members(settings);
     others.erase(settings.self.name);
     if (others.empty())
@@ -127,7 +127,8 @@ Identity joining_identity(const EtcdMemberSettings& settings, PeerTunnels* tunne
     for (;; std::this_thread::sleep_for(kAskAgainAfter)) {
         std::vector<std::string> obstacles;
         for (const auto& [name, urls] : others) {
-            const auto cluster = inquire_at(urls.front().address, tunnels, kAnswerWithin);
+            const auto cluster =
+                inquire_at(urls.front().address, tunnels, settings.link.address_timeout);
             const Result<Identity> identity =
                 cluster ? identity_in(*cluster, settings.self.peer_urls.front()) : cluster.error();
             if (identity) {

@@ -2,6 +2,8 @@
 // member_settings: what etcd's flags say beyond the options of `raftbus node`.
 #pragma once
 
+#include "bus/peers/link_options.hpp"
+#include "etcd/auth/tokens.hpp"
 #include "etcd/listen_url.hpp"
 #include "etcd/translator/auto_compaction.hpp"
 #include "etcd/translator/member_startup.hpp"
@@ -31,6 +33,7 @@ struct EtcdMemberSettings {
     bool client_cert_auth = false;
     std::vector<Endpoint> peer_listeners;  // The list is not empty.
     std::optional<PeerTls> peer_tls;       // With it, all peer URLs are https, and otherwise none.
+    LinkOptions link;
 
     std::size_t request_bytes_max = 0, txn_ops_max = 0;
     etcd::Retention retention;

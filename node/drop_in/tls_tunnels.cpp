@@ -19,12 +19,15 @@ std::size_t relayed_connections_max() {
     return std::clamp<std::size_t>(open_files_limit() / 32, 32, 512);
 }
 
-net::RelayOptions relay_options(const PeerTls& tls, const SocketDirectory& sockets,
+net::RelayOptions relay_options(const EtcdMemberSettings& settings, const SocketDirectory& sockets,
                                 spdlog::logger& log) {
+    const PeerTls& tls = settings.peer_tls.value();
     net::RelayOptions options{.server = tls.server,
                               .client = tls.client,
                               .target = sockets.path_of(TlsTunnels::kPeerSocket),
-                              .connections_max = relayed_connections_max()};
+                              .connections_max = relayed_connections_max(),
+                              .connect_timeout = settings.link.connect_timeout,
+                              .handshake_timeout = settings.link.handshake_timeout};
     for (const std::string_view kind : kToolSockets)
         options.services[service_of(kind)] = sockets.path_of(kind);
     options.on_reload = [&log](const Result<bool>& reloaded) {
@@ -62,7 +65,7 @@ private:
 
 TlsTunnels::TlsTunnels(const EtcdMemberSettings& settings, const SocketDirectory& sockets,
                        spdlog::logger& log)
-    : sockets_(sockets), relay_(relay_options(settings.peer_tls.value(), sockets, log)) {
+    : sockets_(sockets), relay_(relay_options(settings, sockets, log)) {
     for (const Endpoint& address : settings.peer_listeners) {
         const std::string url = etcd::Url{true, address}.text();
         if (const Status bound = relay_.listen(address); !bound)

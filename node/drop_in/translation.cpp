@@ -69,6 +69,7 @@ public:
         read_logging();
         if (flags_.on("force-new-cluster")) member_.recover = std::move(recover);
         NodeSettings settings = node_settings(options_with(environment));
+        derive_network_timeouts(settings);
         settings.ports.etcd.advertised = etcd::list_of(member_.self.client_urls);
         settings.ports.etcd.member = std::make_shared<EtcdMemberSettings>(std::move(member_));
         // No release before that version has this command, so a member need not be heard first.
@@ -287,6 +288,14 @@ private:
             refuse(timeout, fmt::format("must be from 1 to {} milliseconds", kMillisecondsMax));
         set_option("election-timeout", "election-timeout",
                    fmt::format("{}ms-{}ms", least, 2 * least));
+    }
+
+    void derive_network_timeouts(NodeSettings& settings) {
+        member_.link =
+            link_options_for(settings.raft.election_timeout_min, member_.peer_tls.has_value());
+        member_.link.terms = Terms::etcd;
+        settings.gateway.confirmation_lasts =
+            std::max(settings.gateway.confirmation_lasts, settings.raft.election_timeout_max);
     }
 
     void read_logging() {

@@ -22,7 +22,7 @@ constexpr std::uint64_t kSecondsPerLine = 60;
 
 GatewayAccess::GatewayAccess(Context& context, const GatewayOptions& options, InFlight& in_flight,
                              Replies& replies, GatewayWatches& watches, TimerId confirm)
-    : keys(context, options.keys),
+    : keys(context, options.keys, options.confirmation_lasts),
       context_(context),
       open_ports_(options.open_ports),
       in_flight_(in_flight),

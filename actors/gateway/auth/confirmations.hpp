@@ -17,7 +17,6 @@ namespace raftbus {
 class Confirmations {
 public:
     static constexpr Duration kEvery = std::chrono::milliseconds(200);
-    static constexpr Duration kRecent = std::chrono::seconds(1);
 
     // Questions are numbered from `before` on, which is drawn anew when the process starts.
     explicit Confirmations(ReadNumber before) : asked_(before), confirmed_(before) {}
@@ -48,7 +47,9 @@ public:
 
     ReadNumber asked() const { return asked_; }
     ReadNumber confirmed() const { return confirmed_; }
-    bool recent(Moment now) const { return confirmed_at_ && now - *confirmed_at_ < kRecent; }
+    bool recent(Moment now, Duration age_max) const {
+        return confirmed_at_ && now - *confirmed_at_ < age_max;
+    }
 
 private:
     struct Question {

@@ -16,9 +16,11 @@ Confirmations new_confirmations(Context& context) {
 
 }  // namespace
 
-GatewayKeys::GatewayKeys(Context& context, const std::optional<auth::Founding>& founding)
+GatewayKeys::GatewayKeys(Context& context, const std::optional<auth::Founding>& founding,
+                         Duration confirmation_lasts)
     : context_(context),
       has_file_(founding.has_value()),
+      confirmation_lasts_(confirmation_lasts),
       founding_(founding.value_or(auth::Founding())),
       keyring_(founding ? auth::provisional_keyring(*founding) : auth::Keyring()),
       confirmations_(founding ? new_confirmations(context)

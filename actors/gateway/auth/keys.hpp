@@ -18,7 +18,8 @@ namespace raftbus {
 class GatewayKeys {
 public:
     // `founding` is nullopt if the node has no key file.
-    GatewayKeys(Context& context, const std::optional<auth::Founding>& founding);
+    GatewayKeys(Context& context, const std::optional<auth::Founding>& founding,
+                Duration confirmation_lasts);
 
     bool has_file() const { return has_file_; }
     bool login_required() const { return keyring_.accounts().required; }
@@ -28,7 +29,9 @@ public:
     // Until the state has a keyring, it is the one that this node would found.
     const auth::Keyring& keyring() const { return keyring_; }
     bool founded() const { return bool(keyring_.changed()); }
-    bool recent() const { return founded() && confirmations_.recent(context_.now()); }
+    bool recent() const {
+        return founded() && confirmations_.recent(context_.now(), confirmation_lasts_);
+    }
     // The number to give confirmed_since() for what arrives now. Brings a question forward.
     ReadNumber want_confirmation() { return wanted_ = confirmations_.asked(); }
     bool confirmed_since(ReadNumber number) const {
@@ -56,7 +59,8 @@ private:
 
     Context& context_;
     const bool has_file_;
-    auth::Founding founding_;  // with the newest keys of nodes
+    const Duration confirmation_lasts_;  // See GatewayOptions::confirmation_lasts.
+    auth::Founding founding_;            // with the newest keys of nodes
     auth::Keyring keyring_;
     Confirmations confirmations_;
     ReadNumber wanted_;  // a later question than this one is

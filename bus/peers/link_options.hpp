@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: MPL-2.0
+// link_options: how the connections between nodes are kept, and how their timeouts follow from the
+// election timeout.
+#pragma once
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+
+#include "messages/types.hpp"
+
+namespace raftbus {
+
+// The flags and commands that advice to the operator refers to.
+enum class Terms : std::uint8_t { node, etcd };
+
+// The defaults detect a silent peer within 1.25 s, and connect again 0.1 s after the network has
+// healed.
+struct LinkOptions {
+    using Milliseconds = std::chrono::milliseconds;
+
+    Duration heartbeat = Milliseconds(250);
+    Duration heartbeat_timeout = Milliseconds(1'000);
+    Duration connect_timeout = Milliseconds(500);
+    Duration reconnect = Milliseconds(100);
+    Duration reconnect_max = Milliseconds(400);
+    Duration handshake_timeout = Milliseconds(1'000);
+    // A peer's address that neither answers nor refuses is given up for its next one after this
+    // time.
+    Duration address_timeout = Milliseconds(2'000);
+    Duration rebuild_after =
+        Milliseconds(5'000);                  // without any sign of life from the socket itself
+    Duration takeover = Milliseconds(1'000);  // see messages/peers/admission.hpp
+    int messages_waiting_max = 1000;          // for one peer; further ones are dropped
+    std::int64_t frame_bytes_max = 64 << 20;
+    Terms terms = Terms::node;
+};
+
+// The election timeout is at least two round trips. ZeroMQ's handshake takes up to five round
+// trips. Through a TLS tunnel, it also includes the handshakes of TCP and TLS, which need CPU time
+// too.
+inline LinkOptions link_options_for(Duration election_timeout, bool tunnelled) {
+    constexpr Duration kTunnelHandshakeMin = std::chrono::seconds(5);
+    LinkOptions link;
+    const auto raise = [](Duration& timeout, Duration least) {
+        timeout = std::max(timeout, least);
+    };
+    raise(link.heartbeat_timeout, election_timeout);
+    raise(link.connect_timeout, election_timeout);
+    raise(link.takeover, election_timeout);
+    raise(link.handshake_timeout, 3 * election_timeout);
+    if (tunnelled)
+        raise(link.handshake_timeout, std::max(5 * election_timeout, kTunnelHandshakeMin));
+    raise(link.address_timeout, link.connect_timeout + link.handshake_timeout);
+    raise(link.rebuild_after, 2 * link.address_timeout);
+    return link;
+}
+
+}  // namespace raftbus
