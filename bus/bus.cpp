@@ -58,10 +58,12 @@ Bus::Bus(NodeShared& shared, Worker& worker, Context& context, std::function<voi
       links_(shared, keys_, complaints_, resolver_, *this),
       peer_inbox_(shared.zmq, [this](NodeId peer, Frames& message) { links_.send(peer, message); }),
       peer_port_(
-          shared, keys_, complaints_, [this](const Member& guest) { on_guest(guest); },
+          shared, keys_, complaints_, round_trips_,
+          [this](const Member& guest) { on_guest(guest); },
           [this](const PeerSpeaks& speaks, const std::string& endpoint) {
               if (links_.peer_is_at(speaks.peer, endpoint))
                   context_.set_timer(kLookAtNames, Duration(0));
+              round_trips_.peer_speaks(speaks.peer, speaks.newest);
               tell({ActorName::replicator, ActorName::gateway}, speaks);
           }),
       client_port_(shared, zap_, keys_, complaints_,
@@ -219,6 +221,7 @@ void Bus::on_timer(TimerId id) {
     if (id == kCheckLinks) {
         clocks_->look();
         links_.check(context_.now(), worker_.sources());
+        if (shared_.config.peer_urls) round_trips_.ping(context_.now());
         tell_connected();
         client_port_.look(context_.now());
         peer_limit_.look(context_.now());
@@ -356,7 +359,12 @@ void Bus::take_vitals() {
 
 void Bus::on(const GatewayReport& report, const Envelope&) {
     Vitals vitals{report, links_.traffic()};
-    for (auto& [peer, traffic] : vitals.peers) traffic.heard = peer_port_.heard_of(peer);
+    for (auto& [peer, traffic] : vitals.peers) {
+        const PeerPort::Heard heard = peer_port_.heard_of(peer);
+        traffic.heard = heard.messages;
+        traffic.heard_bytes = heard.bytes;
+        traffic.round_trips = round_trips_.of(peer);
+    }
     shared_.vitals.answer(std::move(vitals));
 }
 

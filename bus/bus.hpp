@@ -103,6 +103,7 @@ private:
     TraceInbox trace_inbox_;
     Resolver resolver_;
     PeerLinks links_;
+    RoundTrips round_trips_{links_};
     PeerInbox peer_inbox_;
     PeerPort peer_port_;
     ClientPort client_port_;

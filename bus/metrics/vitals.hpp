@@ -12,6 +12,7 @@
 #include <mutex>
 
 #include "messages/local/reports.hpp"
+#include "messages/time_buckets.hpp"
 
 namespace raftbus {
 
@@ -21,6 +22,8 @@ struct PeerTraffic {
     std::uint64_t dropped = 0;                          // messages
     std::uint64_t connections = 0;
     std::uint64_t heard = 0;  // messages from it
+    std::uint64_t heard_bytes = 0;
+    TimeBuckets round_trips = {};  // Only members of `raftbus etcd` measure them.
 };
 
 struct Vitals {

@@ -51,6 +51,10 @@ public:
     std::map<NodeId, PeerTraffic> traffic() const;
     void count_connection(NodeId peer) { ++wanted_.at(peer).traffic.connections; }
 
+    bool is_up(NodeId peer) const {
+        const auto found = wanted_.find(peer);
+        return found != wanted_.end() && found->second.link && found->second.link->up();
+    }
     // Where the peer listens; empty: this node does not connect to it.
     std::string endpoint(NodeId peer) const {
         const auto found = wanted_.find(peer);

@@ -46,10 +46,11 @@ std::string_view misaddressed(const Delivery& delivery, const NodeShared& shared
 }  // namespace
 
 PeerPort::PeerPort(NodeShared& shared, const KnownKeys& keys, Complaints& complaints,
-                   OnGuest on_guest, OnPeer on_peer)
+                   RoundTrips& round_trips, OnGuest on_guest, OnPeer on_peer)
     : shared_(shared),
       keys_(keys),
       complaints_(complaints),
+      round_trips_(round_trips),
       on_guest_(std::move(on_guest)),
       on_peer_(std::move(on_peer)),
       admission_({shared.config.id, cluster_hash(shared.config.cluster), shared.life,
@@ -121,12 +122,18 @@ void PeerPort::take_admitted(const Preamble& preamble, Moment now) {
     if (preamble.from.value < 64 && (shared_.deaf_to >> preamble.from.value & 1)) return;
     if (frames_.size() > kHeadFrame && frames_[kHeadFrame].size() > kHeadBytesMax)
         return complain("message", "its header is too long", now);
+    if (round_trips_.take(preamble.from, view_of(frames_[kHeadFrame]))) return;
+    std::uint64_t bytes = 0;
+    for (const zmq::message_t& frame : std::span(frames_).subspan(kHeadFrame))
+        bytes += frame.size();
     const auto delivery = decode_frames(frames_, kHeadFrame);
     if (!delivery) return complain("message", delivery.error().message, now);
     const std::string_view fault = misaddressed(*delivery, shared_, preamble.from);
     if (!fault.empty()) return complain("address", std::string(fault), now);
     shared_.counters.peer_received.add();
-    ++heard_[preamble.from];
+    Heard& heard = heard_[preamble.from];
+    ++heard.messages;
+    heard.bytes += bytes;
     if (!post_->take_from_peer(*delivery))
         complain("receiver",
                  fmt::format("{} does not accept {}", to_string(delivery->envelope.to.actor),

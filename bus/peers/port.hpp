@@ -13,6 +13,7 @@
 #include "bus/auth/known_keys.hpp"
 #include "bus/frames.hpp"
 #include "bus/node_log.hpp"
+#include "bus/peers/round_trips.hpp"
 #include "bus/workers/router.hpp"
 #include "messages/peers/admission.hpp"
 #include "os/event_source.hpp"
@@ -29,16 +30,17 @@ public:
     using OnGuest = std::function<void(const Member& guest)>;
     // A peer's process was heard for the first time; it says that it listens at `endpoint`.
     using OnPeer = std::function<void(const PeerSpeaks& speaks, const std::string& endpoint)>;
-    PeerPort(NodeShared& shared, const KnownKeys& keys, Complaints& complaints, OnGuest on_guest,
-             OnPeer on_peer);
+    PeerPort(NodeShared& shared, const KnownKeys& keys, Complaints& complaints,
+             RoundTrips& round_trips, OnGuest on_guest, OnPeer on_peer);
 
     zmq::socket_t& socket() { return socket_; }
     void set_post(Router& post) { post_ = &post; }
     PeerAdmission& admission() { return admission_; }
-    // How many of its messages were taken.
-    std::uint64_t heard_of(NodeId peer) const {
-        return heard_.contains(peer) ? heard_.at(peer) : 0;
-    }
+    // The messages of one peer that were taken.
+    struct Heard {
+        std::uint64_t messages = 0, bytes = 0;
+    };
+    Heard heard_of(NodeId peer) const { return heard_.contains(peer) ? heard_.at(peer) : Heard(); }
 
     int fd() const override { return socket_.get(zmq::sockopt::fd); }
     bool take(std::size_t bound) override;
@@ -54,13 +56,14 @@ private:
     NodeShared& shared_;
     const KnownKeys& keys_;
     Complaints& complaints_;
+    RoundTrips& round_trips_;
     OnGuest on_guest_;
     OnPeer on_peer_;
     PeerAdmission admission_;
     zmq::socket_t socket_;
     Router* post_ = nullptr;
     Frames frames_;
-    std::map<NodeId, std::uint64_t> heard_;  // only of admitted peers
+    std::map<NodeId, Heard> heard_;  // only of admitted peers
 };
 
 }  // namespace raftbus

@@ -30,8 +30,10 @@ Exchange::Exchange(Translator& translator, Call call, Responder& responder)
     : translator_(translator),
       call_(std::move(call)),
       responder_(&responder),
+      begun_(translator.now()),
       held_bytes_(translator.budget()) {
     if (call_.timeout) deadline_ = translator.now() + *call_.timeout;
+    translator.meters().count_start(*call_.method);
 }
 
 void Exchange::start() {
@@ -94,6 +96,7 @@ void Exchange::end_requests() {
 void Exchange::send_bytes(std::string message) {
     if (!open()) return;
     leave_lists();
+    translator_.meters().count_sent(*call_.method, message.size());
     responder_->send(std::move(message));
     if (!watch_route_ || paused_ ||
         responder_->unsent() < flow_bounds(translator_.budget()).pause_at)
@@ -103,7 +106,9 @@ void Exchange::send_bytes(std::string message) {
 }
 
 void Exchange::send_part(std::string part, std::uint64_t message_bytes) {
-    if (open()) responder_->send_part(std::move(part), message_bytes);
+    if (!open()) return;
+    translator_.meters().count_sent(*call_.method, part.size());
+    responder_->send_part(std::move(part), message_bytes);
 }
 
 // The transport is in the middle of its output, so the waiting function runs later.
@@ -151,7 +156,7 @@ void Exchange::abandon() {
 }
 
 void Exchange::close(Code code) {
-    translator_.meters().count_call(call_.method, code);
+    translator_.meters().count_end(*call_.method, code, translator_.now() - begun_);
     leave_lists();
     on_admitted_ = on_read_ = nullptr;
     while (!watches_.empty()) cancel_watch(*watches_.begin());

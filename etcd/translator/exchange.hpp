@@ -150,6 +150,7 @@ private:
     Translator& translator_;
     const Call call_;
     Responder* responder_;  // It is null once the exchange has ended.
+    const Moment begun_;
     std::optional<Moment> deadline_;
     bool started_ = false, requests_ended_ = false, supervised_ = false;
     bool admitted_ = false;  // A native request of the call has succeeded.

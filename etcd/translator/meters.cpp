@@ -17,27 +17,69 @@ Meters::Calls labels_of(const Method& method) {
             {}};
 }
 
+// Only one thread writes, so an addition needs no locked instruction.
+void increase(std::atomic<std::uint64_t>& counter, std::uint64_t amount = 1) {
+    counter.store(counter.load(std::memory_order_relaxed) + amount, std::memory_order_relaxed);
+}
+
 }  // namespace
 
-void Meters::count_call(const Method* method, Code code) {
-    if (method != nullptr && method->is_page()) return;
-    const std::size_t row =
-        method != nullptr ? static_cast<std::size_t>(method - all_methods().data()) : kMethodsMax;
-    calls_[row][static_cast<std::size_t>(code)].fetch_add(1, std::memory_order_relaxed);
+Meters::Row& Meters::row_of(const Method& method) {
+    return rows_[static_cast<std::size_t>(&method - all_methods().data())];
+}
+
+void Meters::count_start(const Method& method) {
+    increase(row_of(method).started);
+}
+
+void Meters::count_end(const Method& method, Code code, Duration took) {
+    Row& row = row_of(method);
+    increase(row.ended[static_cast<std::size_t>(code)]);
+    increase(row.durations[TimeBuckets::bucket_of(TimeBuckets::us_of(took))]);
+    increase(row.sum_us, TimeBuckets::us_of(took));
+}
+
+void Meters::count_received(const Method& method, std::uint64_t bytes) {
+    if (!method.is_page()) increase(received_bytes_, bytes);
+}
+
+void Meters::count_sent(const Method& method, std::uint64_t bytes) {
+    if (!method.is_page()) increase(sent_bytes_, bytes);
+}
+
+void Meters::count_unimplemented() {
+    increase(rows_.back().started);
+    increase(rows_.back().ended[static_cast<std::size_t>(Code::unimplemented)]);
+}
+
+std::vector<std::pair<Meters::Calls, const Meters::Row*>> Meters::labelled_rows() const {
+    std::vector<std::pair<Calls, const Row*>> all;
+    for (std::size_t row = 0; row < all_methods().size(); ++row)
+        if (const Method& method = all_methods()[row]; !method.is_page())
+            all.emplace_back(labels_of(method), &rows_[row]);
+    all.emplace_back(Calls{"unary", "other", "other", {}}, &rows_.back());
+    return all;
 }
 
 std::vector<Meters::Calls> Meters::calls() const {
     std::vector<Calls> all;
-    for (std::size_t row = 0; row < calls_.size(); ++row) {
-        for (std::size_t code = 0; code < kCodes; ++code) {
-            const std::uint64_t count = calls_[row][code].load(std::memory_order_relaxed);
-            if (count == 0) continue;
-            Calls& calls =
-                all.emplace_back(row < kMethodsMax ? labels_of(all_methods()[row])
-                                                   : Calls{"unary", "other", "other", {}});
-            calls.code = name_of(static_cast<Code>(code));
-            calls.count = count;
+    for (auto [calls, row] : labelled_rows()) {
+        for (std::size_t number = 0; number < kCodes; ++number) {
+            const auto code = static_cast<Code>(number);
+            calls.code = name_of(code);
+            calls.count = row->ended[number];
+            if (calls.count > 0 || code == Code::ok || code == Code::unavailable)
+                all.push_back(calls);
         }
+    }
+    return all;
+}
+
+std::vector<Meters::MethodTotals> Meters::totals() const {
+    std::vector<MethodTotals> all;
+    for (auto [calls, row] : labelled_rows()) {
+        calls.count = row->started;
+        all.push_back({calls, {{row->durations.begin(), row->durations.end()}, row->sum_us}});
     }
     return all;
 }

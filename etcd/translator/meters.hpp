@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "etcd/api/rpc_status.hpp"
+#include "messages/time_buckets.hpp"
 
 namespace raftbus::etcd {
 
@@ -25,18 +26,46 @@ public:
         std::uint64_t count = 0;
     };
 
-    // `method` is null for a method that is not served. Pages are not counted.
-    void count_call(const Method* method, Code code);
-    // Returns the counts that are not zero.
+    struct MethodTotals {
+        Calls started;  // It has no code.
+        TimeBuckets durations;
+    };
+
+    // No result includes the calls of pages.
+    void count_start(const Method& method);
+    void count_end(const Method& method, Code code, Duration took);
+    void count_received(const Method& method, std::uint64_t bytes);
+    void count_sent(const Method& method, std::uint64_t bytes);
+    // Counts the start and the end of a call whose method is not served.
+    void count_unimplemented();
+
+    // Returns the counts of ended calls that are not zero. The counts of OK and Unavailable are
+    // always included, because a sum over no series has no value in Prometheus.
     std::vector<Calls> calls() const;
+    std::vector<MethodTotals> totals() const;
+    // These two methods return the size of the messages, without their framing.
+    std::uint64_t received_bytes() const { return received_bytes_; }
+    std::uint64_t sent_bytes() const { return sent_bytes_; }
 
     std::atomic<std::uint64_t> connections{0}, memory_bytes{0};
     std::atomic<bool> ready{false};  // The port has started, and serves.
 
 private:
     static constexpr std::size_t kCodes = static_cast<std::size_t>(Code::unauthenticated) + 1;
+    using Counter = std::atomic<std::uint64_t>;
+    struct Row {
+        Counter started{0}, sum_us{0};
+        std::array<Counter, kCodes> ended{};
+        std::array<Counter, TimeBuckets::kBuckets> durations{};
+    };
+
+    Row& row_of(const Method& method);
+    // Returns the rows of the methods of gRPC and the row of all other methods, with their labels.
+    std::vector<std::pair<Calls, const Row*>> labelled_rows() const;
+
     // The rows are in the order of all_methods(), followed by one for all other methods.
-    std::array<std::array<std::atomic<std::uint64_t>, kCodes>, kMethodsMax + 1> calls_{};
+    std::array<Row, kMethodsMax + 1> rows_{};
+    Counter received_bytes_{0}, sent_bytes_{0};
 };
 
 }  // namespace raftbus::etcd

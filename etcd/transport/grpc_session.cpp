@@ -78,7 +78,7 @@ public:
             return finish(own_error(Code::unimplemented,
                                     "HTTP/2 serves only gRPC: send JSON requests by HTTP/1.1"));
         if (!call_.method) {
-            translator().meters().count_call(nullptr, Code::unimplemented);
+            translator().meters().count_unimplemented();
             return finish(unimplemented(path_));
         }
         exchange_ = translator().begin(call_, *this);

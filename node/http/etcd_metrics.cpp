@@ -71,6 +71,16 @@ void add_etcd_peers(Exposition& out, const Value& status, const Vitals& vitals) 
     out.family("etcd_network_peer_sent_bytes_total", "Message bytes sent to the peer.");
     for (const auto& [peer, traffic] : vitals.peers)
         out.sample(traffic.bytes, fmt::format(R"(To="{:x}")", peer.value));
+    out.family("etcd_network_peer_received_bytes_total", "Message bytes received from the peer.");
+    for (const auto& [peer, traffic] : vitals.peers)
+        out.sample(traffic.heard_bytes, fmt::format(R"(From="{:x}")", peer.value));
+    out.family("etcd_network_peer_round_trip_time_seconds", "Time of a ping to the peer and back.",
+               "histogram");
+    for (const auto& [peer, traffic] : vitals.peers) {
+        TimeBuckets round_trips = traffic.round_trips;
+        round_trips.counts.resize(TimeBuckets::kBuckets);
+        out.sample(round_trips, fmt::format(R"(To="{:x}")", peer.value));
+    }
     out.family("etcd_network_peer_sent_failures_total", "Messages to the peer that were dropped.");
     for (const auto& [peer, traffic] : vitals.peers)
         out.sample(traffic.dropped, fmt::format(R"(To="{:x}")", peer.value));
@@ -83,6 +93,26 @@ void add_etcd_peers(Exposition& out, const Value& status, const Vitals& vitals) 
             std::ranges::none_of(status["unreachable"].list(), is_peer),
             fmt::format(R"(Local="{:x}",Remote="{:x}")", status["node"].number(), peer.value));
     }
+}
+
+void add_etcd_calls(Exposition& out, const etcd::Meters& meters) {
+    const auto labels_of = [](const etcd::Meters::Calls& calls) {
+        return fmt::format(R"(grpc_method="{}",grpc_service="{}",grpc_type="{}")", calls.method,
+                           calls.service, calls.type);
+    };
+    const std::vector<etcd::Meters::MethodTotals> totals = meters.totals();
+    out.family("grpc_server_started_total", "Calls that have begun, also in JSON.");
+    for (const auto& [started, durations] : totals) out.sample(started.count, labels_of(started));
+    // To keep the page short, an unused method has no histogram, unless it is Range.
+    out.family("grpc_server_handling_seconds", "Time from the start of a call to its end.",
+               "histogram");
+    for (const auto& [started, durations] : totals)
+        if (started.count > 0 || started.method == "Range")
+            out.sample(durations, labels_of(started));
+    out.family("etcd_network_client_grpc_received_bytes_total", "Bytes of requests, also in JSON.")
+        .sample(meters.received_bytes());
+    out.family("etcd_network_client_grpc_sent_bytes_total", "Bytes of responses, also in JSON.")
+        .sample(meters.sent_bytes());
 }
 
 // A node returns unused space by itself, and only its disk limits its size.
@@ -115,6 +145,7 @@ std::string etcd_metrics_text(const Observed& observed, std::uint64_t data_bytes
         add_etcd_store(out, status, vitals->gateway);
         add_etcd_peers(out, status, *vitals);
     }
+    add_etcd_calls(out, *observed.etcd_port);
     add_etcd_disk(out, observed, data_bytes);
     return out.text + metrics_text(observed, vitals.get());
 }

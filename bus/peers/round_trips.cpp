@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "bus/peers/round_trips.hpp"
+
+#include <charconv>
+#include <string>
+
+#include "os/clock.hpp"
+
+namespace raftbus {
+namespace {
+
+// The head of any other message is a msgpack array, so it begins with neither byte.
+constexpr char kPingMark = '?', kPongMark = '!';
+constexpr std::size_t kPingBytesMax = 20;
+constexpr Duration kPingEvery = std::chrono::seconds(1);
+
+Duration::rep ping_time(Moment now) {
+    return std::chrono::duration_cast<Duration>(now.time_since_epoch()).count();
+}
+
+}  // namespace
+
+void RoundTrips::peer_speaks(NodeId peer, std::uint32_t newest) {
+    if (newest >= kKnowsPings)
+        measured_.try_emplace(peer);
+    else
+        measured_.erase(peer);
+}
+
+void RoundTrips::ping(Moment now) {
+    if (now < ping_at_) return;
+    ping_at_ = now + kPingEvery;
+    for (const auto& [peer, times] : measured_)
+        send(peer, kPingMark, std::to_string(ping_time(steady_now())));
+}
+
+bool RoundTrips::take(NodeId peer, std::string_view head) {
+    if (head.size() > kPingBytesMax ||
+        (!head.starts_with(kPingMark) && !head.starts_with(kPongMark)))
+        return false;
+    const std::string_view time = head.substr(1);
+    if (head.front() == kPingMark) {
+        send(peer, kPongMark, time);
+        return true;
+    }
+    Duration::rep sent = 0;
+    std::from_chars(time.data(), time.data() + time.size(), sent);
+    const Duration::rep now = ping_time(steady_now());
+    if (const auto times = measured_.find(peer);
+        times != measured_.end() && sent > 0 && sent <= now)
+        times->second.add(Duration(now - sent));
+    return true;
+}
+
+// A ping to a peer without a connection would count as a dropped message.
+void RoundTrips::send(NodeId peer, char kind, std::string_view time) {
+    if (!links_.is_up(peer)) return;
+    Frames message(1);
+    append_copy(message, kind + std::string(time));
+    links_.send(peer, message);
+}
+
+TimeBuckets RoundTrips::of(NodeId peer) const {
+    const auto times = measured_.find(peer);
+    return times == measured_.end() ? TimeBuckets() : times->second;
+}
+
+}  // namespace raftbus
