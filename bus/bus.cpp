@@ -391,20 +391,24 @@ void Bus::on_peer_answer(NodeId peer, const Frames& frames) {
         refusal->cause == RefusalCause::wrong_cluster)
         links_.mistaken(peer, context_.now());
     if (!refusal) {
-        complaints_.say(LogLevel::error, fmt::format("answer of {}", peer.value),
-                        fmt::format("peer {} at {} does not respond as a raftbus peer; check that "
-                                    "--peers lists its peer port, not its client port",
-                                    peer.value, endpoint),
-                        context_.now());
+        complaints_.say(
+            LogLevel::error, fmt::format("answer of {}", peer.value),
+            fmt::format("peer {} at {} does not respond as a raftbus peer; check that "
+                        "{} lists its peer port, not its client port",
+                        peer.value, endpoint,
+                        config.link.terms == Terms::etcd ? "etcdctl member list" : "--peers"),
+            context_.now());
         reachability_.refused(
             peer, "it does not respond as a raftbus peer; the address may be its client port",
             context_.now());
         return;
     }
-    const std::string text =
-        tell_refused(*refusal, config.id, config.cluster, peer, endpoint, config.versions);
+    const std::string text = tell_refused(*refusal, config.id, config.cluster, peer, endpoint,
+                                          config.versions, config.link.terms);
     reachability_.refused(
-        peer, refusal_reason(*refusal, config.id, config.cluster, config.versions), context_.now());
+        peer,
+        refusal_reason(*refusal, config.id, config.cluster, config.versions, config.link.terms),
+        context_.now());
     if (refusal->cause == RefusalCause::removed)
         tell({ActorName::replicator}, RemovalTold{refusal->index, peer});
     if (refusal->cause == RefusalCause::another_formation ||

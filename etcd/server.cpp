@@ -28,10 +28,12 @@ Server::Server(const ServerOptions& options, LocalClients& gateway, spdlog::logg
       scrapes_([&gateway] { gateway.wake_receiver(); }),
       translator_(gateway, translator_options(options), steady_now()),
       compaction_(translator_, options.retention),
-      sockets_(*this, {.thread_name = "raftbus-etcd",
-                       .tls = tls_ ? &*tls_ : nullptr,
-                       .connections_max = options.connections_max,
-                       .stall_max = kStallMax}) {
+      sockets_(*this,
+               {.thread_name = "raftbus-etcd",
+                .tls = tls_ ? &*tls_ : nullptr,
+                .connections_max = options.connections_max,
+                .stall_max = kStallMax,
+                .limit_name = options.member ? "RAFTBUS_CONNECTIONS_MAX" : "--connections-max"}) {
     const auto inform = [this](const std::string& text) { log_.info("etcd port: {}", text); };
     const auto warn = std::bind_front(&Server::on_complaint, this);
     if (options.member)

@@ -134,7 +134,7 @@ void Server::accept_all(int listener, std::size_t address) {
         } else {
             ::close(socket);
             complain("refused a connection, because " + std::to_string(clients_.size()) +
-                     " are open (--connections-max)");
+                     " are open (" + options_.limit_name + ")");
         }
     }
 }

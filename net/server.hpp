@@ -59,6 +59,7 @@ struct ServerOptions {
     AtLimit at_limit = AtLimit::refuse_newest;
     // A client must greet within this time, and must not leave its output unread for longer.
     Duration stall_max{};
+    std::string limit_name = "--connections-max";  // Complaints name this source of the limit.
 };
 
 class Server {

@@ -186,9 +186,8 @@ Status TlsContext::load_files(SSL_CTX* context) const {
                      " cannot authenticate this node to its peers: issue it with the extended key "
                      "usage clientAuth"};
     if (role_ != TlsRole::relay_client && X509_check_purpose(own, X509_PURPOSE_SSL_SERVER, 0) != 1)
-        return Error{
-            files_.certificate +
-            " is not a server's certificate: create one with raftbus keys certificate --host"};
+        return Error{files_.certificate +
+                     " is not a server's certificate: " + files_.advice_on_purpose};
     // At the start there is no better certificate, and the node's other ports must still open.
     if (context_ && X509_cmp_current_time(X509_get0_notAfter(own)) < 0)
         return Error{files_.certificate + " has expired"};

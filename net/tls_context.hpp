@@ -33,6 +33,8 @@ struct TlsFiles {
     // signed. An intermediate authority is trusted without its root.
     std::string authority = {};
     TlsPolicy policy = {};
+    // The next step for an operator whose certificate is not a server's.
+    std::string advice_on_purpose = "create one with raftbus keys certificate --host";
 };
 
 class TlsContext {

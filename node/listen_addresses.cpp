@@ -26,9 +26,10 @@ std::vector<ListenAddress> addresses_outside_bus(const PortSettings& ports) {
 std::vector<ListenAddress> addresses_of_member(const EtcdMemberSettings& member) {
     std::vector<ListenAddress> all;
     for (const Endpoint& address : member.peer_listeners)
-        all.push_back({address.text(), {"peers", "--listen-peer-urls"}});
+        all.push_back({address.text(), kPeerUrlsRole});
     for (const etcd::ListenUrl& listener : member.client_listeners)
-        all.push_back({listener.url.address.text(), {"etcd clients", "--listen-client-urls"}});
+        all.push_back(
+            {listener.url.address.text(), {"etcd clients", "--listen-client-urls", Terms::etcd}});
     return all;
 }
 

@@ -14,7 +14,7 @@ Status Listener::bind(const std::string& endpoint, std::string secret, bool inse
     for (std::string numeric : plan->endpoints) {
         if (numeric.ends_with(":*") && !endpoints_.empty())  // All addresses share one port.
             numeric.replace(numeric.size() - 1, 1, std::to_string(*port_of(endpoints_.front())));
-        const auto bound = bind_endpoint(socket_, numeric, role_.purpose);
+        const auto bound = bind_endpoint(socket_, numeric, role_);
         if (!bound) return bound.error();
         endpoints_.push_back(*bound);
     }
@@ -42,7 +42,7 @@ Status Listener::resume() {
         // libzmq reports a failed bind as a closed port, which would reset the PortLimit.
         Status bound = check_bindable(numeric, role_);
         if (bound)
-            if (const auto done = bind_endpoint(socket_, numeric, role_.purpose); !done)
+            if (const auto done = bind_endpoint(socket_, numeric, role_); !done)
                 bound = done.error();
         if (bound) continue;
         closed_.push_back(numeric);

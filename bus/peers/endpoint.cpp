@@ -20,7 +20,7 @@ namespace {
 
 constexpr std::string_view kTcp = "tcp://", kIpc = "ipc://";
 
-std::string next_step(int error, std::string_view endpoint) {
+std::string next_step(int error, std::string_view endpoint, PortRole role) {
     switch (error) {
         case EADDRINUSE:
             if (const auto port = port_of(endpoint))
@@ -31,6 +31,11 @@ std::string next_step(int error, std::string_view endpoint) {
             return "is another node running?";
         case EADDRNOTAVAIL:
         case ENODEV:
+            if (role.terms == Terms::etcd)
+                return fmt::format(
+                    "this machine does not have that address: in {}, use one that `ip address` "
+                    "lists, or 0.0.0.0",
+                    role.option);
             return "this machine does not have that address: use one that `ip address` lists, or "
                    "set a separate listen address with --peer-bind or --client-bind";
         case EACCES:
@@ -47,9 +52,9 @@ bool is_interface(const std::string& name) {
     return if_nametoindex(name.c_str()) != 0;
 }
 
-Error bind_failure(std::string_view endpoint, std::string_view purpose, int error) {
-    return Error{fmt::format("cannot bind {} for {}: {}; {}", endpoint, purpose,
-                             zmq_strerror(error), next_step(error, endpoint))};
+Error bind_failure(std::string_view endpoint, PortRole role, int error) {
+    return Error{fmt::format("cannot bind {} for {}: {}; {}", endpoint, role.purpose,
+                             zmq_strerror(error), next_step(error, endpoint, role))};
 }
 
 // The address that libzmq binds for an interface's name; empty if the interface has none yet.
@@ -104,9 +109,10 @@ Result<BindPlan> numeric_binds(const std::string& text, PortRole role) {
     if (!is_loopback_name(host) && std::ranges::all_of(plan.endpoints, is_loopback))
         plan.warnings.push_back(fmt::format(
             "the port for {} listens only on loopback ({}), because {} resolves to that address on "
-            "this machine, so other machines cannot connect; set {} tcp://0.0.0.0:{}, or give {} "
+            "this machine, so other machines cannot connect; set {} {}://0.0.0.0:{}, or give {} "
             "this machine's network address in /etc/hosts",
-            role.purpose, plan.endpoints.front(), host, role.option, port, host));
+            role.purpose, plan.endpoints.front(), host, role.option,
+            role.terms == Terms::etcd ? "http" : "tcp", port, host));
     return plan;
 }
 
@@ -174,24 +180,24 @@ Status check_bindable(const std::string& endpoint, PortRole role) {
         if (address->kind == HostKind::name) address->host = interface_address(address->host);
         const int error = bind_error(address->host, address->port);
         if (error == EADDRINUSE || error == EADDRNOTAVAIL)
-            return bind_failure(numeric, role.purpose, error);
+            return bind_failure(numeric, role, error);
     }
     return Done{};
 }
 
 Result<std::string> bind_endpoint(zmq::socket_t& socket, const std::string& endpoint,
-                                  std::string_view purpose) {
+                                  PortRole role) {
     std::error_code unknown;
     const std::filesystem::path file =
         endpoint.starts_with(kIpc) ? endpoint.substr(kIpc.size()) : "";
     if (exists(file, unknown) && !is_socket(file, unknown))  // libzmq would remove it
         return Error{fmt::format("cannot bind {} for {}: that file exists; choose another path",
-                                 endpoint, purpose)};
+                                 endpoint, role.purpose)};
     try {
         socket.set(zmq::sockopt::ipv6, endpoint.find('[') != std::string::npos);
         socket.bind(endpoint);
     } catch (const zmq::error_t& error) {
-        return bind_failure(endpoint, purpose, error.num());
+        return bind_failure(endpoint, role, error.num());
     }
     if (!file.empty()) permissions(file, std::filesystem::perms(0660), unknown);
     return socket.get(zmq::sockopt::last_endpoint);

@@ -11,6 +11,7 @@
 #include <vector>
 #include <zmq.hpp>
 
+#include "bus/peers/link_options.hpp"
 #include "messages/result.hpp"
 
 namespace raftbus {
@@ -28,8 +29,10 @@ std::optional<std::pair<std::uint16_t, std::uint16_t>> ephemeral_ports();
 struct PortRole {
     std::string_view purpose;  // "peers"
     std::string_view option;   // sets the listen address: "--peer-bind"
+    Terms terms = Terms::node;
 };
 inline constexpr PortRole kPeersRole{"peers", "--peer-bind"};
+inline constexpr PortRole kPeerUrlsRole{"peers", "--listen-peer-urls", Terms::etcd};
 inline constexpr PortRole kClientsRole{"clients", "--client-bind"};
 inline constexpr PortRole kPlainClientsRole{"unauthenticated clients", "--plain-client"};
 inline constexpr PortRole kTracesRole{"traces", "--trace-bind"};
@@ -47,7 +50,7 @@ Result<BindPlan> plan_bind(const std::string& endpoint, PortRole role, bool beyo
 // Binds an endpoint of a BindPlan. Returns the endpoint as bound, with the actual port in place of
 // "*".
 Result<std::string> bind_endpoint(zmq::socket_t& socket, const std::string& endpoint,
-                                  std::string_view purpose);
+                                  PortRole role);
 
 // Fails if a bind would fail for a reason that can pass: the port is in use, the machine lacks the
 // address, or the name does not resolve. Ignores all other faults.

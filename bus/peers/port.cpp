@@ -145,8 +145,8 @@ void PeerPort::refuse(RefusalCause cause, const Preamble& preamble, Moment now) 
     shared_.counters.peer_refused.add();
     const std::string key =
         fmt::format("refused {} {}", static_cast<int>(cause), preamble.from.value);
-    const std::string text =
-        tell_refusing(cause, preamble, shared_.config.id, admission_.speaks(), admission_.spoken());
+    const std::string text = tell_refusing(cause, preamble, shared_.config.id, admission_.speaks(),
+                                           admission_.spoken(), shared_.config.link.terms);
     // Answers are as rare as lines in the log, or two nodes could keep each other busy.
     if (!complaints_.say(LogLevel::error, key, text, now)) return;
     const PeerRefusal refusal{cause,

@@ -26,11 +26,49 @@ std::string different_copies(std::string_view peers_cluster, std::string_view ow
         peers_cluster, own_cluster);
 }
 
+// Returns the next step for the operator of `raftbus etcd`, which is the same on both sides.
+std::string_view advice_for_member(RefusalCause cause) {
+    switch (cause) {
+        case RefusalCause::wrong_cluster:
+            return "use the same --initial-cluster and --initial-cluster-token on all members, and "
+                   "check the peer URLs";
+        case RefusalCause::wrong_receiver:
+            return "compare each member's --listen-peer-urls with etcdctl member list";
+        case RefusalCause::unknown_sender:
+            return "use the same --initial-cluster on all founding members, and add a new member "
+                   "with etcdctl member add";
+        case RefusalCause::duplicate_id:
+            return "stop the later process; an additional member needs etcdctl member add and an "
+                   "empty --data-dir";
+        case RefusalCause::another_formation:
+            return "stop the members whose data you do not need, move their --data-dir away, and "
+                   "replace them with etcdctl member remove and etcdctl member add";
+        case RefusalCause::another_disk:
+            return "restore the original --data-dir, or replace the member with etcdctl member "
+                   "remove and etcdctl member add";
+        case RefusalCause::wrong_version:
+        case RefusalCause::removed:
+            break;
+    }
+    return {};
+}
+
+// Joins the fact and the next step. `for_node` is the step in the terms of `raftbus node`, and
+// begins with its punctuation.
+std::string with_advice(const std::string& fact, const std::string& for_node, RefusalCause cause,
+                        Terms terms) {
+    if (terms == Terms::node) return fact + for_node;
+    return fmt::format("{}; {}", fact, advice_for_member(cause));
+}
+
 }  // namespace
 
 std::string refusal_reason(const PeerRefusal& r, NodeId self, std::string_view cluster,
-                           const Versions& own) {
+                           const Versions& own, Terms terms) {
     const std::string who = "refuses this node: ";
+    const auto advise = [&](const std::string& fact, const std::string& for_node) {
+        return who + with_advice(fact, for_node, r.cause, terms);
+    };
     switch (r.cause) {
         case RefusalCause::wrong_version:
             if (own.overlaps(r.versions()))
@@ -52,58 +90,59 @@ std::string refusal_reason(const PeerRefusal& r, NodeId self, std::string_view c
             if (cluster.starts_with(kConvertedClusterPrefix) ||
                 r.cluster.starts_with(kConvertedClusterPrefix))
                 return who + different_copies(r.cluster, cluster);
-            return who + fmt::format(
-                             "it belongs to cluster \"{}\", but this node belongs to \"{}\"; check "
-                             "--cluster and the addresses in --peers",
-                             r.cluster, cluster);
+            return advise(
+                fmt::format("it belongs to cluster \"{}\", but this node belongs to \"{}\"",
+                            r.cluster, cluster),
+                "; check --cluster and the addresses in --peers");
         case RefusalCause::wrong_receiver:
-            return who + fmt::format(
-                             "it is node {}; list its address under node {} in --peers, or check "
-                             "its --id",
-                             r.by.value, r.by.value);
+            return advise(
+                fmt::format("it is node {}", r.by.value),
+                fmt::format("; list its address under node {} in --peers, or check its --id",
+                            r.by.value));
         case RefusalCause::unknown_sender:
-            return who + fmt::format(
-                             "node {} is not a member of its cluster; all nodes need the same "
-                             "--peers, and a new node must be added with --join",
-                             self.value);
+            return advise(
+                fmt::format("node {} is not a member of its cluster", self.value),
+                "; all nodes need the same --peers, and a new node must be added with --join");
         case RefusalCause::duplicate_id:
-            return who +
-                   fmt::format(
-                       "another process with node ID {} is already running in this cluster, so "
-                       "this process has a copy of its data or the wrong --id; stop this process. "
-                       "An additional node needs an empty data directory, --join and a new --id",
-                       self.value);
+            return advise(fmt::format("another process with node ID {} is already running in this "
+                                      "cluster, so this process has a copy of its data",
+                                      self.value),
+                          " or the wrong --id; stop this process. An additional node needs an "
+                          "empty data directory, --join and a new --id");
         case RefusalCause::removed:
             return who +
                    fmt::format("node {} was removed from the cluster; stop it and delete its data",
                                self.value);
         case RefusalCause::another_formation:
-            return who +
-                   fmt::format(
-                       "it belongs to the cluster with ID {}, but this node's data belongs to a "
-                       "different cluster that was formed from the same --peers. Stop the "
-                       "nodes whose data you do not need, move that data away, and rebuild "
-                       "them: raftbus repair DIR --node N",
-                       id_text(r.formed));
+            return advise(
+                fmt::format("it belongs to the cluster with ID {}, but this node's data belongs to "
+                            "a different cluster",
+                            id_text(r.formed)),
+                " that was formed from the same --peers. Stop the nodes whose data you do not "
+                "need, move that data away, and rebuild them: raftbus repair DIR --node N");
         case RefusalCause::another_disk:
-            return who + fmt::format(
-                             "it has a different data directory on record for node {}; this "
-                             "directory is new or belongs to another node. Restore the original "
-                             "directory, or stop this node and run raftbus repair DIR --node {}, "
-                             "or start it with --join and a new --id",
-                             self.value, self.value);
+            return advise(
+                fmt::format("it has a different data directory on record for node {}; this "
+                            "directory is new or belongs to another node",
+                            self.value),
+                fmt::format(". Restore the original directory, or stop this node and run raftbus "
+                            "repair DIR --node {}, or start it with --join and a new --id",
+                            self.value));
     }
     return who;
 }
 
 std::string tell_refused(const PeerRefusal& r, NodeId self, std::string_view cluster, NodeId peer,
-                         std::string_view endpoint, const Versions& own) {
+                         std::string_view endpoint, const Versions& own, Terms terms) {
     return fmt::format("peer {} at {} {}", peer.value, endpoint,
-                       refusal_reason(r, self, cluster, own));
+                       refusal_reason(r, self, cluster, own, terms));
 }
 
 std::string tell_refusing(RefusalCause cause, const Preamble& sender, NodeId self,
-                          const Versions& own, std::uint32_t spoken) {
+                          const Versions& own, std::uint32_t spoken, Terms terms) {
+    const auto advise = [&](const std::string& fact, const std::string& for_node) {
+        return with_advice(fact, for_node, cause, terms);
+    };
     switch (cause) {
         case RefusalCause::wrong_version:
             if (own.overlaps(sender.versions()))
@@ -116,41 +155,39 @@ std::string tell_refusing(RefusalCause cause, const Preamble& sender, NodeId sel
                 sender.from.value, to_text(sender.versions()), to_text(own),
                 next_step(own, "this node", sender.versions(), "the peer"));
         case RefusalCause::wrong_cluster:
-            return fmt::format(
-                "refused node {} of another cluster: its --peers contains this node's address, or "
-                "its --cluster differs",
-                sender.from.value);
+            return advise(fmt::format("refused node {} of another cluster", sender.from.value),
+                          ": its --peers contains this node's address, or its --cluster differs");
         case RefusalCause::wrong_receiver:
-            return fmt::format(
-                "refused node {}: it connected to this node, {}, but expected node {}; compare "
-                "--peers and --id",
-                sender.from.value, self.value, sender.to.value);
+            return advise(
+                fmt::format("refused node {}: it connected to this node, {}, but expected node {}",
+                            sender.from.value, self.value, sender.to.value),
+                "; compare --peers and --id");
         case RefusalCause::unknown_sender:
-            return fmt::format(
-                "refused node {}: it is not a known member; all nodes need the same --peers, and a "
-                "new node must be added with --join",
-                sender.from.value);
+            return advise(
+                fmt::format("refused node {}: it is not a known member", sender.from.value),
+                "; all nodes need the same --peers, and a new node must be added with --join");
         case RefusalCause::duplicate_id:
-            return fmt::format(
-                "two processes are running with node ID {}, and the later one is refused; stop it, "
-                "or give it an empty data directory and a new --id",
-                sender.from.value);
+            return advise(
+                fmt::format(
+                    "two processes are running with node ID {}, and the later one is refused",
+                    sender.from.value),
+                "; stop it, or give it an empty data directory and a new --id");
         case RefusalCause::removed:
             return fmt::format("refused node {}: it was removed from the cluster",
                                sender.from.value);
         case RefusalCause::another_formation:
-            return fmt::format(
-                "refused node {}: its data belongs to the cluster with ID {}, a different cluster "
-                "that was "
-                "formed from the same --peers. If you do not need that data, stop the node and run "
-                "raftbus repair --force on its directory",
-                sender.from.value, id_text(sender.formed));
+            return advise(fmt::format("refused node {}: its data belongs to the cluster with ID "
+                                      "{}, a different cluster",
+                                      sender.from.value, id_text(sender.formed)),
+                          " that was formed from the same --peers. If you do not need that data, "
+                          "stop the node and run raftbus repair --force on its directory");
         case RefusalCause::another_disk:
-            return fmt::format(
-                "refused node {}: its data directory {} is not the one on record, so it was "
-                "emptied or replaced. Restore the original directory, or rebuild the node: raftbus "
-                "repair DIR --node {}",
-                sender.from.value, id_text(sender.disk), sender.from.value);
+            return advise(fmt::format("refused node {}: its data directory {} is not the one on "
+                                      "record, so it was emptied or replaced",
+                                      sender.from.value, id_text(sender.disk)),
+                          fmt::format(". Restore the original directory, or rebuild the node: "
+                                      "raftbus repair DIR --node {}",
+                                      sender.from.value));
     }
     return {};
 }

@@ -187,6 +187,7 @@ private:
         files.policy = {tls_version_in(flags_["tls-min-version"]),
                         tls_version_in(flags_["tls-max-version"]),
                         split_list(flags_["cipher-suites"].value)};
+        files.advice_on_purpose = "issue it with the extended key usage serverAuth";
         if (files.policy.oldest > files.policy.newest)
             refuse(flags_["tls-min-version"], "is above --tls-max-version");
         return files;

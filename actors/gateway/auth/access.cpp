@@ -304,6 +304,13 @@ Failure GatewayAccess::expired(const InFlightRequest& request) const {
 
 // ---- refusals
 
+// Without a key file, only a certificate on the etcd port can be an unknown credential.
+std::string GatewayAccess::refusal(auth::Caller caller) const {
+    if (!caller && caller.kind == auth::Caller::Kind::other && !keys.has_file())
+        return "the common name of the certificate is not a user: add it with etcdctl user add";
+    return keys.keyring().refusal(caller, context_.wall_time());
+}
+
 Failure GatewayAccess::unauthorized(auth::Caller caller, std::string_view needs) {
     Failure failure{.code = ErrorCode::unauthorized, .needs = std::string(needs)};
     if (needs.empty()) {

@@ -93,9 +93,7 @@ private:
         RAFTBUS_STATE(key, caller, since, frame);
     };
 
-    std::string refusal(auth::Caller caller) const {
-        return keys.keyring().refusal(caller, context_.wall_time());
-    }
+    std::string refusal(auth::Caller caller) const;
     auth::Caller identify(std::string_view credential) const;
     bool admits_guest(const client::Operation& operation) const;
     std::optional<client::Failure> after_change(auth::Caller caller, const auth::Keyring& before);
