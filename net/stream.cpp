@@ -26,7 +26,10 @@ std::string address_of_peer(int socket) {
     if (::getpeername(socket, address, &size) != 0 ||
         ::getnameinfo(address, size, host.data(), host.size(), nullptr, 0, NI_NUMERICHOST) != 0)
         return "an unknown address";
-    return host.data();
+    constexpr std::string_view kMappedIpv4 = "::ffff:";
+    const std::string text = host.data();
+    const bool is_ipv4 = text.starts_with(kMappedIpv4) && text.find('.') != std::string::npos;
+    return is_ipv4 ? text.substr(kMappedIpv4.size()) : text;
 }
 
 }  // namespace

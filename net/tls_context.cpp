@@ -53,10 +53,17 @@ std::string numeric_address_of(const std::string& host) {
     return host.starts_with('[') ? host.substr(1, host.find_first_of("%]") - 1) : host;
 }
 
+// As in Go, only the alternative names count, and a wildcard must be a whole label.
+constexpr unsigned kHostRules =
+    X509_CHECK_FLAG_NEVER_CHECK_SUBJECT | X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS;
+
 bool is_valid_for(X509* certificate, const std::string& host) {
-    const std::string address = numeric_address_of(host);
-    return (address.empty() ? X509_check_host(certificate, host.data(), host.size(), 0, nullptr)
-                            : X509_check_ip_asc(certificate, address.c_str(), 0)) == 1;
+    if (host.starts_with('.')) return false;  // OpenSSL would accept every subdomain.
+    const bool is_bare_ipv6 = !host.starts_with('[') && host.find(':') != std::string::npos;
+    const std::string address = is_bare_ipv6 ? host : numeric_address_of(host);
+    return (address.empty()
+                ? X509_check_host(certificate, host.data(), host.size(), kHostRules, nullptr)
+                : X509_check_ip_asc(certificate, address.c_str(), 0)) == 1;
 }
 
 std::string common_name_in(const X509* certificate) {
@@ -242,6 +249,7 @@ bool peer_is_valid_for(const SSL& connection, const std::string& host) {
 void expect_host(SSL& connection, const std::string& host) {
     const std::string address = numeric_address_of(host);
     X509_VERIFY_PARAM* const check = SSL_get0_param(&connection);
+    X509_VERIFY_PARAM_set_hostflags(check, kHostRules);
     const int stored = address.empty() ? X509_VERIFY_PARAM_set1_host(check, host.c_str(), 0)
                                        : X509_VERIFY_PARAM_set1_ip_asc(check, address.c_str());
     if (stored != 1) throw std::bad_alloc();

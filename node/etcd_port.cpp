@@ -47,6 +47,7 @@ void describe_member(const EtcdMemberSettings& member, etcd::ServerOptions& serv
     server.names_users = member.client_cert_auth;
     server.member = member.self;
     server.retention = member.retention;
+    server.logins.token_expiry = member.token_expiry;
     server.translator.request_bytes_max = member.request_bytes_max;
     server.translator.txn_ops_max = member.txn_ops_max;
     server.translator.peer_tls = member.peer_tls.has_value();

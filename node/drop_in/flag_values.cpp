@@ -20,28 +20,45 @@ std::string advice_on_flag(std::string_view unknown) {
     return did_you_mean(unknown, names, "raftbus etcd --help lists the flags");
 }
 
-std::string variable_of(std::string name) {
+std::string upper_snake_case(std::string name) {
     for (char& c : name) c = c == '-' ? '_' : static_cast<char>(std::toupper(c));
-    return "ETCD_" + name;
+    return name;
 }
 
-// Returns a warning for each variable that looks like a misspelt one of etcd's. Kubernetes and
-// container images add other variables with the prefix, such as ETCD_VERSION.
-std::vector<std::string> warnings_of_misspelt_variables() {
+std::string variable_of(std::string name) {
+    return "ETCD_" + upper_snake_case(std::move(name));
+}
+
+// Returns a warning for each variable with the prefix whose rest is near one of the `known` names.
+// Kubernetes and container images add other variables with such prefixes, like ETCD_VERSION.
+std::vector<std::string> warnings_of_misspelt(std::string_view prefix,
+                                              const std::vector<std::string>& known) {
     constexpr std::size_t kBytesPerMistake = 8;
-    std::vector<std::string> known, warnings;
-    for (const Flag& flag : kFlags) known.push_back(variable_of(std::string(flag.name)));
+    std::vector<std::string> warnings;
     for (char** entry = ::environ; *entry != nullptr; ++entry) {
         const std::string_view assignment = *entry;
         const std::string_view name = assignment.substr(0, assignment.find('='));
-        if (!name.starts_with("ETCD_") || std::ranges::count(known, name) > 0) continue;
-        const std::string meant = nearest(name, known);
-        if (!meant.empty() && edit_distance(name, meant) <= name.size() / kBytesPerMistake)
+        if (!name.starts_with(prefix)) continue;
+        const std::string_view rest = name.substr(prefix.size());
+        if (std::ranges::count(known, rest) > 0) continue;
+        const std::string meant = nearest(rest, known);
+        if (!meant.empty() && edit_distance(rest, meant) <= name.size() / kBytesPerMistake)
             warnings.push_back(
-                fmt::format("the variable {} is unknown and has no effect; did you mean {}?",
-                            in_quotes(name), meant));
+                fmt::format("the variable {} is unknown and has no effect; did you mean {}{}?",
+                            in_quotes(name), prefix, meant));
     }
     return warnings;
+}
+
+std::vector<std::string> warnings_of_misspelt_variables() {
+    std::vector<std::string> known;
+    for (const Flag& flag : kFlags) known.push_back(upper_snake_case(std::string(flag.name)));
+    return warnings_of_misspelt("ETCD_", known);
+}
+
+// An empty value usually comes from a variable that a script has not set.
+[[noreturn]] void refuse_empty(const std::string& where) {
+    throw Failure(Exit::refused, where + " has an empty value", "give it a value, or remove it");
 }
 
 // The keys of the two sections on TLS have shorter names than their flags.
@@ -110,14 +127,19 @@ void FlagValues::read_arguments(const std::vector<std::string>& arguments) {
         if (flag == nullptr)
             throw Failure(Exit::refused, "unknown flag " + in_quotes("--" + name),
                           advice_on_flag(name));
+        std::string value;
         if (equals != std::string::npos)
-            set(*flag, argument.substr(equals + 1), "--" + name);
+            value = argument.substr(equals + 1);
         else if (flag->is_switch())
-            set(*flag, "true", "--" + name);
+            value = "true";
         else if (next != arguments.end())
-            set(*flag, *next++, "--" + name);
+            value = *next++;
         else
             throw Failure(Exit::refused, "--" + name + " needs a value");
+        if (value.empty() &&
+            (flag->is_typed() || std::ranges::count(kFlagsThatNeedText, flag->name) > 0))
+            refuse_empty("--" + name);
+        set(*flag, std::move(value), "--" + name);
     }
 }
 
@@ -145,6 +167,8 @@ void FlagValues::read_yaml(const std::string& path) {
         const std::string name = flag_name_of(entry);
         const std::string where = fmt::format("{} in {}, line {},", entry.key, path, entry.line);
         const Flag* const flag = find_flag(name);
+        if (flag != nullptr && flag->is_typed() && entry.is_quoted && entry.value.empty())
+            refuse_empty(where);
         if (flag != nullptr && name != "help" && name != "version")
             set(*flag, entry.value, where);
         else if (entry.value.empty())
@@ -155,6 +179,14 @@ void FlagValues::read_yaml(const std::string& path) {
         else
             warnings_.push_back(where + " is unknown and has no effect; " + advice_on_flag(name));
     }
+}
+
+std::vector<std::string> warnings_of_misspelt_options(const std::vector<OptionSpec>& options) {
+    // The other commands and the launcher read these variables.
+    std::vector<std::string> known{"BIN", "ENDPOINTS", "HOME", "KEY", "PORT", "TIMEOUT"};
+    for (const OptionSpec& option : options)
+        if (option.from_surroundings) known.push_back(upper_snake_case(std::string(option.name)));
+    return warnings_of_misspelt("RAFTBUS_", known);
 }
 
 std::string flags_help() {

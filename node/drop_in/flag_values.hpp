@@ -18,8 +18,8 @@ public:
     // With --help or --version, only the arguments are read.
     FlagValues(const std::vector<std::string>& arguments, const Environment& environment);
 
-    // Returns the flag's default if no source sets it. An empty value counts as not set, and a
-    // switch is "true" or "false".
+    // Returns the flag's default if no source sets it. An empty value that is not refused counts as
+    // not set, and a switch is "true" or "false".
     Setting operator[](FlagName name) const { return setting_of(*find_flag(name.text)); }
     Setting setting_of(const Flag& flag) const;
     bool given(FlagName name) const { return values_.given(name.text); }
@@ -37,6 +37,9 @@ private:
     Options values_;
     std::vector<std::string> warnings_;
 };
+
+// Returns a warning for each RAFTBUS_* variable that looks like a misspelt one of these options.
+std::vector<std::string> warnings_of_misspelt_options(const std::vector<OptionSpec>& options);
 
 // Returns the text for --help.
 std::string flags_help();

@@ -22,12 +22,18 @@ struct Flag {
     std::string_view placeholder;  // It describes the value in the help; empty for a switch.
     Use use = Use::ignored;
     std::string_view fallback = {};  // The default.
-    // The help of an honoured flag, or the advice for a refused one.
+    // The help of an honoured flag, the advice for a refused one, or the warning for an ignored
+    // switch that is on.
     std::string_view text = {};
     // This option of `raftbus node` takes the value unchanged. translation.cpp converts all others.
     std::string_view option = {};
 
     bool is_switch() const { return placeholder.empty(); }
+    // Returns true if the value is a switch, a number or a duration.
+    bool is_typed() const {
+        constexpr std::string_view kTyped[] = {"", "N", "MS", "SECONDS", "YEARS", "TIME"};
+        return std::ranges::count(kTyped, placeholder) > 0;
+    }
 };
 
 inline constexpr std::string_view kAdviceOnDiscovery = "list the members in --initial-cluster";
@@ -90,6 +96,8 @@ inline constexpr Flag kFlags[] = {
     {"tls-min-version", "VERSION", Use::honoured, "TLS1.2", "TLS1.2 or TLS1.3"},
     {"tls-max-version", "VERSION", Use::honoured, "TLS1.3", "TLS1.2 or TLS1.3"},
     // ---- users
+    {"auth-token", "TYPE,…", Use::honoured, "simple",
+     "simple, or jwt with options, of which only ttl has an effect"},
     {"auth-token-ttl", "SECONDS", Use::honoured, "300", "lifetime of a token", "etcd-token-ttl"},
     {"bcrypt-cost", "N", Use::honoured, "10", "cost of hashing a password", "etcd-bcrypt-cost"},
     // ---- the server log
@@ -104,13 +112,11 @@ inline constexpr Flag kFlags[] = {
     {"client-crl-file", "FILE", Use::refused, "", kAdviceOnRevocation},
     {"peer-crl-file", "FILE", Use::refused, "", kAdviceOnRevocation},
     {"host-whitelist", "HOSTS", Use::refused, "*", "use TLS, or --enable-grpc-gateway=false"},
-    {"auth-token", "TYPE", Use::refused, "simple", "remove it: tokens work on every member"},
     {"discovery", "URL", Use::refused, "", kAdviceOnDiscovery},
     {"discovery-srv", "DOMAIN", Use::refused, "", kAdviceOnDiscovery},
     {"discovery-token", "TEXT", Use::refused, "", kAdviceOnDiscovery},
     {"discovery-endpoints", "URLS", Use::refused, "", kAdviceOnDiscovery},
     {"proxy", "MODE", Use::refused, "off", "use etcd's own grpc-proxy"},
-    {"enable-v2", "", Use::refused, "false", "move the clients to version 3 of the API first"},
     {"enable-v2v3", "PREFIX", Use::refused, "", "move the clients to version 3 of the API first"},
 
     {"backend-batch-interval", "TIME"},
@@ -139,6 +145,9 @@ inline constexpr Flag kFlags[] = {
     {"enable-lease-checkpoint-persist", ""},
     {"enable-log-rotation", ""},
     {"enable-pprof", ""},
+    {"enable-v2", "", Use::ignored, "false",
+     "this member serves neither version 2 of the API nor its keys; move such clients to version "
+     "3"},
     {"feature-gates", "GATES"},
     {"grpc-keepalive-interval", "TIME"},
     {"grpc-keepalive-min-time", "TIME"},
@@ -178,6 +187,20 @@ inline constexpr Flag kFlags[] = {
     {"warning-unary-request-duration", "TIME"},
     {"watch-progress-notify-interval", "TIME"},
 };
+
+// Besides the typed flags, these flags must not be empty on the command line. etcd either refuses
+// to start then, or admits no certificate.
+inline constexpr std::string_view kFlagsThatNeedText[] = {"cipher-suites",
+                                                          "client-cert-allowed-hostname",
+                                                          "cors",
+                                                          "discovery-fallback",
+                                                          "initial-cluster-state",
+                                                          "log-outputs",
+                                                          "logger",
+                                                          "peer-cert-allowed-cn",
+                                                          "peer-cert-allowed-hostname",
+                                                          "proxy",
+                                                          "v2-deprecation"};
 
 // Returns null if etcd has no such flag.
 constexpr const Flag* find_flag(std::string_view name) {

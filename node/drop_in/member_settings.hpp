@@ -37,6 +37,7 @@ struct EtcdMemberSettings {
 
     std::size_t request_bytes_max = 0, txn_ops_max = 0;
     etcd::Retention retention;
+    etcd::Tokens::Expiry token_expiry = etcd::Tokens::Expiry::after_last_use;
     // It is set with --force-new-cluster, and takes the directory of the stopped node.
     std::function<void(const std::string& data)> recover;
 

@@ -10,6 +10,7 @@
 #include "etcd/services/cluster/cluster.hpp"
 #include "node/config/table.hpp"
 #include "node/drop_in/member_settings.hpp"
+#include "os/tcp_probe.hpp"
 #include "toolkit/failure.hpp"
 
 namespace raftbus::cli::drop_in {
@@ -44,6 +45,25 @@ std::vector<Url> urls_in(const Setting& setting, UrlUse use) {
     return std::move(*urls);
 }
 
+// As in Go, each wildcard address covers both IPv4 and IPv6, as far as the machine has them.
+std::vector<Url> bound_urls(const std::vector<Url>& urls) {
+    std::vector<Url> bound;
+    for (Url url : urls) {
+        if (url.address.kind == HostKind::any)
+            url.address.host = bind_error("[::]", 0) == 0 ? "[::]" : "0.0.0.0";
+        if (std::ranges::count(bound, url) == 0) bound.push_back(url);
+    }
+    return bound;
+}
+
+// A list without a name would turn the restriction off.
+std::vector<std::string> allowed_names_in(const Setting& setting) {
+    std::vector<std::string> names = split_list(setting.value);
+    if (names.empty() && !setting.value.empty())
+        refuse(setting, "lists no name", "list the allowed names, or remove the flag");
+    return names;
+}
+
 net::TlsPolicy::Version tls_version_in(const Setting& setting) {
     if (setting.value == "TLS1.2") return net::TlsPolicy::Version::v1_2;
     if (setting.value != "TLS1.3") refuse(setting, "is neither TLS1.2 nor TLS1.3");
@@ -63,6 +83,7 @@ public:
         read_client_urls();
         read_client_tls();
         read_peer_urls();
+        read_tokens();
         read_limits();
         read_retention();
         read_timeouts();
@@ -90,6 +111,8 @@ private:
     const Options& options_with(const Environment& environment) {
         Options variables;
         add_environment(variables, node_option_specs(), environment);
+        std::ranges::move(warnings_of_misspelt_options(node_option_specs()),
+                          std::back_inserter(member_.warnings));
         defaults_.add("id", {"1", "the id"});  // EtcdMemberProcess finds the real one.
         defaults_.add("history", {"4GiB", "the history"});
         defaults_.add("key-bytes-max", {"32KiB", "the size of keys"});
@@ -113,7 +136,10 @@ private:
             const Setting setting = flags_.setting_of(flag);
             if (flag.use == Use::refused && setting.value != flag.fallback)
                 refuse(setting, "is not supported", std::string(flag.text));
-            if (flag.use == Use::ignored && flags_.given(flag))
+            if (flag.use == Use::ignored && !flag.text.empty() && setting.value == "true")
+                member_.warnings.push_back(
+                    fmt::format("{} has no effect: {}", setting.where, flag.text));
+            else if (flag.use == Use::ignored && flags_.given(flag))
                 ignored.push_back(fmt::format("--{}", flag.name));
             if (!flag.option.empty() && !setting.value.empty())
                 set_option(flag.option, flag, setting.value);
@@ -144,13 +170,15 @@ private:
         const Offer usual =
             flags_.on("enable-grpc-gateway") ? Offer::everything : Offer::grpc_and_pages;
         const auto listen = [&](FlagName flag, Offer offer) {
-            for (const Url& url : urls_in(flags_[flag], UrlUse::listen)) {
+            const std::vector<Url> urls = urls_in(flags_[flag], UrlUse::listen);
+            for (const Url& url : urls) {
                 if (url.tls && !flags_.given("cert-file"))
                     refuse(flags_[flag], "has an https URL, but no certificate is given",
                            "set --cert-file and --key-file");
-                member_.client_listeners.push_back({url, offer});
                 if (offer != Offer::pages && !url.tls) warn_of_plain_clients(url);
             }
+            for (const Url& url : bound_urls(urls))
+                member_.client_listeners.push_back({url, offer});
         };
         listen("listen-client-urls", usual);
         listen("listen-client-http-urls", usual);
@@ -209,7 +237,7 @@ private:
             refuse_any({"client-cert-auth", "client-cert-allowed-hostname"},
                        "needs an authority to check certificates with", "set --trusted-ca-file");
         member_.client_tls = tls_files("cert-file", "key-file", "trusted-ca-file");
-        member_.client_tls->policy.hosts = split_list(flags_["client-cert-allowed-hostname"].value);
+        member_.client_tls->policy.hosts = allowed_names_in(flags_["client-cert-allowed-hostname"]);
         member_.client_cert_auth = flags_.on("client-cert-auth");
     }
 
@@ -220,8 +248,8 @@ private:
         if (std::ranges::count(listen, !tls, &Url::tls) > 0)
             refuse(flags_["listen-peer-urls"], "mixes http and https",
                    "use one scheme for all peer URLs of the cluster");
+        for (const Url& url : bound_urls(listen)) member_.peer_listeners.push_back(url.address);
         for (const Url& url : listen) {
-            member_.peer_listeners.push_back(url.address);
             if (!tls && !is_loopback(url.address.text()))
                 member_.warnings.push_back(
                     url.text() +
@@ -242,13 +270,37 @@ private:
             refuse(flags_["listen-peer-urls"], "needs an authority to authenticate the peers with",
                    "set --peer-trusted-ca-file, --peer-cert-file and --peer-key-file");
         PeerTls tls{tls_files("peer-cert-file", "peer-key-file", kAuthority), {}};
-        tls.server.policy.common_names = split_list(flags_["peer-cert-allowed-cn"].value);
-        tls.server.policy.hosts = split_list(flags_["peer-cert-allowed-hostname"].value);
+        tls.server.policy.common_names = allowed_names_in(flags_["peer-cert-allowed-cn"]);
+        tls.server.policy.hosts = allowed_names_in(flags_["peer-cert-allowed-hostname"]);
         tls.client = flags_.given("peer-client-cert-file") || flags_.given("peer-client-key-file")
                          ? tls_files("peer-client-cert-file", "peer-client-key-file", kAuthority)
                          : tls.server;
         tls.client.policy = tls.server.policy;
         member_.peer_tls = std::move(tls);
+    }
+
+    // Clients do not look into a token, so the member's own signed tokens take the place of JWTs.
+    void read_tokens() {
+        const Setting setting = flags_["auth-token"];
+        const std::vector<std::string> items = split_list(setting.value);
+        const std::string next = "use simple, or a value such as jwt,sign-method=RS256,ttl=10m";
+        if (items.empty() || (items.front() != "simple" && items.front() != "jwt"))
+            refuse(setting, "has an unknown type of token", next);
+        std::map<std::string, std::string> parameters;
+        for (const std::string& item : std::span(items).subspan(1)) {
+            const std::size_t equals = item.find('=');
+            if (equals == std::string::npos ||
+                !parameters.emplace(item.substr(0, equals), item.substr(equals + 1)).second)
+                refuse(setting, "has an option that is repeated, or is not NAME=VALUE", next);
+        }
+        if (items.front() == "simple") return;
+        const std::string ttl = parameters["ttl"].empty() ? "5m" : parameters["ttl"];
+        options_.replace(node_config::Name("etcd-token-ttl").text,
+                         {ttl, "the ttl of " + setting.where, ttl});
+        member_.token_expiry = etcd::Tokens::Expiry::after_issue;
+        member_.notes.emplace_back(
+            "members sign tokens with keys of their own, so the key files of --auth-token are not "
+            "read, and JWTs of other issuers are not accepted");
     }
 
     // A higher limit than the node has is not a reason to refuse the start.

@@ -59,8 +59,13 @@ private:
             if (value.type == YAML_MAPPING_NODE && section.empty())
                 add(value, name, all);
             else
-                all.push_back({section, name, text_of(value), key.start_mark.line + 1});
+                all.push_back(
+                    {section, name, text_of(value), key.start_mark.line + 1, is_quoted(value)});
         }
+    }
+
+    static bool is_quoted(const yaml_node_t& value) {
+        return value.type == YAML_SCALAR_NODE && value.data.scalar.style != YAML_PLAIN_SCALAR_STYLE;
     }
 
     std::string text_of(const yaml_node_t& value) {

@@ -13,6 +13,7 @@ struct YamlEntry {
     std::string key;
     std::string value;  // Commas join the items of a list. A null value is empty.
     std::size_t line = 0;
+    bool is_quoted = false;  // The value is text, and is not null even if it is empty.
 };
 
 // Returns the entries in their order. Throws Failure{refused}.

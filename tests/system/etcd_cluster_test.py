@@ -5,6 +5,7 @@ import contextlib
 import hashlib
 import json
 import os
+import re
 import shutil
 import socket
 import ssl
@@ -14,6 +15,7 @@ import unittest
 from cluster import PATIENCE, PROGRAM, eventually
 from etcd_members import WithMembers, cluster_of, fetch
 from etcd_port import JsonClient
+from slow_link import SlowLink
 
 EXISTING = ("--initial-cluster-state", "existing")
 QUIET = {"stdout": subprocess.PIPE, "stderr": subprocess.DEVNULL, "text": True}
@@ -113,6 +115,23 @@ class Members(WithMembers):
         member.kill()
         self.assertEqual(list(self.start(member)[0].members()), [member.peer_url])
 
+    def test_members_with_different_flags_get_advice_in_the_terms_of_etcd(self):
+        first, second = self.member(), self.member("--initial-cluster-token", "other")
+        for member in first, second:
+            member.start(cluster_of(first, second))
+        for text in "refuses this node: it belongs to cluster", "of another cluster; use the same --initial-cluster":
+            first.logs(text)
+        self.assertNotRegex(first.log.read_text(), "--peers|--cluster|--join|raftbus keys")
+
+    def test_every_member_measures_its_traffic_with_each_peer(self):
+        members = self.start(*(self.member() for _ in range(3)))
+
+        def peers_with(member, metric):
+            return len(re.findall(rf"(?m)^etcd_network_peer_{metric}{{.*}} [1-9]", fetch(f"{member.url}/metrics")[1]))
+        eventually(lambda: all(peers_with(one, "round_trip_time_seconds_count") == 2 for one in members),
+                   "each member has measured both peers")
+        self.assertTrue(all(peers_with(one, "received_bytes_total") > 0 for one in members))
+
 
 class ClientTls(WithMembers):
     def with_tls(self, *flags, client=None):
@@ -139,6 +158,15 @@ class ClientTls(WithMembers):
             self.assertEqual(fetch(f"{member.url}/version", self.context(files))[0], 0, files)
         self.assertEqual(fetch(f"{member.spare_url}/version")[0], 200)
         member.logs("has no TLS, so its clients need no certificate")
+
+    def test_only_an_alternative_name_with_at_most_a_whole_wildcard_is_an_allowed_host(self):
+        member = self.with_tls("--trusted-ca-file", self.authority(), "--client-cert-allowed-hostname",
+                               "db1.shop.test,::1,.bank.test", client=self.certificate("any", host="DNS:*.shop.test"))
+        self.start(member)
+        for name, host, status in (("db1.shop.test", "IP:127.0.0.1", 0), ("partial", "DNS:db*.shop.test", 0),
+                                   ("below", "DNS:db1.bank.test", 0), ("numeric", "IP:::1", 200)):
+            context = self.context(self.certificate(name, host=host))
+            self.assertEqual(fetch(f"{member.url}/version", context)[0], status, name)
 
     def test_cipher_suites_are_restricted(self):
         member = self.with_tls("--tls-max-version=TLS1.2", "--cipher-suites=TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256")
@@ -192,6 +220,24 @@ class PeerTls(WithMembers):
             shutil.copy(source, target)
         first.wait()
         second.logs("peer port: loaded new certificates")
+
+    def test_the_common_name_does_not_prove_the_host_of_a_peer(self):
+        first, second = self.tls_peer(), self.tls_peer(files=self.certificate("localhost"))
+        second.peer_url = second.peer_url.replace("127.0.0.1", "localhost")
+        for member in first, second:
+            member.start(cluster_of(first, second))
+        first.logs("the TLS handshake has failed: hostname mismatch")
+
+    def test_members_connect_across_a_round_trip_of_400_ms(self):
+        members = [self.tls_peer("--heartbeat-interval", "200", "--election-timeout", "1500") for _ in range(2)]
+        for member in members:
+            member.options += ["--listen-peer-urls", member.peer_url]
+            member.peer_url = member.spare_url.replace("http", "https")
+            self.enterContext(SlowLink(member.peer_port + 1, member.peer_port, delay=0.2))
+        for member in members:
+            member.start(cluster_of(*members))
+        for member in members:
+            member.wait()
 
     def test_large_values_cross_the_relay_also_while_a_peer_is_paused(self):
         members = self.start(*(self.tls_peer() for _ in range(3)))

@@ -55,14 +55,30 @@ class Sources(WithMembers):
         self.assertEqual(listed, "1, started, default, http://localhost:2380, http://localhost:2379, false\n")
         self.assertTrue((self.directory / "default.etcd").is_dir())
 
+    def test_a_wildcard_in_a_listen_url_covers_ipv4_and_ipv6(self):
+        isolated = ["unshare", "--net", "sh", "-c", 'ip link set lo up && ip -6 route get ::1 && exec "$@"', "sh"]
+        if subprocess.run([*isolated, "true"], capture_output=True).returncode:
+            self.skipTest("this test needs root, iproute2 and IPv6")
+        member, ports = self.member(), {"client": 2379, "peer": 2380, "metrics": 2381}
+        member.arguments = [*isolated, PROGRAM, "etcd", "--data-dir", member.data,
+                            *(f"--listen-{kind}-urls=http://0.0.0.0:{port}" for kind, port in ports.items())]
+        member.start("")
+        member.logs("ready to serve")
+        connections = [f"3</dev/tcp/{host}/{port}" for host in ("127.0.0.1", "::1") for port in ports.values()]
+        subprocess.run(["nsenter", f"--target={member.process.pid}", "--net", "bash", "-c",
+                        " ".join([":", *connections])], timeout=PATIENCE, check=True)
+
     def test_variables_count_unless_a_flag_contradicts_them(self):
         member = self.member()
         member.environment = {"ETCD_ADVERTISE_CLIENT_URLS": member.spare_url, "ETCD_VERSION": "3.5.0",
                               "ETCD_PORT": "tcp://127.0.0.1:1", "ETCD_CERT_FILE": "", "RAFTBUS_SCAN_ITEMS_MAX": "77",
-                              "ETCD_TRUSTED_CAFILE": "ca.pem"}
+                              "ETCD_TRUSTED_CAFILE": "ca.pem", "ETCD_CLIENT_CERT_AUTH": "", "ETCD_ENABLE_V2": "true",
+                              "RAFTBUS_BACKUP_DRI": "backups"}
         self.start(member)
         member.logs("did you mean ETCD_TRUSTED_CA_FILE?")
-        self.assertNotIn("ETCD_PORT", member.log.read_text())
+        member.logs("did you mean RAFTBUS_BACKUP_DIR?")
+        member.logs("ETCD_ENABLE_V2 has no effect")
+        self.assertNotRegex(member.log.read_text(), "ETCD_PORT|RAFTBUS_KEY|RAFTBUS_SCAN")
         self.assertEqual(member.members()[member.peer_url]["clientURLs"], [member.spare_url])
         self.assertRegex(member.tool("config"), r"scan-items-max +77 ")
         member.stop()
@@ -93,6 +109,7 @@ class Sources(WithMembers):
                               ("name: &a [*a]\n", "expected a single value"), ("#" * 70_000, "exceeds 64 KiB"),
                               ("peer-transport-security:\n  cert-fiel: x\n", "is not a supported setting of TLS"),
                               ("peer-transport-security:\n  auto-tls: true\n", "is not supported"),
+                              ("client-transport-security:\n  client-cert-auth: ''\n", "has an empty value"),
                               ("force-new-cluster: perhaps\n", "is neither true nor false")):
             self.assertIn(refusal, self.with_file(text).refusal())
 
@@ -106,12 +123,16 @@ class Sources(WithMembers):
                                (["--initial-cluster-state", "existing"], "lists no other member"),
                                (["--auto-compaction-retention", "soon"], "--auto-compaction-retention"),
                                (["--heartbeat-interval", "900"], "--heartbeat-interval"),
+                               (["--snapshot-count", ""], "has an empty value"),
+                               (["--auth-token", "jwt,ttl=soon"], "the ttl of --auth-token"),
                                (["--log-level", "loud"], "must be one of")):
             self.assertIn(refusal, self.refusal_of(*flags))
 
     def test_no_flag_for_security_or_recovery_is_ignored(self):
         for flag, refusal in (("--auto-tls", "is not supported"), ("--peer-crl-file=x", "is not supported"),
-                              ("--auth-token=jwt", "is not supported"), ("--discovery-srv=x", "--initial-cluster"),
+                              ("--auth-token=other", "unknown type"), ("--discovery-srv=x", "--initial-cluster"),
+                              ("--client-cert-auth=", "has an empty value"),
+                              ("--peer-cert-allowed-hostname=", "has an empty value"),
                               ("--client-cert-auth", "cannot protect the clients"),
                               ("--cert-file=x", "cannot protect the clients"),
                               ("--peer-client-cert-auth", "cannot protect the peers"),
@@ -209,6 +230,15 @@ class Ports(WithMembers):
                             "etcd_server_proposals_applied_total": revision, "etcd_debugging_mvcc_keys_total": 7,
                             "etcd_disk_backend_commit_duration_seconds_count": 1, "raftbus_live": 1}.items():
             self.assertEqual(figures[name], value, name)
+        put = 'grpc_method="Put",grpc_service="etcdserverpb.KV",grpc_type="unary"'
+        watch = 'grpc_method="Watch",grpc_service="etcdserverpb.Watch",grpc_type="bidi_stream"'
+        for name, value in {f"started_total{{{put}}}": 7, f"handling_seconds_count{{{put}}}": 7,
+                            f"started_total{{{watch}}}": 0, f'handled_total{{grpc_code="OK",{watch}}}': 0}.items():
+            self.assertEqual(figures[f"grpc_server_{name}"], value, name)
+        self.assertLess(0, figures[f"grpc_server_handling_seconds_sum{{{put}}}"])
+        self.assertEqual(figures["etcd_network_client_grpc_received_bytes_total"],
+                         7 * len('{"key": "azA=", "value": "dg=="}'))
+        self.assertLess(0, figures["etcd_network_client_grpc_sent_bytes_total"])
         self.assertGreaterEqual(figures["etcd_disk_wal_fsync_duration_seconds_count"], 7)
         self.assertLess(0, figures["etcd_mvcc_db_total_size_in_bytes"])
         self.assertLess(figures["etcd_mvcc_db_total_size_in_bytes"], figures["etcd_server_quota_backend_bytes"])
