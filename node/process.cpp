@@ -416,6 +416,8 @@ Parts open_parts(const NodeSettings& settings, Inspector& inspector, spdlog::log
     parts.raft.rejoin_at = parts.identity.rejoin_at;
     if (parts.raft.versions.newest >= kKnowsDisks) parts.raft.disk = parts.identity.disk;
     parts.gateway = settings.gateway;
+    parts.gateway.read_patience =
+        std::max(parts.gateway.read_patience, network_timeout(settings.raft) / 3);
     parts.gateway.cluster = parts.identity.cluster;
     parts.gateway.version = RAFTBUS_VERSION;
     parts.gateway.versions = parts.raft.versions;

@@ -61,6 +61,8 @@ struct GatewayOptions {
     // Local reads and watches of users need a confirmation of the keyring that is younger than
     // this.
     Duration confirmation_lasts = 1s;
+    // A read asks the leader again after this time, which doubles with each attempt.
+    Duration read_patience = 100ms;
     StreamLimits streams;  // for clients that watch
     PieceOptions pieces;
     BatchDelayOptions batching;

@@ -16,9 +16,8 @@ namespace {
 using namespace std::chrono_literals;
 using client::ErrorCode;
 
-constexpr Duration kHold = 10ms;                   // between a refusal and the next question
-constexpr Duration kConfirmationPatience = 100ms;  // for the first confirmation; doubles each time
-constexpr std::uint64_t kAnswerBytes = 4 << 20;    // of one ReadState's answers
+constexpr Duration kHold = 10ms;                 // between a refusal and the next question
+constexpr std::uint64_t kAnswerBytes = 4 << 20;  // of one ReadState's answers
 // Groups of plain reads of one kind that the state machine has not answered yet. Confirmed reads
 // wait for a state that lags, and must not take the places of local reads.
 constexpr std::size_t kReadingMax = 256;
@@ -92,13 +91,12 @@ void erase_reads(std::vector<RequestKey>& reads, std::vector<Query>& queries, Re
 
 }  // namespace
 
-GatewayReads::Group::Group() : patience(kConfirmationPatience) {}
-
 GatewayReads::GatewayReads(Context& context, InFlight& in_flight, Replies& replies,
-                           TimerId retry_timer)
+                           TimerId retry_timer, Duration patience)
     : context_(context),
       in_flight_(in_flight),
       replies_(replies),
+      first_patience_(patience),
       parked_(in_flight),
       last_read_(context.random(kNumbersFrom)),
       retry_(context, retry_timer) {}
@@ -153,6 +151,7 @@ void GatewayReads::ask(ReadMode mode) {
     last_read_ = last_read_.next();
     context_.send({leader_.leader, ActorName::replicator}, ReadIndex{last_read_, mode},
                   context_.cause_for(group.request));
+    group.patience = std::max(group.patience, first_patience_);
     const Moment again_at = context_.now() + group.patience;
     asked_.emplace(last_read_, Asked{std::move(group), mode, again_at});
     retry_at(again_at);

@@ -29,7 +29,9 @@ class GatewayAccess;
 
 class GatewayReads {
 public:
-    GatewayReads(Context& context, InFlight& in_flight, Replies& replies, TimerId retry_timer);
+    // `patience`: see GatewayOptions::read_patience.
+    GatewayReads(Context& context, InFlight& in_flight, Replies& replies, TimerId retry_timer,
+                 Duration patience);
 
     void guarded_by(GatewayAccess& access) { access_ = &access; }
 
@@ -70,8 +72,7 @@ private:
         std::vector<Query> queries;  // one for each of `reads`
         RequestId request;           // the first that asked for a trace, or else the last
         bool traced = false;         // `request` asked for a trace
-        Duration patience;           // how long to wait for the confirmation
-        Group();
+        Duration patience{};  // how long to wait for the confirmation; 0 until it is asked for
         bool empty() const { return size() == 0; }
         std::size_t size() const { return heartbeats.size() + newest.size() + reads.size(); }
         RAFTBUS_STATE(heartbeats, newest, reads, queries, request, traced, patience);
@@ -128,6 +129,7 @@ private:
     Context& context_;
     InFlight& in_flight_;
     Replies& replies_;
+    const Duration first_patience_;
     GatewayAccess* access_ = nullptr;  // The gateway sets it before its first turn.
     Newest newest_;
     LeaderChanged leader_;
