@@ -35,20 +35,11 @@ public:
         take(registry_.applied(replica->applied().index));
     }
     void read_the_past(std::size_t pieces = SIZE_MAX) {
-        for (std::optional<LogIndex> from; pieces > 0 && (from = registry_.begin_read());
-             --pieces) {
-            const LogIndex applied = replica->applied().index;
-            if (const auto request = registry_.asked_of_history(applied)) {
-                const HistoryView view = replica->history().view(*from, applied);
-                take(registry_.read(
-                    read_piece(view, *replica->segments(), request->from, 1, request->wanted),
-                    applied));
-                continue;
-            }
-            LogRead read{StorageNumber(1), LogIndex(1), replica->applied().index, {}};
-            for (const Batch& batch : replica.log)
-                if (batch.header.last() >= *from) read.batches.push_back(batch);
-            take(registry_.read(read, replica->outcome_notes(), replica->applied().index));
+        const LogIndex applied = replica->applied().index;
+        for (; pieces > 0; --pieces) {
+            const WatchRegistry::PastRequest* const request = registry_.begin_read(applied);
+            if (!request) return;
+            take(registry_.read(read(*request, applied), applied));
         }
     }
 
@@ -60,6 +51,16 @@ public:
     std::uint64_t most_bytes = 0;  // of the events in one message
 
 private:
+    HistoryPiece read(const WatchRegistry::PastRequest& request, LogIndex applied) {
+        const LogIndex from = request.from.revision;
+        if (request.source == PastSource::history)
+            return read_piece(replica->history().view(from, applied), *replica->segments(),
+                              request.from, 1, request.wanted);
+        LogRead log{StorageNumber(1), LogIndex(1), applied, {}};
+        for (const Batch& batch : replica.log)
+            if (batch.header.last() >= from) log.batches.push_back(batch);
+        return registry_.piece_from(log, replica->outcome_notes(), applied);
+    }
     void take(const WatchRegistry::News& news) {
         const std::vector<WatchEvent>& events = news.events.events;
         std::uint64_t bytes = 0;
@@ -117,6 +118,24 @@ TEST(WatchBounds, ARevisionThatLeavesTheHistoryContinuesFromTheLog) {
     ASSERT_EQ(store.ends[1], std::string(1'999, '+') + ".");
     for (std::size_t i = 0; i < 2'000; ++i)
         ASSERT_EQ(store.told[1][i]["key"].text(), "k/" + std::to_string(1'000 + i));
+}
+
+// The history has only the pinned keys, so its offsets differ from those of the log.
+TEST(WatchBounds, ARevisionThatLosesItsPinContinuesFromTheLog) {
+    Watched store(500);
+    for (int i = 1'000; i < 3'000; ++i)
+        store.replica.run(testing::set("k/" + std::to_string(i), ""));
+    KvHistory& history = store.replica->history();
+    history.pin(KeyInterval::of_prefix("k/2"), store.replica->applied().index, Moment::max());
+    store.run({{.kind = StepKind::erase_range, .key = "k/"}});
+    store.watch(1, "k/2", store.replica->applied().index);
+    store.read_the_past(/*pieces=*/3);
+    ASSERT_FALSE(store.told[1].empty());
+    history.begin_at(store.replica->applied().index);
+    store.read_the_past();
+    ASSERT_EQ(store.ends[1], std::string(999, '+') + ".");
+    for (std::size_t i = 0; i < 1'000; ++i)
+        ASSERT_EQ(store.told[1][i]["key"].text(), "k/" + std::to_string(2'000 + i));
 }
 
 // The parameter is the length of the history.

@@ -106,9 +106,13 @@ protected:
         state.apply(log.back(), nullptr);
         return to_text(watches.applied(state.applied().index));
     }
+    std::optional<LogIndex> begin_read() {
+        const WatchRegistry::PastRequest* const request = watches.begin_read(state.applied().index);
+        return request ? std::optional(request->from.revision) : std::nullopt;
+    }
     // Reads this many batches from where the registry wants them.
     std::string read(std::size_t batches, LogIndex first = LogIndex(1)) {
-        const auto from = watches.begin_read();
+        const auto from = begin_read();
         EXPECT_TRUE(from.has_value());
         return hand(from.value_or(LogIndex(1)), batches, first);
     }
@@ -117,7 +121,9 @@ protected:
         for (const Batch& batch : log)
             if (batch.header.last() >= std::max(from, first) && read.batches.size() < batches)
                 if (from >= first) read.batches.push_back(batch);
-        return to_text(watches.read(read, state.outcome_notes(), state.applied().index));
+        const LogIndex applied = state.applied().index;
+        return to_text(
+            watches.read(watches.piece_from(read, state.outcome_notes(), applied), applied));
     }
 
     KvLayers state{std::make_shared<sim::SimBase>(), {}};
@@ -166,10 +172,10 @@ TEST_F(WatchesTest, ThePastMeetsThePresentWithoutGapOrRepeat) {
     for (const char* value : {"1", "2", "3", "4"}) apply({set("a", value), erase("nothing")});
     EXPECT_EQ(watch(1, "a", false, 3), "");
     EXPECT_EQ(read(1), "begun w1 after 2; w1 set a=2@3 to 4 waits; ");
-    EXPECT_EQ(watches.begin_read(), std::nullopt);
+    EXPECT_EQ(begin_read(), std::nullopt);
     EXPECT_EQ(apply({set("a", "5")}), "");
     watches.go_on(WatchNumber(1));
-    const auto from = watches.begin_read();
+    const auto from = begin_read();
     EXPECT_EQ(from, LogIndex(5));
     // A change that comes while the log is read is not told twice.
     EXPECT_EQ(apply({set("a", "6")}), "");
@@ -216,21 +222,21 @@ TEST_F(WatchesTest, ASnapshotEndsTheWatchesThatItOvertakes) {
     watch(1, "a");
     watch(2, "a", false, 9);
     watch(3, "a", false, 1);
-    const auto from = watches.begin_read();
+    const auto from = begin_read();
     EXPECT_EQ(to_text(watches.jumped(LogIndex(7))), "ended w1 first 8; ended w3 first 8; ");
     watch(4, "a", false, 1);
     // The read that was under way is of the old log.
     EXPECT_EQ(hand(*from, 9), "");
-    EXPECT_EQ(watches.begin_read(), LogIndex(1));
+    EXPECT_EQ(begin_read(), LogIndex(1));
 }
 
 TEST_F(WatchesTest, AWatchThatEndsLosesItsTurn) {
     apply({set("a", "1")});
     watch(1, "a", false, 1);
-    const auto from = watches.begin_read();
+    const auto from = begin_read();
     watches.remove(WatchNumber(1));
     EXPECT_EQ(hand(*from, 9), "");
-    EXPECT_EQ(watches.begin_read(), std::nullopt);
+    EXPECT_EQ(begin_read(), std::nullopt);
     EXPECT_EQ(watches.size(), 0U);
 }
 

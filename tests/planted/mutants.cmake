@@ -193,8 +193,8 @@ mutate(emptied_disk_counts actors/replicator/replicator.cpp
 mutate(present_too_early actors/state_machine/watches/watch_registry.cpp
     AFTER [[revision.previous(),]] REPLACE [[revision <= applied]] BY [[revision < applied]])
 mutate(past_skipped actors/state_machine/watches/watch_registry.cpp
-    REPLACE [[state.next = std::max(state.next, reached);]]
-    BY [[state.next = reached.revision > applied ? reached : ChangePosition{reached.revision.next()};]])
+    REPLACE [[state.cursor.advance_to(reached);]]
+    BY [[state.cursor.advance_to(reached.revision > applied ? reached : ChangePosition{reached.revision.next()});]])
 mutate(removed_watch_silent actors/gateway/gateway.cpp
     REPLACE [[watches_.expelled();]])
 mutate(removed_watch_silent actors/gateway/watches/watches.cpp

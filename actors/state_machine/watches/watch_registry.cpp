@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/state_machine/watches/log_piece.hpp"
 #include "messages/check.hpp"
 
 namespace raftbus {
@@ -13,7 +14,7 @@ constexpr std::size_t kReadersAtOnce = 32;
 static_assert(kReadersAtOnce > 0, "the watch whose turn it is reads");
 
 // What counts against the bounds besides the bytes of events: for an event, for each watch that
-// shares it, and for each change that is read from the log.
+// shares it, and for each change that is read from the past.
 constexpr std::uint64_t kEventCost = 128, kShareCost = 8, kReadCost = 32;
 // Telling a change to this many watches costs as much work as a command.
 constexpr std::uint64_t kWatchesPerCommand = 32;
@@ -64,7 +65,7 @@ WatchRegistry::News WatchRegistry::add(const Watch& watch, LogIndex applied, Log
     State& state = watches_[watch.watch];
     state.key = watched_key(watch);
     state.with_version = watch.with_version;
-    state.next = {from};
+    state.cursor = WatchCursor(from);
     state.only = watch.only;
     state.previous = watch.previous;
     telling_previous_ += state.previous;
@@ -136,7 +137,7 @@ void WatchRegistry::on_large_deletion(const KeyInterval& keys, std::uint64_t rev
 void WatchRegistry::on_detached(const KeyInterval& keys, std::uint64_t revision) {
     for (auto& [number, state] : watches_) {
         if (state.where != Where::present || state.overflow ||
-            state.next.revision.value > revision || !interval_of(state.key).overlaps(keys))
+            state.cursor.revision().value > revision || !interval_of(state.key).overlaps(keys))
             continue;
         fall_behind(number, state, LogIndex(revision));
     }
@@ -157,7 +158,7 @@ void WatchRegistry::pin_if_recorded(const State& state, LogIndex from, LogIndex 
 void WatchRegistry::renew_pins(LogIndex applied) {
     for (const WatchNumber number : turns_)
         if (const auto at = watches_.find(number); at != watches_.end())
-            pin_if_recorded(at->second, at->second.next.revision, applied);
+            pin_if_recorded(at->second, at->second.cursor.revision(), applied);
 }
 
 // A change is encoded once for each form of event, however many watches are on its key.
@@ -170,13 +171,9 @@ void WatchRegistry::gather(const Change& change, const WatchIndex& index, const 
     index.each(change.key, [&](WatchNumber number) {
         State& state = watches_.at(number);
         ++watches;
-        if (at < state.next || state.only == unwanted || state.overflow) return;
+        if (at < state.cursor.next() || state.only == unwanted || state.overflow) return;
         if (state.key.range && !state.key.range->contains(change.key)) return;
-        if (state.where != Where::present) {
-            if (std::exchange(state.seen_in, at.revision) != at.revision)
-                state.seen = state.told = 0;
-            if (++state.seen <= state.told) return;
-        }
+        if (state.where != Where::present && !state.cursor.pass(at)) return;
         if (change.value_lost ||
             (state.with_version && change.event == KeyEvent::set && !change.origin))
             return void(forgotten_[number] = at.revision);
@@ -220,7 +217,7 @@ void WatchRegistry::each_telling_previous(
     const std::function<void(const WatchedKey&, LogIndex)>& use) const {
     for (const auto& [number, state] : watches_)
         if (state.previous)
-            use(state.key, state.where == Where::present ? LogIndex() : state.next.revision);
+            use(state.key, state.where == Where::present ? LogIndex() : state.cursor.revision());
 }
 
 std::vector<WatchEvent> WatchRegistry::take_gathered() {
@@ -245,11 +242,11 @@ WatchRegistry::News WatchRegistry::applied(LogIndex applied) {
 
 // The watch gets the revisions that were gathered whole, and reads the rest from the log.
 void WatchRegistry::return_to_the_past(WatchNumber number, State& state, WatchShare& share) {
-    state.next = {std::exchange(state.overflow, {})};
+    state.cursor = WatchCursor(std::exchange(state.overflow, {}));
     std::erase_if(share.events, [&](std::uint32_t event) {
-        return LogIndex(gathered_[event].revision) >= state.next.revision;
+        return LogIndex(gathered_[event].revision) >= state.cursor.revision();
     });
-    share.up_to = state.next.revision.previous();
+    share.up_to = state.cursor.revision().previous();
     share.past = true;
     present_.remove(state.key, number);
     state.where = Where::waits;
@@ -262,7 +259,7 @@ void WatchRegistry::return_to_the_past(WatchNumber number, State& state, WatchSh
 bool WatchRegistry::awaits_deletion(const State& state) const {
     const HistoryGap* gap = history_ ? history_->log().gap() : nullptr;
     return gap && (gap->keys.overlaps(interval_of(state.key)) ||
-                   state.next.revision < history_from(state.key, state.next.revision));
+                   state.cursor.revision() < history_from(state.key, state.cursor.revision()));
 }
 
 bool WatchRegistry::has_turns() const {
@@ -272,105 +269,132 @@ bool WatchRegistry::has_turns() const {
     });
 }
 
-std::optional<LogIndex> WatchRegistry::begin_read() {
-    if (asked_ || turns_.empty()) return std::nullopt;
+PastSource WatchRegistry::source_for(const State& state, LogIndex applied) const {
+    return state.cursor.revision() >= history_from(state.key, applied) ? PastSource::history
+                                                                       : PastSource::log;
+}
+
+const WatchRegistry::PastRequest* WatchRegistry::begin_read(LogIndex applied) {
+    if (reading_ || turns_.empty()) return nullptr;
     while (!turns_.empty() && !watches_.contains(turns_.front())) turns_.pop_front();
-    for (const WatchNumber number : turns_) {
+    const auto turn = std::ranges::find_if(turns_, [this](WatchNumber number) {
         const auto at = watches_.find(number);
-        if (at == watches_.end() || awaits_deletion(at->second)) continue;
-        CHECK(at->second.where == Where::past, "only watches of the past take turns");
-        asked_ = number;
-        return asked_from_ = at->second.next.revision;
+        return at != watches_.end() && !awaits_deletion(at->second);
+    });
+    if (turn == turns_.end()) return nullptr;
+    State& first = watches_.at(*turn);
+    CHECK(first.where == Where::past, "only watches of the past take turns");
+    const PastSource source = source_for(first, applied);
+    first.cursor.read_from(source);
+
+    Reading& reading = reading_.emplace(
+        Reading{{source, first.cursor.next(), {}}, close_followers(*turn, source, applied)});
+    reading.readers.push_back(*turn);
+    std::ranges::sort(reading.readers);
+    for (const WatchNumber number : reading.readers) {
+        const State& state = watches_.at(number);
+        reading.request.wanted.push_back({interval_of(state.key), state.cursor.next(),
+                                          state.only != WatchOnly::deletes, state.previous});
     }
-    return std::nullopt;
+    return &reading.request;
 }
 
-// Returns true if the watch reads the history. The offsets of the two sources differ, so a watch
-// that changes over inside a revision reads that revision again.
-bool WatchRegistry::choose_source(State& state, LogIndex applied) const {
-    const bool in_history = state.next.revision >= history_from(state.key, applied);
-    if (std::exchange(state.in_history, in_history) != in_history && state.next.offset > 0) {
-        state.next.offset = 0;
-        state.told = std::max(state.told, std::exchange(state.seen, 0));
-    }
-    return in_history;
-}
-
-// The read also serves the watches that follow most closely, so that many clients that come back
+// A read also serves the watches that follow most closely, so that many clients that come back
 // together cost little more than one.
-std::optional<WatchRegistry::HistoryRequest> WatchRegistry::asked_of_history(LogIndex applied) {
-    State& first = watches_.at(asked_.value());
-    if (!choose_source(first, applied)) return std::nullopt;
+std::vector<WatchNumber> WatchRegistry::close_followers(WatchNumber first, PastSource source,
+                                                        LogIndex applied) {
+    const ChangePosition from = watches_.at(first).cursor.next();
     std::vector<std::pair<ChangePosition, WatchNumber>> others;
     for (const WatchNumber number : turns_) {
         const auto at = watches_.find(number);
-        if (at == watches_.end() || number == asked_ || at->second.next < first.next) continue;
-        if (!awaits_deletion(at->second) && choose_source(at->second, applied) &&
-            at->second.next >= first.next)
-            others.emplace_back(at->second.next, number);
+        if (at == watches_.end() || number == first) continue;
+        State& state = at->second;
+        if (state.cursor.revision() < from.revision || awaits_deletion(state) ||
+            source_for(state, applied) != source)
+            continue;
+        state.cursor.read_from(source);
+        if (state.cursor.next() >= from) others.emplace_back(state.cursor.next(), number);
     }
     const auto end =
         others.begin() + std::min<std::ptrdiff_t>(std::ssize(others), kReadersAtOnce - 1);
     std::ranges::partial_sort(others, end);
-    history_readers_ = {*asked_};
-    for (auto other = others.begin(); other != end; ++other)
-        history_readers_.push_back(other->second);
-    std::ranges::sort(history_readers_);
+    std::vector<WatchNumber> followers;
+    for (auto other = others.begin(); other != end; ++other) followers.push_back(other->second);
+    return followers;
+}
 
-    HistoryRequest request{first.next, {}};
-    for (const WatchNumber number : history_readers_) {
-        const State& state = watches_.at(number);
-        request.wanted.push_back(
-            {interval_of(state.key), state.next, state.only != WatchOnly::deletes, state.previous});
+HistoryPiece WatchRegistry::piece_from(const LogRead& read, const OutcomeNotes& notes,
+                                       LogIndex applied) const {
+    CHECK(reading_ && reading_->request.source == PastSource::log, "the log was asked");
+    if (reading_->stale) return {};  // Those batches do not belong to these notes.
+    // Only the history has versions and previous values, so the piece ends where a reader can get
+    // them.
+    LogIndex until = applied.next();
+    for (const WatchNumber number : reading_->readers) {
+        const auto at = watches_.find(number);
+        if (at != watches_.end() && (at->second.with_version || at->second.previous))
+            until = std::min(until, history_from(at->second.key, applied));
     }
-    return request;
+    const PastRequest& request = reading_->request;
+    return piece_from_log(read, notes,
+                          {request.from, request.wanted, applied, until, past_bytes_max_});
 }
 
 WatchRegistry::News WatchRegistry::read(const HistoryPiece& piece, LogIndex applied) {
+    CHECK(reading_.has_value(), "one piece is read at a time");
+    const Reading reading = *std::exchange(reading_, std::nullopt);
     News news;
-    CHECK(asked_.has_value(), "one piece is read at a time");
-    asked_.reset();
-    if (std::exchange(stale_, false)) return news;
-    std::vector<WatchNumber> readers;
+    if (reading.stale) return news;
+    const std::vector<WatchNumber> readers = take_readers(reading, piece, applied, news);
     ChangePosition from = piece.end;
-    for (const WatchNumber number : std::exchange(turns_, {})) {
-        const auto at = watches_.find(number);
-        if (at == watches_.end()) continue;
-        if (at->second.next >= piece.end || !std::ranges::binary_search(history_readers_, number)) {
-            turns_.push_back(number);
-            continue;
-        }
-        readers.push_back(number);
-        from = std::min(from, at->second.next);
-    }
+    for (const WatchNumber number : readers)
+        from = std::min(from, watches_.at(number).cursor.next());
+
     const WatchIndex index = begin_gathering(readers);
     const ChangePosition reached =
         piece.each(from, [&](const ChangeRecord& record, const ChangePosition& at) {
             if (gathered_bytes_ >= past_bytes_max_) return false;
             gathered_bytes_ += kReadCost;
-            Change change{record.event, record.key, record.value.value(), record.revision,
-                          record.traceparent};
-            change.before = &record.before;
-            change.origin = record.origin;
-            change.lease = record.lease;
-            gather(change, index, at, UINT64_MAX);
+            gather({.event = record.event,
+                    .key = record.key,
+                    .value = record.value.value_or(""),
+                    .revision = record.revision,
+                    .traceparent = record.traceparent,
+                    .before = piece.has_previous ? &record.before : nullptr,
+                    .value_lost = !record.value,
+                    .lease = record.lease,
+                    .origin = record.origin},
+                   index, at, UINT64_MAX);
             return true;
         });
-    end_gathering(readers, reached, applied, news);
+    end_forgotten(applied, news);
+    for (const WatchNumber number : readers)
+        if (watches_.contains(number)) advance(number, reached, applied, news);
+    news.events.events = take_gathered();
     return news;
 }
 
-WatchRegistry::News WatchRegistry::read(const LogRead& read, const OutcomeNotes& notes,
-                                        LogIndex applied) {
-    News news;
-    CHECK(asked_.has_value(), "one piece is read at a time");
-    asked_.reset();
-    if (std::exchange(stale_, false)) return news;
-    const Piece piece = piece_of(read, asked_from_, std::max(read.first, notes.first()), applied);
-    const std::vector<WatchNumber> readers = choose_readers(piece, applied, news);
-    if (readers.empty()) return news;
-    end_gathering(readers, gather_past(read, piece, notes, readers, applied), applied, news);
-    return news;
+// Takes the readers whose next change is in the piece out of turns_. Ends those whose next revision
+// is in neither source.
+std::vector<WatchNumber> WatchRegistry::take_readers(const Reading& reading,
+                                                     const HistoryPiece& piece, LogIndex applied,
+                                                     News& news) {
+    std::vector<WatchNumber> readers;
+    for (const WatchNumber number : std::exchange(turns_, {})) {
+        const auto at = watches_.find(number);
+        if (at == watches_.end()) continue;
+        const State& state = at->second;
+        const ChangePosition next = state.cursor.next();
+        const bool asked = std::ranges::binary_search(reading.readers, number);
+        if (asked && piece.begin <= next && next < piece.end)
+            readers.push_back(number);
+        else if (asked && next < piece.begin && source_for(state, applied) == PastSource::log)
+            end_compacted(number, std::min(piece.begin.revision, history_from(state.key, applied)),
+                          news);
+        else
+            turns_.push_back(number);
+    }
+    return readers;
 }
 
 WatchIndex WatchRegistry::begin_gathering(const std::vector<WatchNumber>& readers) {
@@ -386,97 +410,15 @@ WatchIndex WatchRegistry::begin_gathering(const std::vector<WatchNumber>& reader
     return index;
 }
 
-void WatchRegistry::end_gathering(const std::vector<WatchNumber>& readers,
-                                  const ChangePosition& reached, LogIndex applied, News& news) {
-    end_forgotten(applied, news);
-    for (const WatchNumber number : readers)
-        if (watches_.contains(number)) advance(number, reached, applied, news);
-    news.events.events = take_gathered();
-}
-
-WatchRegistry::Piece WatchRegistry::piece_of(const LogRead& read, LogIndex asked,
-                                             LogIndex known_from, LogIndex applied) {
-    Piece piece{asked, known_from, {}, {}};
-    for (const Batch& batch : read.batches) {
-        if (batch.header.last() > applied || batch.header.first < known_from) continue;
-        if (!piece.begin) piece.begin = batch.header.first;
-        piece.end = batch.header.last();
-    }
-    CHECK(piece.begin <= piece.end, "storage reads batches in order");
-    return piece;
-}
-
-// Takes the watches whose next revision is in the piece out of turns_, so that many clients that
-// come back together cost little more than one. Ends those whose next revision is gone.
-std::vector<WatchNumber> WatchRegistry::choose_readers(const Piece& piece, LogIndex applied,
-                                                       News& news) {
-    std::vector<WatchNumber> readers;
-    for (const WatchNumber number : std::exchange(turns_, {})) {
-        const auto at = watches_.find(number);
-        if (at == watches_.end()) continue;
-        const LogIndex next = at->second.next.revision;
-        const LogIndex history = history_from(at->second.key, applied);
-        choose_source(at->second, applied);
-        if (next < history && piece.covers(next) && readers.size() < kReadersAtOnce) {
-            readers.push_back(number);
-        } else if (next >= history || piece.covers(next)) {
-            turns_.push_back(number);
-        } else if (next < piece.known_from) {
-            end_compacted(number, std::min(piece.known_from, history), news);
-        } else if (next == piece.asked) {  // the log does not have it
-            end_compacted(number, piece.begin > next ? std::min(piece.begin, history) : history,
-                          news);
-        } else {
-            turns_.push_back(number);
-        }
-    }
-    return readers;
-}
-
-// Reads from the position of the slowest reader, and returns the position at which the bound or the
-// piece ended the reading. At least one group of changes is read.
-ChangePosition WatchRegistry::gather_past(const LogRead& read, const Piece& piece,
-                                          const OutcomeNotes& notes,
-                                          const std::vector<WatchNumber>& readers,
-                                          LogIndex applied) {
-    const WatchIndex index = begin_gathering(readers);
-    ChangePosition from{piece.end.next()};
-    LogIndex end = piece.end.next();
-    for (const WatchNumber number : readers) {
-        const State& state = watches_.at(number);
-        from = std::min(from, state.next);
-        // Only the history has the versions or the previous values for this watch, so the reading
-        // stops there.
-        if (state.with_version || state.previous)
-            end = std::min(end, history_from(state.key, applied));
-    }
-
-    ChangePosition group;  // The changes of a group share its position.
-    ChangeSinkOf sink([&](const Change& change) {
-        gathered_bytes_ += kReadCost;
-        gather(change, index, group, UINT64_MAX);
-    });
-    const ContinueAt within_bound = [&](const ChangePosition& next) {
-        group = next;
-        return gathered_bytes_ < past_bytes_max_ && next.revision < end;
-    };
-    for (const Batch& batch : read.batches) {
-        if (batch.header.last() < from.revision || batch.header.last() > piece.end) continue;
-        const ChangePosition reached = tell_changes(batch, notes, sink, from, within_bound);
-        if (reached.revision <= batch.header.last()) return reached;
-    }
-    return {piece.end.next()};
-}
-
 // Everything before `reached` was gathered for the reader. It now moves to the present, waits for
 // its client, or queues for its next turn.
 void WatchRegistry::advance(WatchNumber reader, const ChangePosition& reached, LogIndex applied,
                             News& news) {
     State& state = watches_.at(reader);
     if (!std::exchange(state.begun, true))
-        news.begun.push_back({reader, state.next.revision.previous(), incarnation_.id});
-    state.next = std::max(state.next, reached);
-    const LogIndex revision = state.next.revision;
+        news.begun.push_back({reader, state.cursor.revision().previous(), incarnation_.id});
+    state.cursor.advance_to(reached);
+    const LogIndex revision = state.cursor.revision();
     pin_if_recorded(state, revision, applied);
 
     WatchShare share{reader, std::exchange(state.events, {}), revision.previous(),
@@ -501,22 +443,22 @@ void WatchRegistry::advance(WatchNumber reader, const ChangePosition& reached, L
 
 WatchRegistry::News WatchRegistry::jumped(LogIndex applied, std::optional<LogIndex> told) {
     News news;
-    stale_ = asked_.has_value();
+    if (reading_) reading_->stale = true;
     std::vector<std::pair<WatchNumber, LogIndex>> left_behind;  // Each has its first revision.
     for (auto& [number, state] : watches_) {
         const bool present = state.where == Where::present;
-        const LogIndex next =
-            present && told ? std::max(state.next.revision, told->next()) : state.next.revision;
+        const LogIndex revision = state.cursor.revision();
+        const LogIndex next = present && told ? std::max(revision, told->next()) : revision;
         if (next > applied) continue;
         const LogIndex first = told ? history_from(state.key, applied) : applied.next();
         if (next < first) {
             left_behind.emplace_back(number, first);
         } else if (!present) {
             // Another node has recorded this history, and may have used other offsets.
-            state.in_history = false;
+            state.cursor.rewind();
         } else {
             present_.remove(state.key, number);
-            state.next = {next};
+            state.cursor = WatchCursor(next);
             state.where = Where::past;
             turns_.push_back(number);
             // Otherwise the gateway would report progress up to the new index.

@@ -20,10 +20,11 @@
 #include <vector>
 
 #include "actors/state_machine/limits.hpp"
+#include "actors/state_machine/watches/watch_cursor.hpp"
 #include "actors/state_machine/watches/watch_index.hpp"
 #include "messages/local/local.hpp"
 #include "messages/local/watches.hpp"
-#include "storage/kv/commands/change_history.hpp"
+#include "storage/kv/commands/outcome_notes.hpp"
 #include "storage/kv/history/history.hpp"
 #include "storage/kv/work.hpp"
 
@@ -44,7 +45,9 @@ public:
         std::vector<WatchEnded> ended;
     };
 
-    struct HistoryRequest {
+    // One read of the past.
+    struct PastRequest {
+        PastSource source = PastSource::log;
         ChangePosition from;
         std::vector<WantedChanges> wanted;
     };
@@ -72,23 +75,17 @@ public:
     // They are applied, up to that index.
     News applied(LogIndex applied);
 
-    // The index from which to read the past, for the watch whose turn it is. Nullopt: no watch
-    // waits, or a read is under way.
-    std::optional<LogIndex> begin_read();
-    // Chooses the watches that this read serves from the history. Nullopt means that the history
-    // does not reach the read, so that the log must be read.
-    std::optional<HistoryRequest> asked_of_history(LogIndex applied);
+    // Chooses the source and the readers of the next piece of the past. Returns null if no watch
+    // waits, or if a read is under way. The request is valid until that read ends.
+    const PastRequest* begin_read(LogIndex applied);
     // Returns true if begin_read() has a watch to serve.
     bool has_turns() const;
-    // The result of that read. It serves every watch whose next revision is in it. Batches beyond
-    // `applied` are ignored.
-    News read(const LogRead& read, const OutcomeNotes& notes, LogIndex applied);
+    // Converts the result of a read of the log. Batches beyond `applied` are ignored.
+    HistoryPiece piece_from(const LogRead& read, const OutcomeNotes& notes, LogIndex applied) const;
+    // Ends the read, and serves those of its readers whose next change is in the piece.
     News read(const HistoryPiece& piece, LogIndex applied);
     // The result is useless: the same is read again.
-    void forget_read() {
-        asked_.reset();
-        stale_ = false;
-    }
+    void forget_read() { reading_.reset(); }
 
     // The state has jumped to `applied`. A read that is under way is of another log. Watches
     // continue from the history if it reaches them, and if the old state has told them the truth up
@@ -119,34 +116,24 @@ private:
     };
     struct State {
         WatchedKey key;
-        // The first change that was not gathered. In the present it may be any earlier position.
-        ChangePosition next;
+        // It is at the first change that was not gathered. In the present it may be earlier.
+        WatchCursor cursor;
         Where where = Where::present;
         bool begun = false;
         std::vector<std::uint32_t> events = {};  // its share of gathered_
         WatchOnly only = WatchOnly::all;
         bool previous = false, with_version = false;
         bool was_present = false;  // The watch was up to date at some time.
-        bool in_history = false;   // The offset of `next` is one of the history, not of the log.
-        // The watch has seen `seen` of its changes in revision `seen_in`. It skips the first `told`
-        // of them, because it has got those from the other source.
-        LogIndex seen_in = {};
-        std::uint64_t seen = 0, told = 0;
         // The last event of a revision that is not fully read. It waits until the registry knows
         // whether another event follows.
         std::optional<WatchEvent> held = {};
         LogIndex overflow = {};  // the revision at which the bound stopped gathering; 0: it did not
     };
-    // A piece of the past that was read from the log.
-    struct Piece {
-        LogIndex asked;       // the index that was asked for
-        LogIndex known_from;  // changes before it can no longer be told
-        LogIndex begin, end;  // of the batches that can be told, inclusive; {0, 0}: there are none
-        bool covers(LogIndex index) const { return begin && begin <= index && index <= end; }
+    struct Reading {
+        PastRequest request;
+        std::vector<WatchNumber> readers;  // These are sorted, and may have ended.
+        bool stale = false;                // The state has jumped, so the result is useless.
     };
-
-    static Piece piece_of(const LogRead& read, LogIndex asked, LogIndex known_from,
-                          LogIndex applied);
 
     void on_change(const Change& change) override;
     bool needs_previous(std::string_view key) override;
@@ -155,19 +142,18 @@ private:
     void fall_behind(WatchNumber number, State& state, LogIndex revision);
     void pin_if_recorded(const State& state, LogIndex from, LogIndex applied);
     bool awaits_deletion(const State& state) const;
-    bool choose_source(State& state, LogIndex applied) const;
+    PastSource source_for(const State& state, LogIndex applied) const;
+    std::vector<WatchNumber> close_followers(WatchNumber first, PastSource source,
+                                             LogIndex applied);
     void gather(const Change& change, const WatchIndex& index, const ChangePosition& at,
                 std::uint64_t bytes_max);
     std::uint32_t add_event(WatchEvent event);
     void share(WatchNumber number, State& state, std::uint32_t event);
     void end_forgotten(LogIndex applied, News& news);
     void return_to_the_past(WatchNumber number, State& state, WatchShare& share);
-    std::vector<WatchNumber> choose_readers(const Piece& piece, LogIndex applied, News& news);
+    std::vector<WatchNumber> take_readers(const Reading& reading, const HistoryPiece& piece,
+                                          LogIndex applied, News& news);
     WatchIndex begin_gathering(const std::vector<WatchNumber>& readers);
-    ChangePosition gather_past(const LogRead& read, const Piece& piece, const OutcomeNotes& notes,
-                               const std::vector<WatchNumber>& readers, LogIndex applied);
-    void end_gathering(const std::vector<WatchNumber>& readers, const ChangePosition& reached,
-                       LogIndex applied, News& news);
     void advance(WatchNumber reader, const ChangePosition& reached, LogIndex applied, News& news);
     // Returns the first revision that can be told from the history.
     LogIndex history_from(const WatchedKey& key, LogIndex applied) const {
@@ -182,11 +168,8 @@ private:
     Incarnation incarnation_;                                 // of the state
     absl::btree_map<WatchNumber, State> watches_;
     WatchIndex present_;
-    std::deque<WatchNumber> turns_;     // to read the past; may hold watches that have ended
-    std::optional<WatchNumber> asked_;  // The past is being read for this watch,
-    LogIndex asked_from_;               // and from this revision on.
-    std::vector<WatchNumber> history_readers_;  // A read of the history serves only these, sorted.
-    bool stale_ = false;                        // the result of that read will be useless
+    std::deque<WatchNumber> turns_;   // to read the past; may hold watches that have ended
+    std::optional<Reading> reading_;  // The read of the past that is under way.
 
     KvHistory* history_ = nullptr;
     std::function<Moment()> pin_end_;

@@ -26,15 +26,15 @@ void WatchServer::read_past(bool at_one_index) {
     constexpr std::uint64_t kLogPiecesPerHistoryPiece = 8;
     const KvHistory& history = state_.history();
     if (history.records_any() && !(at_one_index && history_reader_.ready())) return;
-    const std::optional<LogIndex> from = registry_.begin_read();
-    if (!from) return;
     const LogIndex applied = state_.applied().index;
-    std::optional<WatchRegistry::HistoryRequest> request = registry_.asked_of_history(applied);
-    if (!request) {
+    const WatchRegistry::PastRequest* const request = registry_.begin_read(applied);
+    if (!request) return;
+    const LogIndex from = request->from.revision;
+    if (request->source == PastSource::log) {
         last_request_ = last_request_.next();
-        return context_.tell(ActorName::storage, ReadLog{last_request_, *from, piece_bytes_});
+        return context_.tell(ActorName::storage, ReadLog{last_request_, from, piece_bytes_});
     }
-    HistoryView view = history.view(*from, applied);
+    HistoryView view = history.view(from, applied);
     const std::uint64_t bytes = kLogPiecesPerHistoryPiece * piece_bytes_;
     if (const auto piece = piece_in_memory(view, request->from, bytes, request->wanted)) {
         send(registry_.read(*piece, applied));
@@ -42,10 +42,10 @@ void WatchServer::read_past(bool at_one_index) {
         return;
     }
     piece_ = std::make_shared<std::optional<HistoryPiece>>();
-    history_reader_.start([piece = piece_, view = std::move(view), request = *std::move(request),
-                           bytes](SegmentSource& source) {
-        *piece = read_piece(view, source, request.from, bytes, request.wanted);
-    });
+    history_reader_.start(
+        [piece = piece_, view = std::move(view), request = *request, bytes](SegmentSource& source) {
+            *piece = read_piece(view, source, request.from, bytes, request.wanted);
+        });
 }
 
 void WatchServer::on_history_read(bool usable, bool at_one_index) {
@@ -70,7 +70,8 @@ void WatchServer::drop_log_read() {
 }
 
 void WatchServer::serve(const LogRead& read) {
-    send(registry_.read(read, state_.outcome_notes(), state_.applied().index));
+    const LogIndex applied = state_.applied().index;
+    send(registry_.read(registry_.piece_from(read, state_.outcome_notes(), applied), applied));
 }
 
 bool WatchServer::update_incarnation() {

@@ -21,19 +21,19 @@ void sort_by_step(std::span<OutcomeNote> notes) {
     if (!std::ranges::is_sorted(notes, {}, place)) std::ranges::stable_sort(notes, {}, place);
 }
 
-// Numbers the groups of changes, and passes on those that are wanted.
+// Numbers the changes, and passes on the groups that are wanted.
 class GroupFilter {
 public:
     GroupFilter(ChangeSink& sink, const ChangePosition& from, const ContinueAt& continue_at)
         : sink_(sink), from_(from), continue_at_(continue_at) {}
 
     // Begins the next group of the revision. Returns the sink, or null if the group is not wanted.
-    ChangeSink* next_group(LogIndex revision) {
+    ChangeSink* next_group(LogIndex revision, std::uint64_t changes = 1) {
         if (stopped_) return nullptr;
         if (next_.revision != revision) next_ = {revision};
         const ChangePosition here = next_;
-        ++next_.offset;
-        if (here < from_) return nullptr;
+        next_.offset += changes;
+        if (next_ <= from_) return nullptr;
         if (!continue_at_ || continue_at_(here)) return &sink_;
         stopped_ = here;
         return nullptr;
@@ -122,12 +122,14 @@ private:
     }
 
     void tell_erased(std::uint32_t step) {
-        while (const OutcomeNote* detail = take_detail(step))
-            if (ChangeSink* sink = groups_.next_group(revision_))
+        while (const OutcomeNote* detail = take_detail(step)) {
+            if (groups_.stopped()) continue;
+            if (ChangeSink* sink = groups_.next_group(revision_, ErasedKeys::count(*detail)))
                 ErasedKeys::each(*detail, [&](std::string_view key) {
                     sink->on_change(
                         {KeyEvent::erase, key, {}, revision_.value, command_.traceparent});
                 });
+        }
     }
 
     // Null if the step has no more.

@@ -13,15 +13,13 @@
 
 namespace raftbus {
 
-// The offsets of these positions count groups: one change, or the few KiB of keys that one outcome
-// note lists.
-
-// This function decides before each group whether the group is told. False stops the reading there.
+// Changes are told in groups: one change, or the few KiB of keys that one outcome note lists. This
+// function gets the position of each group's first change. False stops the reading there.
 using ContinueAt = std::function<bool(const ChangePosition&)>;
 
-// Tells the sink the batch's changes from `from` on, in the order in which they happened. Returns
-// the position of the first change that was not told. The notes on the batch must be complete
-// (CHECKed).
+// Tells the sink the batch's changes from the group with `from` on, in the order in which they
+// happened. Returns the position of the first change that was not told. The notes on the batch must
+// be complete (CHECKed).
 ChangePosition tell_changes(const Batch& batch, const OutcomeNotes& notes, ChangeSink& sink,
                             const ChangePosition& from = {}, const ContinueAt& continue_at = {});
 

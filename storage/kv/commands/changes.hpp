@@ -17,8 +17,7 @@ namespace raftbus {
 
 struct KeyInterval;
 
-// A place between two changes. Its offset counts what precedes it within the revision, in a unit
-// that depends on the source: the history counts changes, and the log counts groups of changes.
+// A place between two changes. Its offset counts the earlier changes of the revision.
 struct ChangePosition {
     LogIndex revision;
     std::uint64_t offset = 0;

@@ -165,6 +165,15 @@ void ErasedKeys::each(const OutcomeNote& detail, const std::function<void(std::s
     }
 }
 
+std::uint64_t ErasedKeys::count(const OutcomeNote& detail) {
+    std::uint64_t keys = 0;
+    for (VarintReader in(detail.key); !in.done(); ++keys) {
+        in.number();
+        in.sized();
+    }
+    return keys;
+}
+
 // ---- the layer beneath
 
 void OutcomeNotes::note_changes(KvTable& table) {

@@ -123,6 +123,8 @@ public:
 
     // Calls `use` with each key of such a detail.
     static void each(const OutcomeNote& detail, const std::function<void(std::string_view)>& use);
+    // Returns the number of its keys, which is much faster than listing them.
+    static std::uint64_t count(const OutcomeNote& detail);
 
 private:
     OutcomeNotes& notes_;

@@ -44,7 +44,7 @@ struct ChangeRecord {
     std::optional<KvFound> before;  // Nullopt means that the key was absent.
     Leased leased = {};             // The lease of `before`.
     // The new value, which is empty for a deletion. The records of cluster version 8 have neither
-    // this field nor the next one.
+    // this field nor the next one, nor do records from the log whose value is no longer kept.
     std::optional<std::string_view> value = {};
     std::string_view traceparent = {};
     // The key's origin and lease after a set. They are recorded only with key versions.

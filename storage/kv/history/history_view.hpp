@@ -42,7 +42,8 @@ struct WantedChanges {
 // Pages with the wanted changes from `begin` to `end`. The pages may also hold other changes.
 struct HistoryPiece {
     ChangePosition begin, end;
-    std::vector<SharedPage> pages;
+    std::vector<SharedPage> pages = {};
+    bool has_previous = true;  // False means that the records do not say what they have replaced.
 
     // Calls use(record, position) for the changes from `from` on, until it returns false. Returns
     // the position of the change for which it did, or else `end`.
