@@ -87,15 +87,16 @@ struct HistoryLimits {
 };
 
 // Why a history is shorter than its limits of time and revisions. Data directories store these
-// numbers, except for `only_limit`: the history has reached its size, and has no other limit.
-enum class HistoryCut : std::uint8_t { none, bytes, disk, segments, only_limit };
+// numbers up to `segments`. With `only_limit`, the history has reached its size, and has no other
+// limit.
+enum class HistoryCut : std::uint8_t { none, bytes, disk, segments, only_limit, damage };
 
 constexpr bool shorter_than_configured(HistoryCut cut) {
     return cut != HistoryCut::none && cut != HistoryCut::only_limit;
 }
 
 constexpr std::string_view name_of(HistoryCut cut) {
-    constexpr std::string_view kNames[] = {"", "bytes", "disk", "segments", "bytes"};
+    constexpr std::string_view kNames[] = {"", "bytes", "disk", "segments", "bytes", "damage"};
     return kNames[static_cast<std::size_t>(cut)];
 }
 

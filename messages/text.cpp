@@ -37,7 +37,9 @@ public:
     void value(WatchEnd v) { one_of(v, {"compacted", "ahead", "other", "forgotten"}); }
     void value(WatchOnly v) { one_of(v, {"all", "sets", "deletes"}); }
     void value(KeyEvent v) { one_of(v, {"set", "delete", "expire"}); }
-    void value(HistoryCut v) { one_of(v, {"none", "bytes", "disk", "segments", "only_limit"}); }
+    void value(HistoryCut v) {
+        one_of(v, {"none", "bytes", "disk", "segments", "only_limit", "damage"});
+    }
     void value(LeaseForm v) { one_of(v, {"list", "renewed_one", "renewed_many"}); }
     void value(SortBy v) { one_of(v, {"revision", "created", "version"}); }
     void value(Obstacle v) { one_of(v, {"lease_expired", "quota", "not_a_number", "too_large"}); }
@@ -45,7 +47,7 @@ public:
     void value(ClientFault v) { text += std::to_string(static_cast<int>(v)); }
     void value(Incident::Reason v) { text += v == Incident::Reason::none ? "none" : to_string(v); }
     void value(BackupFault v) {
-        text += v == BackupFault::busy ? "busy" : v == BackupFault::gone ? "gone" : "no_room";
+        one_of(v, {"busy", "gone", "no_room", "damaged", "history_damaged"});
     }
     void value(const Configuration& v) { text += to_text(v); }
     void value(const std::string& v) { text += v.empty() ? "none" : v; }

@@ -116,11 +116,13 @@ struct Logged {
 };
 // A call that reached the disk, or something that other threads change, and how it ended.
 struct Asked {
-    enum Ending : std::uint8_t { returned, state_damaged, disk_failed };
+    enum Ending : std::uint8_t { returned, state_damaged, disk_failed, history_damaged };
     std::string call;             // "base.find"
     std::uint32_t arguments = 0;  // their CRC32C
     Ending ending = returned;
-    SharedBytes answer;  // the result as msgpack, or the text of the exception
+    // The result as msgpack, or the text of the exception. With `history_damaged`, the number of
+    // the segment and a space precede that text.
+    SharedBytes answer;
     RAFTBUS_STATE(call, arguments, ending, answer);
 };
 

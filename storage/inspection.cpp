@@ -193,7 +193,7 @@ private:
         }
         if (auto counts = archive.count())
             found_.counts = *counts;
-        else if (damages.empty())
+        else if (std::ranges::all_of(damages, &Damage::in_history))
             add_damage({"state", 0, counts.error().message});
         progress_("state", all, all);
     }

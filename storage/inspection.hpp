@@ -6,6 +6,7 @@
 // byte. Must not know: who asks, how the result is shown.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -31,13 +32,18 @@ struct Inspection {
     std::uint64_t state_bytes = 0;
     std::optional<KvProgress> state;  // nullopt if it is missing or cannot be opened
     ArchiveCounts counts;             // of the state, as far as it could be read
-    std::vector<Damage> damages;      // these keep the node from starting, or stop it later
-    std::vector<Damage> harmless;     // the next start cleans these up
+    // Unless they are in the history, these keep the node from starting, or stop it later.
+    std::vector<Damage> damages;
+    std::vector<Damage> harmless;  // the next start cleans these up
     // The error message if a newer release wrote the data. `damages` then proves nothing.
     std::optional<std::string> newer_format;
 
     bool empty() const { return !identity && segments == 0 && !has_state; }
     bool sound() const { return damages.empty() && !newer_format; }
+    // Returns true if nothing but the history is damaged. A node serves such a directory.
+    bool keys_intact() const {
+        return !newer_format && std::ranges::all_of(damages, &Damage::in_history);
+    }
     // The configuration that a start would use; nullopt if it would use the identity's members.
     std::optional<Configuration> configuration() const;
 };

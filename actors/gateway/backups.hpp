@@ -58,6 +58,10 @@ private:
             return {client::ErrorCode::no_space,
                     "this node's disk is full: ask another node, or free some space"};
         if (why == BackupFault::damaged) return state_damaged();
+        if (why == BackupFault::history_damaged)
+            return {client::ErrorCode::damaged,
+                    "the backup has found damage in this node's history, and the node has given up "
+                    "that part; the current keys are not affected: begin another backup"};
         return {client::ErrorCode::bad_request,
                 "field 'backup': this node no longer has that backup: begin another one"};
     }

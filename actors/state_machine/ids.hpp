@@ -51,7 +51,8 @@ enum Id : TimerId {
     kReleasePins,
     kPausedTurn,
     kConfirmArchive,
-    kFlushDeletions
+    kFlushDeletions,
+    kHealHistory
 };
 }  // namespace state_timer
 

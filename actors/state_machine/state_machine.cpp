@@ -56,6 +56,7 @@ void StateMachine::on_drained() {
         context_.run_in_background(state_job::kRecount, std::move(job));
     collector_.go_on(stays && !flusher_.postponed());
     if (!usable()) return;
+    report_lost_history();
     history_writer_.write_if_due();
     watches_.read_past(at_one_index());
     queries_.schedule_release();
@@ -70,6 +71,7 @@ void StateMachine::on_timer(TimerId timer) {
     confirmer_.on_timer(timer);
     collector_.on_timer(timer);
     flusher_.on_timer(timer);
+    healer_.on_timer(timer);
     if (!queries_.release_due(timer)) return;
     const bool pins_change = at_one_index() && !damage_;
     if (pins_change) watches_.renew_pins();
@@ -94,12 +96,11 @@ void StateMachine::on_job_done(JobId job) {
             collector_.look_again();
             break;
         case kSearchHistory:
-            return on_loaded(reads_.history_reader().on_job_done());
-        case kReadHistory: {
-            const std::string damage = watches_.history_reader().on_job_done();
-            watches_.on_history_read(usable(), at_one_index());
-            return on_damage(damage);
-        }
+            reads_.history_reader().on_job_done();
+            return on_loaded({});
+        case kReadHistory:
+            watches_.history_reader().on_job_done();
+            return watches_.on_history_read(usable(), at_one_index());
         case kMakeSnapshot:
         case kReadSnapshot:
             return on_damage(snapshots_.on_job_done(job));
@@ -424,6 +425,8 @@ void StateMachine::begin_install_if_ready() {
     CHECK(snapshot.last.index >= state_.applied().index, "a snapshot never takes the state back");
     const auto result = std::make_shared<Status>(Done{});
     install_ = Installing{snapshot, result, report()};
+    snapshots_.state_replaced();
+    backups_.state_replaced();
     auto job = state_.begin_install(std::move(whole), snapshot.last,
                                     digests_.sound_at(snapshot.last.index));
     write_state(state_job::kInstall, [result, job = std::move(job)] { *result = job(); });
@@ -454,6 +457,7 @@ void StateMachine::adopt_installed_state(const SnapshotName& snapshot) {
     flusher_.state_replaced();
     applier_.state_replaced();
     reader_.state_replaced();
+    healer_.stop();
     // Before that index, this node's log may hold entries that were never committed.
     state_.log_begins_at(applied.index.next());
     const bool was_wrong = digests_.diverged() || damage_;
@@ -519,6 +523,26 @@ void StateMachine::on_damaged_value(const std::string& damage) {
     context_.log(LogLevel::error, damage +
                                       ". No other node has a copy: find its key with raftbus scan "
                                       "--keys-only -o json, and set it again or delete it");
+}
+
+void StateMachine::report_lost_history() {
+    KvHistory& history = state_.history();
+    history_damage_ = history.take_damage();
+    if (!history_damage_) return;
+    context_.log(LogLevel::error,
+                 "this node has given up its history before revision " +
+                     std::to_string(history.first(state_.applied().index).value) +
+                     ", because a part of it is damaged (" + history_damage_->what() +
+                     "). The node continues to serve the current keys, and reports earlier "
+                     "revisions as compacted; check its disk");
+    if (history.enabled()) healer_.begin();
+}
+
+void StateMachine::on(const ReplicatorReport& report, const Envelope&) {
+    if (!healer_.should_heal(report) || !usable()) return;
+    on_damage(
+        "the history of this node is damaged, and a healthy peer can replace it (if that peer "
+        "fails, restart this node to serve the current keys)");
 }
 
 void StateMachine::report_health() {

@@ -2,14 +2,15 @@
 // state_machine: the actor that applies committed entries, and answers reads from the state (Raft
 // §5.3, §8).
 //
-// Takes: Apply, ReadSnapshot, WriteSnapshot, InstallState, LogCompacted (replicator); FlushState
-//   (gateway, replicator); ReadState, DropRead, AskReport, ReadBackup, ReadAudit, Watch, Unwatch,
-//   WatchCredit (gateway); LogRead (storage); CompareDigest, DigestVerdict (the leader's
-//   replicator); ElectionReport (election); ReadIndexReply, ReadRefused (the leader's replicator).
+// Takes: Apply, ReadSnapshot, WriteSnapshot, InstallState, LogCompacted, ReplicatorReport
+//   (replicator); FlushState (gateway, replicator); ReadState, DropRead, AskReport, ReadBackup,
+//   ReadAudit, Watch, Unwatch, WatchCredit (gateway); LogRead (storage); CompareDigest,
+//   DigestVerdict (the leader's replicator); ElectionReport (election); ReadIndexReply, ReadRefused
+//   (the leader's replicator).
 // Sends: Applied, Flushed, SnapshotRead, SnapshotWritten, StateInstalled (replicator);
 //   OutcomesReady, StateRead, StateReport, BackupRead, AuditRead, KeyringChanged, SettingsChanged,
 //   Watching, WatchEvents, WatchEnded (gateway); ReadLog (storage); CompareDigestReply, ReadIndex
-//   (the leader's replicator); StateJudged (replicator, gateway); AskReport (election).
+//   (the leader's replicator); StateJudged (replicator, gateway); AskReport (election, replicator).
 // Owns: whether the state may be used (it may be half applied, damaged, being replaced, or behind
 //   after a restart), and the order in which Applier, ReadQueue, WatchServer and Flusher act.
 // Must not know: why an entry is committed, what a client asked.
@@ -25,6 +26,7 @@
 #include "actors/state_machine/applier.hpp"
 #include "actors/state_machine/archive_confirmer.hpp"
 #include "actors/state_machine/flusher.hpp"
+#include "actors/state_machine/history/history_healer.hpp"
 #include "actors/state_machine/history/history_writer.hpp"
 #include "actors/state_machine/limits.hpp"
 #include "actors/state_machine/read_queue.hpp"
@@ -37,7 +39,8 @@ namespace raftbus {
 using StateMachineInbox =
     Messages<Apply, ReadState, AskReport, FlushState, ReadSnapshot, WriteSnapshot, InstallState,
              ReadBackup, CompareDigest, DigestVerdict, LogCompacted, Watch, Unwatch, WatchCredit,
-             LogRead, ReadAudit, DropRead, ElectionReport, ReadIndexReply, ReadRefused>;
+             LogRead, ReadAudit, DropRead, ElectionReport, ReadIndexReply, ReadRefused,
+             ReplicatorReport>;
 
 class StateMachine : public ActorOf<StateMachine, StateMachineInbox> {
 public:
@@ -87,6 +90,7 @@ public:
     void on(const ReadAudit& query, const Envelope& envelope);
 
     void on(const ElectionReport& report, const Envelope&) { confirmer_.on(report); }
+    void on(const ReplicatorReport& report, const Envelope& envelope);
     void on(const ReadIndexReply& reply, const Envelope& envelope);
     void on(const ReadRefused&, const Envelope&) {}  // The confirmer's timer repeats the question.
 
@@ -103,6 +107,8 @@ public:
     std::uint64_t last_work() const { return pacer_.last_work(); }
     const WatchRegistry& watches() const { return watches_.registry(); }
     const std::optional<StateDamage>& damage() const { return damage_; }
+    // Returns the damage for which the last burst has given up history, if any.
+    const std::optional<HistoryDamaged>& history_damage() const { return history_damage_; }
     // Returns true if the state is intact and at one index, so that others may inspect it.
     bool readable() const { return at_one_index() && !damage_ && !applier_.deleting(); }
 
@@ -151,6 +157,7 @@ private:
 
     void on_damage(const std::string& what);
     void on_damaged_value(const std::string& damage);
+    void report_lost_history();
     void report_health();
 
     Context& context_;
@@ -172,15 +179,17 @@ private:
     SnapshotReceiver incoming_{context_, [this] { return state_.receive_snapshot(); }};
     Flusher flusher_{context_, state_, pacer_, backups_, collector_};
     HistoryWriter history_writer_{context_, state_};
+    HistoryHealer healer_{context_};
 
     // An InstallState waits here until the old state is no longer in use.
     std::variant<NoInstall, InstallState, Installing> install_;
     std::optional<StateDamage> damage_;  // While it is set, nothing is applied, read or flushed.
-    EntryId log_end_;                    // The log's end at start; {0, 0} once it is applied.
-    std::vector<EarlyRequest> early_;    // The gateway's limits bound these requests.
-    Cause apply_cause_;                  // The latest Apply, for the trace.
-    bool reads_first_ = false;           // Reads precede entries in the current turn.
-    LogIndex keyring_sent_;              // The keyring's last change that the gateway knows.
+    std::optional<HistoryDamaged> history_damage_;  // See history_damage().
+    EntryId log_end_;                          // The log's end at start; {0, 0} once it is applied.
+    std::vector<EarlyRequest> early_;          // The gateway's limits bound these requests.
+    Cause apply_cause_;                        // The latest Apply, for the trace.
+    bool reads_first_ = false;                 // Reads precede entries in the current turn.
+    LogIndex keyring_sent_;                    // The keyring's last change that the gateway knows.
     std::vector<SettingValue> settings_sent_;  // The settings that the gateway knows.
 };
 

@@ -128,6 +128,7 @@ void note_machine(const Output& output, const std::vector<NodeView>& views) {
 
 std::string_view cause_of_cut(std::string_view cut) {
     if (cut == "disk") return "its disk is short of free space";
+    if (cut == "damage") return "a part of it was damaged";
     if (cut == "segments") return "the history has reached its maximum number of files";
     return "the history has reached its size limit";
 }

@@ -23,7 +23,8 @@ Value damages_record(const std::vector<Damage>& damages) {
     for (const Damage& damage : damages)
         list.push_back(Value::Map{{"file", text_or_null(damage.file)},
                                   {"offset", damage.offset},
-                                  {"what", escaped(damage.what)}});
+                                  {"what", escaped(damage.what)},
+                                  {"in_history", damage.in_history}});
     return list;
 }
 
@@ -50,7 +51,8 @@ Value::Map state_record(const Inspection& found) {
 }
 
 Value::Map record(const std::string& directory, const Inspection& found) {
-    Value::Map map{{"directory", directory}, {"sound", found.sound()}};
+    Value::Map map{
+        {"directory", directory}, {"sound", found.sound()}, {"keys_intact", found.keys_intact()}};
     if (found.identity) {
         map.emplace_back("cluster", found.identity->cluster);
         map.emplace_back("node", std::uint64_t(found.identity->node.value));
@@ -125,30 +127,32 @@ Exit run_check(Session& session) {
 }  // namespace
 
 Verb check_verb() {
-    return {.name = "check",
-            .group = "Maintenance",
-            .synopsis = "DIR|live|ready",
-            .summary = "check a data directory for damage, or check the health of nodes",
-            .details =
-                "check DIR verifies the data directory of a stopped node without changing it. The "
-                "command reads the identity file, every log segment, and every block and record of "
-                "the state, and checks that they are consistent. An incomplete write that a crash "
-                "left at the end of the log is not damage.\n"
-                "Exit codes: 0 intact, 1 damaged, 2 not a data directory, or in use by a node.\n"
-                "check live tests whether each node in --endpoints responds, and check ready "
-                "whether it can serve clients (docs/operations/monitoring.md).\n"
-                "Exit codes, as in Nagios: 0 all nodes pass, 1 some pass, 2 none pass, 3 the "
-                "credential was rejected.",
-            .examples = {{{"raftbus check ./raftbus-data/n1", "check one data directory"},
-                          {"raftbus check ready -e 127.0.0.1:7238",
-                           "probe one running node for readiness"},
-                          {"for n in n1 n2 n3; do raftbus check $n; done",
-                           "find the newest log before running raftbus recover"}}},
-            .words_min = 1,
-            .words_max = 1,
-            .in_shell = false,
-            .offline = checks_a_directory,
-            .run = run_check};
+    return {
+        .name = "check",
+        .group = "Maintenance",
+        .synopsis = "DIR|live|ready",
+        .summary = "check a data directory for damage, or check the health of nodes",
+        .details =
+            "check DIR verifies the data directory of a stopped node without changing it. The "
+            "command reads the identity file, every log segment, and every block and record of "
+            "the state, and checks that they are consistent. An incomplete write that a crash "
+            "left at the end of the log is not damage. Damage that concerns only the history is "
+            "marked: a node gives up that part of its past, and serves the current keys.\n"
+            "Exit codes: 0 intact, 1 damaged, 2 not a data directory, or in use by a node.\n"
+            "check live tests whether each node in --endpoints responds, and check ready "
+            "whether it can serve clients (docs/operations/monitoring.md).\n"
+            "Exit codes, as in Nagios: 0 all nodes pass, 1 some pass, 2 none pass, 3 the "
+            "credential was rejected.",
+        .examples = {{{"raftbus check ./raftbus-data/n1", "check one data directory"},
+                      {"raftbus check ready -e 127.0.0.1:7238",
+                       "probe one running node for readiness"},
+                      {"for n in n1 n2 n3; do raftbus check $n; done",
+                       "find the newest log before running raftbus recover"}}},
+        .words_min = 1,
+        .words_max = 1,
+        .in_shell = false,
+        .offline = checks_a_directory,
+        .run = run_check};
 }
 
 }  // namespace raftbus::cli

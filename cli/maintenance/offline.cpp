@@ -122,9 +122,16 @@ void print_inspection(const Output& output, const std::string& directory, const 
     for (const Damage& damage : found.harmless) line("harmless", damage_line(damage));
     for (const Damage& damage : found.damages)
         output.out << "  " << output.painted(padded("damaged", 9), Colour::red)
-                   << damage_line(damage) << '\n';
+                   << (damage.in_history ? "only the history: " : "") << damage_line(damage)
+                   << '\n';
     if (found.sound()) {
         output.out << output.painted("sound", Colour::green) << '\n';
+        return;
+    }
+    if (found.keys_intact()) {
+        output.out << "The current keys are intact. Next: check the disk, and start the node. It "
+                      "gives up its history up to the damage, unless a healthy peer can replace "
+                      "it\n";
         return;
     }
     output.out << "A node cannot start with this directory, or fails when it reads the damaged "

@@ -105,7 +105,7 @@ void tell_plan(const Output& output, const Inspection& found, const SoleSurvivor
 }
 
 void refuse_damaged(const Inspection& found) {
-    if (!found.sound())
+    if (!found.keys_intact())
         throw Failure(Exit::refused, "cannot recover the cluster from damaged data",
                       "choose another surviving node, or restore a backup into a new cluster");
 }

@@ -102,8 +102,10 @@ private:
                 Exit::refused,
                 fmt::format("node {} is the only voter, so no other node has a copy of its data",
                             node_.value),
-                "restore a backup into a new cluster; `raftbus check` shows what can still be "
-                "read");
+                !found_.sound() && found_.keys_intact()
+                    ? "start the node: it gives up the damaged part of its history"
+                    : "restore a backup into a new cluster; `raftbus check` shows what can still "
+                      "be read");
         learner_ = self["kind"].text() == "learner" && !self["promote"].is_true();
         confirm_majority();
     }

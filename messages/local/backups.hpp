@@ -36,10 +36,11 @@ struct BackupPiece {
     RAFTBUS_FIELDS(BackupPiece, snapshot, digest, clock, offset, crc, bytes);
 };
 enum class BackupFault : std::uint8_t {
-    busy,     // another backup is being read
-    gone,     // this node no longer has it
-    no_room,  // the disk is too full to make it
-    damaged,  // the state cannot be read
+    busy,             // another backup is being read
+    gone,             // this node no longer has it
+    no_room,          // the disk is too full to make it
+    damaged,          // the state cannot be read
+    history_damaged,  // The node has given up a damaged part of the history that the backup had.
 };
 struct NoBackup {
     BackupFault why = BackupFault::busy;

@@ -38,9 +38,9 @@ struct ClusterChanged {
     RAFTBUS_FIELDS(ClusterChanged, version, incarnation, expelled);
 };
 
-// gateway, bus -> election, replicator, state machine, gateway: Asks an actor for its status. The
-// gateway asks the other three actors for a STATUS request, and the bus asks the gateway for
-// metrics.
+// gateway, bus, state machine -> election, replicator, state machine, gateway: Asks an actor for
+// its status. The gateway asks the other three actors for a STATUS request, and the bus asks the
+// gateway for metrics. The state machine asks for the leader and for healthy peers.
 struct AskReport {
     std::uint64_t ask = 0;  // A number that the reply repeats.
     RAFTBUS_FIELDS(AskReport, ask);
@@ -57,7 +57,7 @@ enum class LeaderLoss : std::uint8_t {
 inline constexpr std::string_view kLeaderLossNames[] = {"start",     "disconnected", "silent",
                                                         "no_quorum", "handover",     "newer_term"};
 
-// election -> gateway: Answers AskReport with the node's role.
+// election -> gateway, state machine: Answers AskReport with the node's role.
 struct ElectionReport {
     std::uint64_t ask = 0;               // The number of the request.
     RoleName role = RoleName::follower;  // The role: follower, pre-candidate, candidate or leader.
@@ -71,7 +71,8 @@ struct FollowerReport {
     NodeId node;
     LogIndex match;
     std::uint64_t credit_bytes = 0;  // that it may be sent before it acknowledges more
-    RAFTBUS_FIELDS(FollowerReport, node, match, credit_bytes);
+    bool healthy = false;  // The follower is a voter that responds, and its state is intact.
+    RAFTBUS_FIELDS(FollowerReport, node, match, credit_bytes, healthy);
 };
 // The newest entries of a log.
 struct LogEndReport {
@@ -80,7 +81,7 @@ struct LogEndReport {
     std::vector<Term> terms;  // of the last entry, the one before it, …
     RAFTBUS_FIELDS(LogEndReport, durable, terms);
 };
-// replicator -> gateway: Answers AskReport with the status of the log.
+// replicator -> gateway, state machine: Answers AskReport with the status of the log.
 struct ReplicatorReport {
     std::uint64_t ask = 0;          // The number of the request.
     LogIndex first;                 // The oldest index in the log.

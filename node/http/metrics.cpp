@@ -83,13 +83,14 @@ void add_gateway(Exposition& out, const GatewayReport& report, std::uint64_t las
     out.family("raft_durable_index", "Index of the newest entry synced to this node's disk.")
         .sample(report.end.durable.value);
     out.family("raft_peer_match_index", "Leader only: highest index replicated to the peer.");
-    for (const auto& [peer, match, credit] : report.followers)
-        out.sample(match.value, peer_label(peer));
+    for (const FollowerReport& peer : report.followers)
+        out.sample(peer.match.value, peer_label(peer.node));
     out.family("raft_peer_lag_entries", "Leader only: entries that the peer has not acknowledged.");
-    for (const auto& [peer, match, credit] : report.followers)
-        out.sample(last - match.value, peer_label(peer));
+    for (const FollowerReport& peer : report.followers)
+        out.sample(last - peer.match.value, peer_label(peer.node));
     out.family("raft_peer_credit_bytes", "Leader only: remaining send window for the peer.");
-    for (const auto& [peer, match, credit] : report.followers) out.sample(credit, peer_label(peer));
+    for (const FollowerReport& peer : report.followers)
+        out.sample(peer.credit_bytes, peer_label(peer.node));
     out.family("credential_expiry_timestamp_seconds",
                "Unix time at which the next credential expires, if any does.");
     if (report.credential_expiry) out.sample(report.credential_expiry.value / 1'000'000);
@@ -114,8 +115,9 @@ void add_state(Exposition& out, const StateCounts& counts) {
         .sample(counts.history_first.value);
     out.family("history_size_bytes", "Size of the history before compression.")
         .sample(counts.history_bytes);
-    out.family("history_cut_short",
-               "1 if a lack of space has made the history shorter than configured, else 0.")
+    out.family(
+           "history_cut_short",
+           "1 if a lack of space or damage has made the history shorter than configured, else 0.")
         .sample(std::uint64_t{shorter_than_configured(counts.history_cut)});
     out.family("state_background_lookups_total", "Keys that reader threads loaded from the state.")
         .sample(counts.background_lookups);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "recording/data/witness.hpp"
 
+#include "storage/kv/history/history_damage.hpp"
+
 namespace raftbus::recording {
 
 // The tape compares the step, so another call or other arguments end the replay.
@@ -11,6 +13,11 @@ SharedBytes Witness::recall(Asked asked) const {
     }
     write(asked);
     if (asked.ending == Asked::state_damaged) throw StateDamaged(std::string(asked.answer.view()));
+    if (asked.ending == Asked::history_damaged) {
+        const std::string text(asked.answer.view());
+        throw HistoryDamaged(std::strtoull(text.c_str(), nullptr, 10),
+                             text.substr(text.find(' ') + 1));
+    }
     if (asked.ending == Asked::disk_failed) throw DiskFailed(std::string(asked.answer.view()));
     return asked.answer;
 }
@@ -19,6 +26,11 @@ void Witness::note(Asked asked, const std::function<std::string_view()>& real) c
     try {
         const Listening unheard(tape_, nullptr);
         asked.answer = SharedBytes(nullptr, real());
+    } catch (const HistoryDamaged& damaged) {
+        asked.ending = Asked::history_damaged;
+        asked.answer = SharedBytes::own(std::to_string(damaged.segment()) + " " + damaged.what());
+        write(asked);
+        throw;
     } catch (const DiskFailed& failed) {
         const bool damaged = dynamic_cast<const StateDamaged*>(&failed) != nullptr;
         asked.ending = damaged ? Asked::state_damaged : Asked::disk_failed;

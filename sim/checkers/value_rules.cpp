@@ -35,7 +35,9 @@ Broken without_cause(Cluster& cluster, const SimNode& node, const std::string& d
 
 Broken check_damage(Cluster& cluster, const SimNode& node) {
     const std::optional<StateDamage>& damage = node.state_machine().damage();
-    return damage ? without_cause(cluster, node, damage->what) : std::nullopt;
+    if (damage) return without_cause(cluster, node, damage->what);
+    const std::optional<HistoryDamaged>& past = node.state_machine().history_damage();
+    return past ? without_cause(cluster, node, past->what()) : std::nullopt;
 }
 
 Broken check_files(SimNode& node) {

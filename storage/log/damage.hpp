@@ -16,6 +16,7 @@ struct Damage {
     std::string file;  // empty if it is not in a single file
     std::uint64_t offset = 0;
     std::string what;
+    bool in_history = false;  // The current keys do not need the damaged part.
     bool operator==(const Damage&) const = default;
 };
 

@@ -15,14 +15,16 @@ void require_sound_table(bool sound) {
 
 }  // namespace
 
-void PackedValues::add(const ValueRef& ref) {
+void PackedValues::add(const ValueRef& ref, std::uint64_t user) {
     constexpr std::size_t kValuesMin = 4'096;
-    values_.push_back({ref.place.file, ref.place.offset, ref.size, ref.crc, 0, ref.revision});
+    values_.push_back({ref.place.file, ref.place.offset, ref.size, ref.crc, 0, ref.revision, user});
     if (values_.size() > kValuesMin + distinct_ + distinct_ / 2) remove_repetitions();
 }
 
 void PackedValues::remove_repetitions() {
-    std::ranges::sort(values_, {}, &Value::place);
+    std::ranges::sort(values_, [](const Value& a, const Value& b) {
+        return a.place() != b.place() ? a.place() < b.place() : a.user > b.user;
+    });
     const auto same_place = [](const Value& a, const Value& b) { return a.place() == b.place(); };
     values_.erase(std::unique(values_.begin(), values_.end(), same_place), values_.end());
     distinct_ = values_.size();
@@ -72,7 +74,8 @@ std::string PackedValues::attachment(std::size_t number, const ValueFiles& files
         reads.push_back(
             {{value.place(), value.size, value.crc, value.revision, {}}, &bytes[value.packed_at]});
     }
-    files.read(std::move(reads));
+    read_values_of_users(files, reads,
+                         [&](std::size_t i) { return values_[begin_of(number) + i].user; });
     return bytes;
 }
 

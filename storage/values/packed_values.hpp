@@ -6,13 +6,14 @@
 // the size, the checksum and the revision. A reader can therefore find a value without knowing
 // which keys and which segments of the history refer to it.
 //
-// Owns: that format, which storage/values/format.txt describes. It takes 32 bytes of memory for
-// each value. Must not know: who refers to a value, and how attachments are sent.
+// Owns: that format, which storage/values/format.txt describes. It takes 40 bytes of memory for
+// each value. Must not know: how keys and segments refer to a value, and how attachments are sent.
 #pragma once
 
 #include <deque>
 #include <vector>
 
+#include "storage/kv/history/history_damage.hpp"
 #include "storage/values/files.hpp"
 
 namespace raftbus {
@@ -24,12 +25,12 @@ class PackedValues {
 public:
     // ---- writing
 
-    // A value may be added several times.
-    void add(const ValueRef& ref);
+    // A value may be added several times. `user` is a segment of the history, or kCurrentKey.
+    void add(const ValueRef& ref, std::uint64_t user = kCurrentKey);
     // Divides the values into attachments of about that size. Call it after the last add().
     void pack(std::uint64_t bytes_each);
     const std::vector<std::uint64_t>& sizes() const { return sizes_; }
-    // Reads the values of one attachment, and returns it. Throws StateDamaged.
+    // Reads the values of one attachment, and returns it. Throws HistoryDamaged or StateDamaged.
     std::string attachment(std::size_t number, const ValueFiles& files) const;
 
     // ---- reading; these methods throw StateDamaged
@@ -50,6 +51,7 @@ private:
         std::uint32_t offset, size, crc;
         std::uint32_t packed_at;  // The offset in the attachment.
         std::uint64_t revision;
+        std::uint64_t user = kCurrentKey;  // The greatest one that was added.
 
         ValuePlace place() const { return {file, offset}; }
     };

@@ -49,15 +49,18 @@ std::shared_ptr<Attachments> pack_values(KvBase& base, std::shared_ptr<ValueFile
                                          const std::vector<SegmentInfo>& segments) {
     PackedValues values;
     FilePins pins;
-    const auto add = [&](const ValueRef& ref) {
-        values.add(ref);
+    const auto add = [&](const ValueRef& ref, std::uint64_t user) {
+        values.add(ref, user);
         if (!pins.contains(ref.place.file)) pins[ref.place.file] = files->pin(ref.place.file);
     };
     base.each_note(ValueRef::kSpace, [&](std::string_view, std::string_view content) {
-        add(decode_reference(content));
+        add(decode_reference(content), kCurrentKey);
     });
     for (const SegmentInfo& segment : segments)
-        for (const HistoryValue& value : referenced_values(base, segment)) add(value.ref);
+        within_segment(segment.end_page, [&] {
+            for (const HistoryValue& value : referenced_values(base, segment))
+                add(value.ref, segment.end_page);
+        });
     values.pack(bytes_each);
     if (values.sizes().empty()) return nullptr;
     return std::make_shared<PackedAttachments>(std::move(files), std::move(pins),
@@ -177,6 +180,15 @@ private:
     }
 
     const Span& read_span(std::size_t attachment, std::uint64_t from, std::uint64_t to) {
+        const auto load = [&] { return load_span(attachment, from, to); };
+        Span span = attachment < values_.size()
+                        ? load()
+                        : within_segment(segments_[attachment - values_.size()].end_page, load);
+        if (spans_.size() == kCachedReadsMax) spans_.pop_front();
+        return spans_.emplace_back(std::move(span));
+    }
+
+    Span load_span(std::size_t attachment, std::uint64_t from, std::uint64_t to) const {
         const std::vector<Value> values = values_of(attachment);
         const auto first = std::ranges::upper_bound(values, from, {}, &Value::end);
         const auto last = std::ranges::lower_bound(values, to, {}, &Value::end);
@@ -185,8 +197,7 @@ private:
         for (auto value = first; value <= last; ++value)
             reads.push_back({value->ref, &span.bytes[value->from - span.from]});
         files_->read(std::move(reads));
-        if (spans_.size() == kCachedReadsMax) spans_.pop_front();
-        return spans_.emplace_back(std::move(span));
+        return span;
     }
 
     const std::shared_ptr<ValueFiles> files_;
@@ -253,7 +264,9 @@ std::shared_ptr<Attachments> attach_values(KvBase& base, std::shared_ptr<ValueFi
         values->add(decode_reference(content));
     });
     for (const SegmentInfo& segment : segments)
-        values->add_segment(read_segment_header(base, segment.end_page).value());
+        within_segment(segment.end_page, [&] {
+            values->add_segment(read_segment_header(base, segment.end_page).value());
+        });
     return values->sizes().empty() ? nullptr : values;
 }
 

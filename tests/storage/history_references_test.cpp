@@ -210,14 +210,17 @@ TEST(HistoryReferences, AStoppedNodeIsReadAndVerified) {
     const std::string first = value_file_name(1);
     std::filesystem::resize_file(store.path() + "/" + first, 8'000);
     EXPECT_EQ(archive->verify([](std::uint64_t) {}).at(0).file, first);
-    EXPECT_THROW(store.changes(), StateDamaged);
+    EXPECT_THROW(store.changes(), HistoryDamaged);
     std::filesystem::remove(store.path() + "/" + first);
     store.state.reset();
     KvRocksdbOptions options;
     options.values =
         std::make_shared<ValueFiles>(open_posix_value_disk(store.path(), nullptr), 0, 0);
-    EXPECT_EQ(KvRocksdb::open(path, options).value()->damage(),
-              "the state is damaged: its history needs " + first + ", which is missing");
+    const auto reopened = std::move(KvRocksdb::open(path, options).value());
+    EXPECT_EQ(reopened->damage(), "");
+    EXPECT_EQ(reopened->history().take_damage().value().what(),
+              "the history needs " + first + ", which is missing");
+    EXPECT_EQ(reopened->get("key").value().value.view(), values.back());
 }
 
 }  // namespace history_references_test

@@ -571,6 +571,13 @@ void Leader::leave() {
 
 // ---- who else should lead
 
+bool Leader::could_serve(NodeId follower) const {
+    const PeerProgress& peer = peers().at(follower);
+    return log_.configuration().voter(follower) && peer.connected && !peer.state_damaged &&
+           !digests_.differs(follower) &&
+           context_.now() - peer.heard() <= options_.election_timeout_min;
+}
+
 void Leader::state_became_unfit() {
     transfer_.resign(Incident::state_unfit,
                      "this node's state is damaged, or differs from the others': handing over",

@@ -59,6 +59,8 @@ public:
     void on(const CompareDigestReply& reply, NodeId from) {
         digests_.on(reply, from, digests_view());
     }
+    // Returns true if that follower is a voter that responds, and has an intact state.
+    bool could_serve(NodeId follower) const;
     // This node's state is damaged, or differs from the others': hands over and steps down.
     void state_became_unfit();
     // The same, but no other node could win the election: leads until one that is fit has as long a

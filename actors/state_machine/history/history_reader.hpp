@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: MPL-2.0
 // history_reader: one thread that reads the history from the disk.
 //
-// Owns: the job, and what happens if a segment disappears meanwhile. Must not know: what is read.
+// Owns: the job, and what happens if a segment is damaged or disappears meanwhile. Must not know:
+// what is read.
 #pragma once
 
 #include <functional>
@@ -30,24 +31,27 @@ public:
         context_.read_in_background(
             id_, [outcome = outcome_, source = state_.segments(), read = std::move(read)] {
                 try {
-                    outcome->damage = damage_in([&] { read(*source); });
+                    // Damage that no segment is blamed for costs the whole history.
+                    outcome->damage = history_damage_in([&] {
+                        within_segment(HistoryDamaged::kUnwritten, [&] { read(*source); });
+                    });
                 } catch (const SegmentMissing& missing) {
                     outcome->missing = missing.segment;
                 }
             });
     }
-    // Returns the damage that the job has found, or an empty string. If a segment was missing, the
-    // history now begins after it.
-    [[nodiscard]] std::string on_job_done() {
+    // If a segment was damaged or missing, the history now begins after it.
+    void on_job_done() {
         CHECK(outcome_, "a job that is done was begun");
         const std::shared_ptr<Outcome> outcome = std::exchange(outcome_, nullptr);
         if (outcome->missing) state_.history().segment_missing(*outcome->missing);
-        return outcome->damage;
+        if (outcome->damage)
+            state_.history().give_up_damaged(*outcome->damage, state_.applied().index);
     }
 
 private:
     struct Outcome {
-        std::string damage;
+        std::optional<HistoryDamaged> damage;
         std::optional<std::uint64_t> missing;
     };
 

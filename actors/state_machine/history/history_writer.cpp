@@ -17,6 +17,8 @@ std::string cause_and_remedy(HistoryCut cut) {
             return "it has reached its size limit: raise history-bytes";
         case HistoryCut::disk:
             return "the disk is short of free space: free some space, or enlarge the disk";
+        case HistoryCut::damage:
+            return "a part of it was damaged: check the disk";
         case HistoryCut::segments:
             return "it has reached " + std::to_string(KvHistory::kSegmentsMax) +
                    " files: raise --flush-bytes, or configure a shorter history";

@@ -83,6 +83,10 @@ std::string BackupReader::on_job_done(JobId job) {
     return snapshot_.take_damage();
 }
 
+BackupFault BackupReader::kind_of_damage() const {
+    return snapshot_.history_was_damaged() ? BackupFault::history_damaged : BackupFault::damaged;
+}
+
 void BackupReader::made() {
     CHECK(asked_);
     CHECK(covered_, "a backup is made for a request");
@@ -91,7 +95,7 @@ void BackupReader::made() {
     const Covered covered = *std::exchange(covered_, std::nullopt);
     if (made != OpenSnapshot::Made::done) {
         const bool damaged = made == OpenSnapshot::Made::damaged;
-        return answer(asked, NoBackup{damaged ? BackupFault::damaged : BackupFault::no_room});
+        return answer(asked, NoBackup{damaged ? kind_of_damage() : BackupFault::no_room});
     }
     head_ = BackupPiece{};
     head_.snapshot = snapshot_.name();
@@ -108,7 +112,7 @@ void BackupReader::piece_read() {
     auto [asked, piece] = *std::exchange(reading_, std::nullopt);
     auto read = snapshot_.finish_reading();
     if (!read) {
-        answer(asked, NoBackup{BackupFault::damaged});
+        answer(asked, NoBackup{kind_of_damage()});
         return read_next();
     }
     piece.bytes = std::move(read->bytes);

@@ -36,6 +36,7 @@ public:
     void flush_lost();
     // The state is damaged, so its backup is, too.
     void drop();
+    void state_replaced() { snapshot_.state_replaced(); }
 
     // Ends one of its jobs. Returns the damage that the job found, or an empty string.
     std::string on_job_done(JobId job);
@@ -56,6 +57,7 @@ private:
     };
     void begin(Asked asked);
     bool in_use() const;
+    BackupFault kind_of_damage() const;
     void made();
     void read_next();
     void piece_read();

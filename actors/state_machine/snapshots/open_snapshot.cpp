@@ -15,10 +15,11 @@ OpenSnapshot::OpenSnapshot(Context& context, KvSnapshots& state, Means means)
 void OpenSnapshot::make(const SnapshotOptions& options) {
     CHECK(!making(), "one snapshot at a time");
     close();  // its files have to go before the next one's are made
+    of_current_state_ = true;
     making_ = std::make_shared<Job>();
     context_.run_in_background(means_.make_job,
                                [job = making_, make = state_.begin_snapshot(options)] {
-                                   job->damage = damage_in([&] { job->made = make(); });
+                                   job->run([&] { job->made = make(); });
                                });
 }
 
@@ -38,8 +39,7 @@ void OpenSnapshot::read(std::uint64_t offset, std::uint64_t bytes_max) {
     reading_ = std::make_shared<Job>();
     context_.run_in_background(means_.read_job, [=, job = reading_, snapshot = snapshot_] {
         Piece& piece = job->piece;
-        job->damage =
-            damage_in([&] { piece.bytes = SharedBytes::own(snapshot->read(offset, bytes_max)); });
+        job->run([&] { piece.bytes = SharedBytes::own(snapshot->read(offset, bytes_max)); });
         piece.crc = crc32c(piece.bytes.view());
     });
 }
@@ -55,7 +55,10 @@ std::shared_ptr<OpenSnapshot::Job> OpenSnapshot::finish(std::shared_ptr<Job>& un
     CHECK(under_way != nullptr, "a job that is done was begun");
     auto job = std::exchange(under_way, nullptr);
     idle_.start(kClosedAfter);
-    if (job->dropped) return nullptr;
+    history_was_damaged_ = !job->dropped && job->history_damage;
+    if (history_was_damaged_ && of_current_state_)
+        state_.history().give_up_damaged(*job->history_damage, state_.applied().index);
+    if (job->dropped || history_was_damaged_) return nullptr;
     damage_ = std::move(job->damage);
     return damage_.empty() ? job : nullptr;
 }

@@ -56,6 +56,11 @@ public:
     void drop();
     // What a job could not read of the state; empty: nothing was damaged. Returns it once.
     std::string take_damage() { return std::exchange(damage_, {}); }
+    // Returns true if the last job has failed only because the history was damaged. That part of
+    // the history is given up, so another snapshot may succeed.
+    bool history_was_damaged() const { return history_was_damaged_; }
+    // The segments of an open snapshot no longer belong to the state's history.
+    void state_replaced() { of_current_state_ = false; }
     void on_timer(TimerId timer);
 
 private:
@@ -64,7 +69,13 @@ private:
         std::shared_ptr<Snapshot> made;
         Piece piece;
         std::string damage;
+        std::optional<HistoryDamaged> history_damage;
         bool dropped = false;
+
+        template <class Work>
+        void run(const Work& work) {
+            damage = damage_in([&] { history_damage = history_damage_in(work); });
+        }
     };
     std::shared_ptr<Job> finish(std::shared_ptr<Job>& under_way);
 
@@ -76,6 +87,8 @@ private:
     std::shared_ptr<Job> making_;
     std::shared_ptr<Job> reading_;
     std::string damage_;
+    bool history_was_damaged_ = false;
+    bool of_current_state_ = false;
     Timer idle_;
 };
 

@@ -30,6 +30,7 @@ public:
     std::string on_job_done(JobId job);
     // The state is damaged: drops the snapshot and the requests. The leader asks again.
     void drop();
+    void state_replaced() { snapshot_.state_replaced(); }
     // For a disk that is short of space: an open snapshot keeps the files of deleted keys.
     void close_if_idle() {
         if (context_.now() - asked_at_ >= kIdleAfter) drop();

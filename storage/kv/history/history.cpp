@@ -93,6 +93,21 @@ void KvHistory::cut_at(LogIndex revision, HistoryCut reason) {
     begin_at(revision);
 }
 
+// A reader may have noticed first that the segment was gone, and blamed the disk.
+void KvHistory::cut_for(const HistoryDamaged& damage, LogIndex revision) {
+    cut_at(revision, HistoryCut::damage);
+    if (cut_.reason != HistoryCut::none && cut_.revision == revision)
+        cut_.reason = HistoryCut::damage;
+    damage_ = damage;
+}
+
+void KvHistory::give_up_damaged(const HistoryDamaged& damage, LogIndex applied) {
+    const bool unwritten = damage.segment() == HistoryDamaged::kUnwritten;
+    if (const LogIndex last = unwritten ? applied : log_.drop_before(damage.segment()))
+        cut_for(damage, last);
+    log_.remove_obsolete();  // Every snapshot fails for as long as the segment is on disk.
+}
+
 void KvHistory::forget_disk_cut() {
     if (cut_.reason == HistoryCut::disk) cut_ = {};
 }
@@ -122,7 +137,9 @@ std::shared_ptr<HistoryWrite> KvHistory::begin_write() {
 }
 
 void KvHistory::end_write(const HistoryWrite& write) {
-    cut_at(log_.end_write(write), HistoryCut::disk);
+    const LogIndex lost = log_.end_write(write);
+    if (write.damage) return cut_for(*write.damage, lost);
+    cut_at(lost, HistoryCut::disk);
 }
 
 void KvHistory::freeze(KvTable& table, LogIndex applied) {
@@ -131,11 +148,13 @@ void KvHistory::freeze(KvTable& table, LogIndex applied) {
     if (std::exchange(stored_, enabled_) && !enabled_) table.note(std::string(1, kSpace), {});
     if (!enabled_) return;
     const std::uint64_t end_page = log_.seal();
+    // Earlier releases do not know that cause, and it says nothing about another node's disk.
+    const Cut cut = cut_.reason == HistoryCut::damage ? Cut() : cut_;
     std::string record;
     for (const std::uint64_t number :
          {kHistoryFormat, applied.value, first(applied).value, values_after_.value, end_page,
-          log_.last().value, static_cast<std::uint64_t>(cut_.reason), cut_.revision.value,
-          static_cast<std::uint64_t>(cut_.clock.value)})
+          log_.last().value, static_cast<std::uint64_t>(cut.reason), cut.revision.value,
+          static_cast<std::uint64_t>(cut.clock.value)})
         append_varint(record, number);
     marks_.append_to(record);
     table.note(std::string(1, kSpace), std::move(record));
@@ -159,7 +178,9 @@ bool KvHistory::load(std::string_view content, SegmentSource& source, LogIndex a
     enabled_ = true;
     // A compaction, a limit or a lack of space may have dropped segments since the flush. Their
     // absence does not show which of these it was, so only the recorded cause is reported.
-    begin_at(log_.open(source, end_page, LogIndex(last), first_));
+    const HistoryLog::Opened opened = log_.open(source, end_page, LogIndex(last), first_);
+    if (opened.damage) cut_for(*opened.damage, opened.first);
+    begin_at(opened.first);
     return true;
 }
 
@@ -169,6 +190,7 @@ std::vector<SegmentInfo> KvHistory::segments_with_references(std::string_view co
     KvHistory history;
     if (!history.load(content, source, applied))
         throw StateDamaged("the state is damaged: its history cannot be read");
+    if (history.damage_) throw HistoryDamaged(*history.damage_);
     std::vector<SegmentInfo> segments = history.log_.view({}).segments;
     std::erase_if(segments, [](const SegmentInfo& segment) { return segment.referenced == 0; });
     return segments;

@@ -72,6 +72,11 @@ public:
     // Drops everything, so that the disk has space for a snapshot.
     void give_up(LogIndex applied) { cut_at(applied, HistoryCut::disk); }
 
+    // Drops the changes up to and including the damaged ones, so that no hole remains.
+    void give_up_damaged(const HistoryDamaged& damage, LogIndex applied);
+    // Returns the last damage for which changes were dropped, once.
+    std::optional<HistoryDamaged> take_damage() { return std::exchange(damage_, std::nullopt); }
+
     // The history has come from another node, whose lack of space says nothing about this disk.
     void forget_disk_cut();
     // This node has had no space for a history, and has just installed a snapshot. If that came
@@ -112,7 +117,8 @@ public:
     void end_write(const HistoryWrite& write);
 
     // These methods load the records of kSpace and then those of kOldSpace, for a state at
-    // `applied`; limit() follows. False means that a record cannot be read.
+    // `applied`; limit() follows. False means that a record cannot be read. A damaged segment only
+    // shortens the history.
     bool load(std::string_view content, SegmentSource& source, LogIndex applied);
     bool load_old(std::string_view name, std::string_view content, LogIndex applied);
     // Returns the segments of such a record of kSpace that refer to large values, the oldest first.
@@ -122,7 +128,7 @@ public:
                                                              LogIndex applied);
 
 private:
-    // The newest change that was dropped for lack of space.
+    // The newest change that was dropped for lack of space, or because of damage.
     struct Cut {
         HistoryCut reason = HistoryCut::none;
         LogIndex revision;
@@ -136,6 +142,7 @@ private:
     void measure(LogIndex revision, std::uint64_t bytes);
     void enforce_size();
     void cut_at(LogIndex revision, HistoryCut reason);
+    void cut_for(const HistoryDamaged& damage, LogIndex revision);
 
     HistoryLimits limits_;
     bool enabled_ = false, keeps_newest_ = false;
@@ -144,6 +151,7 @@ private:
     LogIndex complete_after_;  // While the history is enabled, all later changes are recorded.
     LogIndex values_after_;    // The changes up to this revision may lack their new values.
     Cut cut_;
+    std::optional<HistoryDamaged> damage_;  // Nobody has reported this damage yet.
     HistoryLog log_;
     ClockMarks marks_;
     PinnedKeys pins_;

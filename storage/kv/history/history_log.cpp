@@ -224,23 +224,29 @@ LogIndex HistoryLog::end_write(const HistoryWrite& write) {
     return lost;
 }
 
-LogIndex HistoryLog::open(SegmentSource& source, std::uint64_t end_page, LogIndex last,
-                          LogIndex first) {
+HistoryLog::Opened HistoryLog::open(SegmentSource& source, std::uint64_t end_page, LogIndex last,
+                                    LogIndex first) {
     CHECK(empty(), "a log is opened once");
     first_in_memory_ = first_unassigned_ = sealed_ = end_page;
     tail_ = {{last}};
     before_unassigned_ = last;
     LogIndex missing = last;
-    while (missing > first) {
+    // Returns false if the segment that ends at `end_page` does not continue the history.
+    const auto load_segment = [&] {
         const std::optional<HistorySegmentHeader> header = read_segment_header(source, end_page);
-        if (!header || header->info.last != missing) break;
+        if (!header || header->info.last != missing) return false;
         files_.load(*header);
         const SegmentInfo& info = segments_.emplace_front(header->info);
         bytes_ += info.bytes;
         end_page = info.begin_page;
         missing = info.previous;
-    }
-    return std::max(first, missing);
+        return true;
+    };
+    std::optional<HistoryDamaged> damage = history_damage_in([&] {
+        while (missing > first && within_segment(end_page, load_segment)) continue;
+    });
+    removal_due_ = damage.has_value();
+    return {std::max(first, missing), std::move(damage)};
 }
 
 }  // namespace raftbus

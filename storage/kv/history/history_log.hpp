@@ -61,6 +61,8 @@ public:
     std::uint64_t seal();
     // Makes the next write check the free space, even if it has no pages.
     void check_space() { space_check_due_ = !segments_.empty(); }
+    // Makes the next write remove the segments that are no longer part of the history.
+    void remove_obsolete() { removal_due_ = true; }
     bool wants_write() const;
     // Hands out the pages up to the last seal(), or all complete pages. Writes must run and end in
     // the order in which they were begun.
@@ -69,8 +71,12 @@ public:
     LogIndex end_write(const HistoryWrite& write);
 
     // Continues after the pages that a flush has named, and finds the segments with changes after
-    // `first`. Returns the revision after which no change is missing. Throws StateDamaged.
-    LogIndex open(SegmentSource& source, std::uint64_t end_page, LogIndex last, LogIndex first);
+    // `first`. The search ends at a segment that is absent or damaged.
+    struct Opened {
+        LogIndex first;  // No change after this revision is missing.
+        std::optional<HistoryDamaged> damage = {};
+    };
+    Opened open(SegmentSource& source, std::uint64_t end_page, LogIndex last, LogIndex first);
 
 private:
     static constexpr std::uint64_t kWritesInMemory = 3;

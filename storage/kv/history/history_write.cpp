@@ -10,11 +10,19 @@ void HistoryWrite::run(SegmentStore& store) {
     for (const NewSegment& segment : added) {
         const SegmentInfo& info = segment.info;
         // A stale segment that is still there may have the number of the new one.
-        if (removed && make_space(store, info.bytes) && write_segment(store, segment))
+        if (removed && make_space(store, info.bytes) && add(store, segment))
             kept.push_back(info.end_page);
         else
             give_up_through(store, info.end_page);
     }
+}
+
+// Returns false if the disk is full, or if a value that the segment copies is damaged.
+bool HistoryWrite::add(SegmentStore& store, const NewSegment& segment) {
+    bool written = false;
+    if (const auto found = history_damage_in([&] { written = write_segment(store, segment); }))
+        damage.emplace(segment.info.end_page, found->what());
+    return written;
 }
 
 bool HistoryWrite::make_space(SegmentStore& store, std::uint64_t bytes) {

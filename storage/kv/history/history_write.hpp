@@ -2,11 +2,13 @@
 // history_write: one job that brings the segments on disk up to date.
 //
 // The job never waits for disk space. It gives up the oldest segments instead, and if that is not
-// enough, the new ones too. Must not know: the limits, and the thread on which it runs.
+// enough, the new ones too. It also gives up a segment that needs a damaged value.
+// Must not know: the limits, and the thread on which it runs.
 #pragma once
 
 #include <map>
 
+#include "storage/kv/history/history_damage.hpp"
 #include "storage/kv/history/segment.hpp"
 
 namespace raftbus {
@@ -25,12 +27,14 @@ struct HistoryWrite {
 
     // The results. The pages before `given_up` are lost, and the other added pages are durable.
     std::uint64_t given_up = 0;
-    bool removed = true;  // All removals have succeeded.
+    std::optional<HistoryDamaged> damage;  // A segment was given up for this reason.
+    bool removed = true;                   // All removals have succeeded.
 
     // Throws DiskFailed or StateDamaged.
     void run(SegmentStore& store);
 
 private:
+    bool add(SegmentStore& store, const NewSegment& segment);
     bool make_space(SegmentStore& store, std::uint64_t bytes);
     void give_up_through(SegmentStore& store, std::uint64_t segment);
 };

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: MPL-2.0
 // node_segments: the segments of a running node, whose pages may refer to its value files.
+//
+// Reads report damage as HistoryDamaged.
 #pragma once
 
 #include <memory>
 
+#include "storage/kv/history/history_damage.hpp"
 #include "storage/kv/history/referenced_files.hpp"
 #include "storage/kv/history/segment_store.hpp"
 
@@ -15,7 +18,7 @@ public:
         : stored_(std::move(stored)), files_(std::move(files)) {}
 
     std::optional<std::string> read_block(std::uint64_t segment, std::uint64_t block) override {
-        return stored_->read_block(segment, block);
+        return within_segment(segment, [&] { return stored_->read_block(segment, block); });
     }
 
     bool has_space_for_history(std::uint64_t bytes, std::uint64_t freed_soon) override {
@@ -38,10 +41,13 @@ private:
             if (value->pin || pins.contains(file)) continue;
             pins[file] = files_->pin(file);
             if (pins[file]) continue;
-            if (!stored_->read_block(value->segment, 0)) throw SegmentMissing{value->segment};
-            pins[file] = pin_for_history(*files_, file);
+            if (!read_block(value->segment, 0)) throw SegmentMissing{value->segment};
+            pins[file] =
+                within_segment(value->segment, [&] { return pin_for_history(*files_, file); });
         }
-        files_->read(std::move(reads));
+        read_values_of_users(*files_, reads, [&](std::size_t i) {
+            return values[i]->segment ? values[i]->segment : HistoryDamaged::kUnwritten;
+        });
     }
 
     const std::shared_ptr<SegmentStore> stored_;

@@ -12,8 +12,7 @@ constexpr std::uint64_t kFileBytesPerReferencedByte = 2;
 
 FilePin pin_for_history(const ValueFiles& files, FileNumber file) {
     if (FilePin pin = files.pin(file)) return pin;
-    throw StateDamaged("the state is damaged: its history needs " + value_file_name(file) +
-                       ", which is missing");
+    throw StateDamaged("the history needs " + value_file_name(file) + ", which is missing");
 }
 
 void ReferencedFiles::add(NewSegment& segment, std::uint64_t first_page) {
@@ -54,11 +53,13 @@ void ReferencedFiles::admit_files_of_new_values(const NewSegment& segment) {
 // Segments are loaded from the newest to the oldest, and the oldest one that refers to a file is
 // taken for the one that wrote it.
 void ReferencedFiles::load(const HistorySegmentHeader& header) {
+    FilePins pins;
+    if (source_)
+        for (const FileNumber number : header.files)
+            pins[number] = keeps(number) ? nullptr : pin_for_history(*source_, number);
     referenced_bytes_ += header.info.referenced;
-    if (!source_) return;
-    for (const FileNumber number : header.files) {
-        if (!keeps(number)) {
-            FilePin pin = pin_for_history(*source_, number);
+    for (auto& [number, pin] : pins) {
+        if (pin) {
             bytes_ += pin->bytes;
             files_.emplace(number, File{std::move(pin)});
         }

@@ -29,7 +29,8 @@ public:
     // Chooses the values of a new segment that stay in their files, and sets `segment.files` and
     // `referenced` of its header. `first_page` is the oldest page of the history.
     void add(NewSegment& segment, std::uint64_t first_page);
-    // Pins the files of a stored segment. Throws StateDamaged if a file is missing.
+    // Pins the files of a stored segment. If a file is missing, it throws StateDamaged and changes
+    // nothing.
     void load(const HistorySegmentHeader& header);
     // The oldest segment has left the history. Its files stay pinned until it has left the disk.
     void drop(const SegmentInfo& segment);

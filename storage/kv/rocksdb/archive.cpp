@@ -104,31 +104,39 @@ public:
 
     std::vector<Damage> verify(const std::function<void(std::uint64_t)>& done) override {
         std::vector<Damage> damages;
-        std::uint64_t read = 0;
+        std::uint64_t read = 0, damaged_values = 0;
+        const std::map<std::string, std::uint64_t> segments = segment_files::by_file_name(*db_);
         for (const auto& file : files_) {
             const std::string path = file.db_path + file.name;
+            const std::string name = std::filesystem::path(file.name).filename();
             rocksdb::SstFileReader reader(options_to_read());
             auto status = reader.Open(path);
             if (status.ok()) status = reader.VerifyChecksum();
             if (!status.ok())
-                damages.push_back(
-                    table_damage(std::filesystem::path(file.name).filename().string(), status));
+                damages.emplace_back(table_damage(name, status)).in_history =
+                    segments.contains(name);
             done(read += file.size);
         }
-        const auto verify_values = [&](std::vector<ValueRef> refs) {
+        const auto verify_values = [&](std::vector<ValueRef> refs, bool in_history) {
             constexpr std::size_t kDamagesMax = 100;
             std::ranges::sort(refs, {}, &ValueRef::place);
-            for (auto ref = refs.begin(); ref != refs.end() && damages.size() < kDamagesMax;
+            for (auto ref = refs.begin(); ref != refs.end() && damaged_values < kDamagesMax;
                  ++ref) {
-                if (const auto value = value_of(*ref); !value)
+                if (const auto value = value_of(*ref); !value) {
                     damages.push_back({value_file_name(ref->place.file), ref->place.offset,
-                                       value.error().message});
+                                       value.error().message, in_history});
+                    ++damaged_values;
+                }
                 done(read += ref->size);
             }
         };
         // References that cannot be read are among the damaged tables.
-        const std::string damage = damage_in([&] { each_group_of_values(verify_values); });
-        if (damages.empty() && !damage.empty()) damages.push_back({"", 0, damage});
+        std::optional<HistoryDamaged> past;
+        const std::string damage = damage_in(
+            [&] { past = history_damage_in([&] { each_group_of_values(verify_values); }); });
+        if (!damage.empty() && std::ranges::all_of(damages, &Damage::in_history))
+            damages.push_back({"", 0, damage});
+        if (past && damages.empty()) damages.push_back({"", 0, past->what(), /*in_history=*/true});
         return damages;
     }
 
@@ -142,9 +150,9 @@ public:
         const std::unique_ptr<rocksdb::Iterator> at(db_->NewIterator(options));
         Sessions sessions;
         Expiries expiries;
-        for (at->SeekToFirst(); at->Valid(); at->Next()) {
+        // The segments of the history precede the keys, and verify() has read them.
+        for (at->Seek(std::string(1, kv::kSegmentPrefix + 1)); at->Valid(); at->Next()) {
             const std::string_view name = view(at->key());
-            if (name.empty()) return wrong("a record without a name");
             if (name.front() == kv::kUserPrefix) {
                 const auto found = kv::decode_record(view(at->value()));
                 if (!found) return wrong("a value without a revision");
@@ -182,6 +190,8 @@ public:
         };
         const std::string damage = damage_in([&] { parts.load(each_wanted_note, *this); });
         if (!damage.empty()) return Error{kv::damaged(directory_, damage)};
+        if (const std::optional<HistoryDamaged> past = parts.history.take_damage())
+            return Error{kv::damaged(directory_, past->what())};
         return Done{};
     }
 
@@ -276,24 +286,29 @@ private:
         }
     }
 
-    // Calls `use` with all large values, a bounded number at a time. Throws StateDamaged.
-    void each_group_of_values(const std::function<void(std::vector<ValueRef>)>& use) {
+    // Calls `use` with all large values, a bounded number at a time, and with whether they are
+    // those of the history. The values of the keys come first. Throws HistoryDamaged or
+    // StateDamaged.
+    void each_group_of_values(const std::function<void(std::vector<ValueRef>, bool)>& use) {
         if (packed_) {
-            for (std::size_t i = 0; i < attachment_sizes_.size(); ++i) use(packed_->values_of(i));
+            for (std::size_t i = 0; i < attachment_sizes_.size(); ++i)
+                use(packed_->values_of(i), false);
         } else {
             constexpr std::size_t kGroupSize = 65'536;
             std::vector<ValueRef> refs;
             for (References next(*this); next.valid(); next.advance()) {
                 refs.push_back(next.ref());
-                if (refs.size() == kGroupSize) use(std::exchange(refs, {}));
+                if (refs.size() == kGroupSize) use(std::exchange(refs, {}), false);
             }
-            use(std::move(refs));
+            use(std::move(refs), false);
         }
         for (const SegmentInfo& segment : segments_) {
             std::vector<ValueRef> refs;
-            for (const HistoryValue& value : referenced_values(*this, segment))
-                refs.emplace_back(value.ref).place = place_of(value);
-            if (!packed_) use(std::move(refs));
+            within_segment(segment.end_page, [&] {
+                for (const HistoryValue& value : referenced_values(*this, segment))
+                    refs.emplace_back(value.ref).place = place_of(value);
+            });
+            if (!packed_) use(std::move(refs), true);
         }
     }
 

@@ -16,6 +16,7 @@
 #include <utility>
 
 #include "storage/disk/disk.hpp"
+#include "storage/kv/history/history_damage.hpp"
 #include "storage/kv/records.hpp"
 #include "storage/kv/rocksdb/cursor.hpp"
 #include "storage/kv/rocksdb/erased_key_writer.hpp"
@@ -253,8 +254,12 @@ public:
             attachments->read_history_from(segment_files::open_copy(env_, options_, copy));
         return std::make_shared<DirectorySnapshot>(
             copy, progress_.applied,
-            [env = env_, options = options_, directory = directory_](const std::string& file) {
-                verify(options, directory, file);
+            [env = env_, options = options_, directory = directory_,
+             segments = segment_files::by_file_name(*db_)](const std::string& file) {
+                const auto verify_file = [&] { verify(options, directory, file); };
+                const auto segment = segments.find(std::filesystem::path(file).filename());
+                if (segment == segments.end()) return verify_file();
+                within_segment(segment->second, verify_file);
             },
             std::move(attachments));
     }

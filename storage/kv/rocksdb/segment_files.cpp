@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "storage/kv/numbers.hpp"
 #include "storage/kv/records.hpp"
 #include "storage/kv/rocksdb/failures.hpp"
 #include "storage/kv/rocksdb/file_format.hpp"
@@ -77,6 +78,18 @@ rocksdb::Status remove_from_copy(rocksdb::Options options, const std::string& di
     std::unique_ptr<rocksdb::DB> db;
     const rocksdb::Status opened = file_format::open(options, directory, db);
     return opened.ok() ? remove(*db, 0, UINT64_MAX) : opened;
+}
+
+std::map<std::string, std::uint64_t> by_file_name(rocksdb::DB& db) {
+    std::vector<rocksdb::LiveFileMetaData> files;
+    db.GetLiveFilesMetaData(&files);
+    std::map<std::string, std::uint64_t> segments;
+    for (const rocksdb::LiveFileMetaData& file : files) {
+        const std::string_view last = file.largestkey;
+        if (last.size() > kBigEndianBytes && last.front() == kv::kSegmentPrefix)
+            segments[std::filesystem::path(file.name).filename()] = big_endian_at(last.substr(1));
+    }
+    return segments;
 }
 
 bool exist(rocksdb::DB& db, std::uint64_t first, std::uint64_t last) {

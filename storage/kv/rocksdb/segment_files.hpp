@@ -11,6 +11,7 @@
 #include <rocksdb/sst_file_writer.h>
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -35,6 +36,9 @@ rocksdb::Status put(rocksdb::SstFileWriter& writer, std::uint64_t segment,
 
 // Removes all segments from a checkpoint. Its history then begins at its last revision.
 rocksdb::Status remove_from_copy(rocksdb::Options options, const std::string& directory);
+
+// Returns the segment of each file that holds one, by the name of the file without its directory.
+std::map<std::string, std::uint64_t> by_file_name(rocksdb::DB& db);
 
 // These two functions concern the segments from `first` to `last`, inclusive.
 bool exist(rocksdb::DB& db, std::uint64_t first, std::uint64_t last);
