@@ -33,6 +33,16 @@ constexpr ReadMode kModes[] = {ReadMode::confirm, ReadMode::lease};
 // restart is not mistaken for one to a later question.
 constexpr std::uint64_t kNumbersFrom = std::uint64_t{1} << 62;
 
+// The parked reads of one connection that continue together.
+constexpr std::size_t kUnparkedAtOnce = 64;
+
+bool reads_many_keys(const Query& query) {
+    if (const auto* leases = std::get_if<LeaseQuery>(&query)) return leases->leases.size() != 1;
+    return !std::holds_alternative<GetQuery>(query) && !std::holds_alternative<TtlQuery>(query) &&
+           !std::holds_alternative<QuotaQuery>(query) &&
+           !std::holds_alternative<MachineQuery>(query);
+}
+
 client::Failure out_of_reach(const OutOfReach& reach) {
     const auto text = [](LogIndex revision) { return std::to_string(revision.value); };
     if (reach.asked > reach.newest)
@@ -97,7 +107,6 @@ GatewayReads::GatewayReads(Context& context, InFlight& in_flight, Replies& repli
       in_flight_(in_flight),
       replies_(replies),
       first_patience_(patience),
-      parked_(in_flight),
       last_read_(context.random(kNumbersFrom)),
       retry_(context, retry_timer) {}
 
@@ -165,7 +174,7 @@ void GatewayReads::read(Group group, LogIndex at, ReadKind kind) {
 // Answers arrive in pieces of limited size. Nothing is read for clients that do not read replies.
 void GatewayReads::send(Reading reading, bool resumed) {
     CHECK(reading.reads.size() == reading.queries.size());
-    if (std::ranges::any_of(reading.queries, ScanQueue::takes)) queue_scans(reading, resumed);
+    if (std::ranges::any_of(reading.queries, reads_many_keys)) queue_scans(reading, resumed);
     if (reading.reads.empty()) return;
     if (places_taken(reading.kind, Place::plain) >= kReadingMax) return put_off(std::move(reading));
     tell(std::move(reading));
@@ -177,9 +186,10 @@ void GatewayReads::queue_scans(Reading& reading, bool resumed) {
     std::vector<Query> queries = std::exchange(reading.queries, {});
     for (std::size_t n = 0; n < keys.size(); ++n) {
         const std::size_t i = resumed ? keys.size() - 1 - n : n;  // each then goes to the front
-        if (ScanQueue::takes(queries[i])) {
+        if (reads_many_keys(queries[i])) {
             scans_[static_cast<std::size_t>(reading.kind)].add(
-                {keys[i], std::move(queries[i]), reading.at}, resumed, in_flight_);
+                {keys[i], std::move(queries[i]), reading.at, reading.kind}, in_flight_,
+                resumed ? Queue::End::front : Queue::End::back);
         } else {
             reading.reads.push_back(keys[i]);
             reading.queries.push_back(std::move(queries[i]));
@@ -190,15 +200,15 @@ void GatewayReads::queue_scans(Reading& reading, bool resumed) {
 // The state machine may answer only the first read of a group, so each group begins with another
 // connection.
 void GatewayReads::send_scans(ReadKind kind) {
-    ScanQueue& queue = scans_[static_cast<std::size_t>(kind)];
+    Queue& queue = scans_[static_cast<std::size_t>(kind)];
     while (!queue.empty() && places_taken(kind, Place::scans) < kScanGroupsMax) {
         Reading group{.kind = kind, .place = Place::scans};
         std::string first_client;
         while (group.reads.size() < kScansInGroup) {
-            std::optional<ScanQueue::Scan> scan = queue.take(in_flight_);
+            std::optional<Queued> scan = queue.take_next(in_flight_);
             if (!scan) break;
             const InFlightRequest& request = *in_flight_.find(scan->key);
-            if (group.reads.empty()) first_client = queue.last_client();
+            if (group.reads.empty()) first_client = queue.last_connection();
             if (group.reads.empty() || request.trace) group.request = request.request;
             group.at = std::max(group.at, scan->at);
             group.reads.push_back(scan->key);
@@ -263,21 +273,21 @@ void GatewayReads::park_if_full(Reading& reading) {
         const InFlightRequest* request = in_flight_.find(key);
         if (request == nullptr) return true;
         if (!replies_.unread().full(request->route.view())) return false;
-        parked_.park(request->route.view(), {key, std::move(query), reading.at, reading.kind});
+        parked_.add({key, std::move(query), reading.at, reading.kind}, in_flight_);
         return true;
     });
 }
 
 void GatewayReads::on_room() {
-    if (parked_.size() == 0) return;
+    if (parked_.empty()) return;
     Reading confirmed, local{.kind = ReadKind::local};
-    for (ParkedReads::Parked& parked :
-         parked_.take([&](std::string_view client) { return !replies_.unread().full(client); })) {
+    const auto has_room = [&](std::string_view client) { return !replies_.unread().full(client); };
+    parked_.take_from_each(in_flight_, kUnparkedAtOnce, has_room, [&](Queued parked) {
         Reading& to = parked.kind == ReadKind::local ? local : confirmed;
         to.reads.push_back(parked.key);
         to.queries.push_back(std::move(parked.query));
         to.at = std::max(to.at, parked.at);
-    }
+    });
     send(std::move(confirmed));
     send(std::move(local));
 }

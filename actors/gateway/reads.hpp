@@ -16,16 +16,21 @@
 #include <vector>
 
 #include "actors/context.hpp"
-#include "actors/gateway/parked_reads.hpp"
+#include "actors/gateway/requests/connection_queue.hpp"
 #include "actors/gateway/requests/in_flight.hpp"
 #include "actors/gateway/requests/replies.hpp"
-#include "actors/gateway/requests/scan_queue.hpp"
 #include "actors/timer.hpp"
 #include "messages/protocol/protocol.hpp"
 
 namespace raftbus {
 
 class GatewayAccess;
+
+// What a read is answered from.
+enum class ReadKind : std::uint8_t {
+    confirmed,  // the state once it has reached the index that the leader named
+    local,      // whatever this node has applied
+};
 
 class GatewayReads {
 public:
@@ -86,7 +91,7 @@ private:
     // The limit against which a group counts while the state machine has it.
     enum class Place : std::uint8_t {
         plain,  // The group has had no answer yet.
-        scans,  // Likewise, but its reads come from a ScanQueue.
+        scans,  // Likewise, but each of its reads may take a whole turn.
         slow,   // The group waits for the disk or a deletion, and has no limit of its own.
     };
     struct Reading {
@@ -99,6 +104,16 @@ private:
         bool dropped = false;  // A DropRead was sent.
         RAFTBUS_STATE(reads, queries, at, kind, request, place, dropped);
     };
+
+    // A read that waits for the turn of its connection.
+    struct Queued {
+        RequestKey key;
+        Query query;
+        LogIndex at;  // The read is answered once this index is applied.
+        ReadKind kind = ReadKind::confirmed;
+        RAFTBUS_STATE(key, query, at, kind);
+    };
+    using Queue = ConnectionQueue<Queued>;
 
     static constexpr std::size_t kPlaceCount = 3;
 
@@ -139,8 +154,8 @@ private:
     std::map<ReadNumber, Reading> reading_;  // the state machine has yet to answer them
     std::array<Reading, 2> put_off_;         // until it has answered some; by ReadKind
     std::size_t prune_at_ = InFlight::kPruneFrom;
-    ParkedReads parked_;
-    std::array<ScanQueue, 2> scans_;  // by ReadKind
+    Queue parked_;                // The clients of these reads have too many unread replies.
+    std::array<Queue, 2> scans_;  // The reads of many keys, by ReadKind.
     // The number of groups in reading_, by ReadKind and Place.
     std::array<std::size_t, 2 * kPlaceCount> places_taken_{};
     ReadNumber last_read_;

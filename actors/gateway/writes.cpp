@@ -69,7 +69,7 @@ void GatewayWrites::add(RequestKey key, Command command, std::uint64_t expensive
     std::string packed;
     append_command(packed, command);
     in_flight_.set_batch(key, kPaced);
-    pacer_.hold(route, {key, SharedBytes::own(std::move(packed)), expensive_steps}, in_flight_);
+    pacer_.hold({key, SharedBytes::own(std::move(packed)), expensive_steps}, in_flight_);
 }
 
 void GatewayWrites::propose(RequestKey key, const Command& command, std::uint64_t expensive_steps) {

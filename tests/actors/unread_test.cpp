@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include "actors/gateway/requests/in_flight.hpp"
+#include "actors/gateway/requests/connection_queue.hpp"
 #include "actors/gateway/requests/unread_replies.hpp"
 #include "messages/protocol/route.hpp"
 #include "tests/testing/commands.hpp"
@@ -180,17 +180,21 @@ TEST(GatewayUnread, TheLogIsNotReadForAClientThatHasNotReadTheEntriesBefore) {
     EXPECT_EQ(scene.count<ReadLog>(), 0u);
 }
 
-TEST(ParkedReads, DropsReadsThatWereAnsweredMeanwhile) {
+struct Waiting {
+    RequestKey key;
+};
+
+TEST(ConnectionQueue, DropsRequestsThatWereAnsweredMeanwhile) {
     InFlight in_flight(
         {.requests_max = 1'000'000, .requests_per_client_max = 1'000'000, .bytes_max = 1'000'000});
-    ParkedReads parked(in_flight);
+    ConnectionQueue<Waiting> parked;
     for (int i = 0; i < 100'000; ++i) {
         const RequestKey key = in_flight.add({.route = SharedBytes::copy("client")});
-        parked.park("client", {key, GetQuery{}, LogIndex()});
+        parked.add({key}, in_flight);
         in_flight.take(key);
     }
     EXPECT_LT(parked.size(), 5'000u);
-    EXPECT_TRUE(parked.take([](std::string_view) { return true; }).empty());
+    EXPECT_FALSE(parked.take_next(in_flight));
     EXPECT_EQ(parked.size(), 0u);
 }
 

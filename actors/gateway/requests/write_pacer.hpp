@@ -11,13 +11,11 @@
 #pragma once
 
 #include <algorithm>
-#include <deque>
 #include <map>
 #include <optional>
 #include <string>
 
-#include "actors/gateway/requests/in_flight.hpp"
-#include "messages/protocol/route.hpp"
+#include "actors/gateway/requests/connection_queue.hpp"
 
 namespace raftbus {
 
@@ -34,26 +32,16 @@ public:
 
     // True if a write with that many expensive steps may be proposed at once.
     bool admits(std::string_view route, std::uint64_t steps) const {
-        return steps == 0 ? !waiting_.contains(client_of(route)) : waiting_.empty() && fits(steps);
+        return steps == 0 ? !waiting_.has_connection_of(route) : waiting_.empty() && fits(steps);
     }
-    void hold(std::string_view route, Write write, const InFlight& in_flight) {
-        if (++held_ > InFlight::kPruneFrom + 2 * in_flight.size()) prune(in_flight);
-        waiting_[std::string(client_of(route))].push_back(std::move(write));
-    }
+    void hold(Write write, const InFlight& in_flight) { waiting_.add(std::move(write), in_flight); }
     // Takes the next waiting write if the window has room for it.
     std::optional<Write> release(const InFlight& in_flight) {
-        while (!waiting_.empty()) {
-            auto client = waiting_.upper_bound(last_client_);
-            if (client == waiting_.end()) client = waiting_.begin();
-            const bool awaited = in_flight.has(client->second.front().key);
-            if (awaited && !fits(client->second.front().steps)) return std::nullopt;
-            Write write = std::move(client->second.front());
-            client->second.pop_front();
-            if (awaited && write.steps > 0) last_client_ = client->first;
-            if (client->second.empty()) waiting_.erase(client);
-            if (awaited) return write;
-        }
-        return std::nullopt;
+        std::string last = waiting_.last_connection();
+        std::optional<Write> write =
+            waiting_.take_next(in_flight, [this](const Write& next) { return fits(next.steps); });
+        if (write && write->steps == 0) waiting_.continue_after(std::move(last));  // It was free.
+        return write;
     }
 
     // A write with expensive steps has joined that batch.
@@ -105,21 +93,13 @@ private:
     bool fits(std::uint64_t steps) const {
         return steps == 0 || steps_ == 0 || steps_ + steps <= window_;
     }
-    void prune(const InFlight& in_flight) {
-        held_ = 0;
-        for (auto& [client, writes] : waiting_)
-            std::erase_if(writes, [&](const Write& write) { return !in_flight.has(write.key); });
-        std::erase_if(waiting_, [](const auto& client) { return client.second.empty(); });
-    }
 
-    std::map<std::string, std::deque<Write>, std::less<>> waiting_;  // by connection; none is empty
-    std::string last_client_;  // the connection that had the last turn
-    std::size_t held_ = 0;     // since the last prune
+    ConnectionQueue<Write> waiting_;
     std::map<BatchNumber, Proposed> proposed_;
     std::uint64_t steps_ = 0;  // the sum over proposed_
     std::uint64_t window_ = kWindowMin;
     Moment last_finished_;
-    RAFTBUS_STATE(waiting_, last_client_, held_, proposed_, steps_, window_, last_finished_);
+    RAFTBUS_STATE(waiting_, proposed_, steps_, window_, last_finished_);
 };
 
 }  // namespace raftbus
