@@ -23,6 +23,7 @@ namespace raftbus {
 
 // The reason for which a read waits.
 enum class ReadWait : std::uint8_t {
+    recovery,      // The state is still behind what it may have shown before a restart.
     index,         // The state has not applied the read's index, or the burst has no work left.
     turn,          // The first query needs a whole turn, or several.
     value_reader,  // The reader of large values is full.

@@ -74,6 +74,11 @@ std::string ReadQueue::add(const ReadState& read, const Envelope& envelope, bool
     return due ? answer_due() : std::string();
 }
 
+void ReadQueue::recovered() {
+    while (held_.size(ReadWait::recovery) > 0)
+        held_.add(held_.take_first(ReadWait::recovery), ReadWait::index);
+}
+
 bool ReadQueue::awaits_disk() const {
     return std::ranges::any_of(
         std::array{ReadWait::key_reader, ReadWait::keys, ReadWait::history, ReadWait::deletion},
@@ -90,6 +95,8 @@ const HeldRead* ReadQueue::first_due(ReadWait wait) const {
     if (first == nullptr) return nullptr;
     bool due = false;
     switch (wait) {
+        case ReadWait::recovery:
+            break;
         case ReadWait::index:
             due = first->read.at <= state_.applied().index;
             break;

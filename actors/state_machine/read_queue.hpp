@@ -33,6 +33,12 @@ public:
     // Answers the reads that are due, as far as the burst allows. The state must be at one index.
     [[nodiscard]] std::string answer_due();
 
+    // Holds a read without an index until recovered() is called. Call answer_due() after that.
+    void await_recovery(const ReadState& read, const Envelope& envelope) {
+        held_.add({envelope, read}, ReadWait::recovery);
+    }
+    void recovered();
+
     // Frees the place of a read for which no client waits, whatever the read itself waits for.
     void drop(ReadNumber number);
     bool awaits_disk() const;

@@ -259,6 +259,7 @@ bool StateMachine::recovered() const {
 void StateMachine::release_early_requests_if_recovered() {
     if (!recovered() || applier_.mid_batch()) return;
     log_end_ = {};
+    reads_.recovered();
     retry_early_requests();
 }
 
@@ -269,7 +270,7 @@ void StateMachine::retry_early_requests() {
 
 void StateMachine::on(const ReadState& read, const Envelope& envelope) {
     if (damage_) return reads_.refuse(read, envelope);
-    if (!read.at && !recovered()) return early_.push_back({envelope, read});
+    if (!read.at && !recovered()) return reads_.await_recovery(read, envelope);
     on_damage(reads_.add(read, envelope, at_one_index()));
 }
 

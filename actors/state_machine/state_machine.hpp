@@ -113,10 +113,10 @@ public:
     bool readable() const { return at_one_index() && !damage_ && !applier_.deleting(); }
 
 private:
-    // A request without an index that arrived before the state had reached `log_end_`.
+    // A watch or a backup without an index that arrived before the state had reached `log_end_`.
     struct EarlyRequest {
         Envelope envelope;
-        std::variant<ReadState, Watch, ReadBackup> request;
+        std::variant<Watch, ReadBackup> request;
     };
     struct NoInstall {};
     struct Installing {

@@ -34,8 +34,8 @@ void apply_to(KvState& state, const std::vector<Command>& commands) {
 // The state must have the key "other" in memory.
 class Node {
 public:
-    explicit Node(KvState& state, std::uint64_t work_max = kStateWorkMax)
-        : machine_(context_, state, {}, kPastPieceBytes, work_max) {
+    explicit Node(KvState& state, std::uint64_t work_max = kStateWorkMax, EntryId log_end = {})
+        : machine_(context_, state, log_end, kPastPieceBytes, work_max) {
         machine_.start();
         gateway_.leader(1, 2);
     }
@@ -48,6 +48,17 @@ public:
         ASSERT_EQ(context_.timers.erase(state_timer::kNextTurn), 1U);
         machine_.on_timer(state_timer::kNextTurn);
         machine_.on_drained();
+    }
+
+    // No read can be answered meanwhile, so only the end of the waits is checked.
+    void expect_that_expiry_ends_waits_of(Json request) {
+        request["timeout_ms"] = 100;
+        for (int i = 0; i < kWaitingReads; ++i) ask(request);
+        ASSERT_GT(machine_.waiting(), 0U);
+        gateway_.pass(200ms);
+        exchange_messages();
+        EXPECT_EQ(gateway_.take_replies().size(), std::size_t{kWaitingReads});
+        EXPECT_EQ(machine_.waiting(), 0U);
     }
 
     void expect_harmless_waits_of(Json request) {
@@ -94,6 +105,12 @@ private:
     testing::FakeContext context_{{NodeId(1), ActorName::state_machine}};
     StateMachine machine_;
 };
+
+TEST(ReadWaits, ForTheRecoveryAfterARestart) {
+    testing::Replica replica;
+    Node(*replica, kStateWorkMax, {LogIndex(100), Term(1)})
+        .expect_that_expiry_ends_waits_of(local_get("k"));
+}
 
 TEST(ReadWaits, ForAnIndex) {
     testing::Replica replica;
