@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/gateway/gateway.hpp"
 #include "actors/replicator/replicator.hpp"
 #include "messages/text.hpp"
 #include "sim/checkers/value_rules.hpp"
@@ -223,6 +224,7 @@ void Cluster::post(SimNode& from, const Envelope& envelope, const AnyMessage& me
                    Moment sent) {
     demand(rules_.on_said(from.id(), message, envelope.to, sent));
     demand(reply_rules_.on_said(from.id(), message));
+    read_rules_.on_sent(from.id(), message);
     // First election stops, then the gateway.
     if (message.get_if<Stopped>() && envelope.from.actor == ActorName::election)
         return tell_actors(from.id(), Stop{}, {ActorName::gateway});
@@ -427,6 +429,8 @@ void Cluster::delivered(SimNode& node, const Opened& letter) {
         rules_.on_asked(node.id(), letter.delivery.message);
     if (letter.delivery.envelope.to.actor == ActorName::replicator)
         reply_rules_.on_delivery(letter.delivery, node.replicator());
+    if (letter.delivery.envelope.to.actor == ActorName::gateway)
+        read_rules_.on_delivery(node.id(), letter.delivery.message);
     if (on_delivery) on_delivery(letter.delivery);
 }
 
@@ -455,6 +459,7 @@ void Cluster::stepped(SimNode& node, ActorName actor) {
             return;
         case ActorName::gateway:
             demand(check_gateway(node.id(), node.gateway()));
+            demand(read_rules_.on_step(node.id(), node.gateway().reads().held_back()));
             return;
         case ActorName::bus:
             return;
@@ -493,6 +498,7 @@ void Cluster::on_down(SimNode& node) {
     stopping_.erase(node.id());
     rules_.on_end(node.id(), now());
     reply_rules_.on_end(node.id());
+    read_rules_.on_end(node.id());
     if (!options_.by_hand) network_.on_node_down(node.id());
 }
 

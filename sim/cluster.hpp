@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "sim/checkers/cluster_rules.hpp"
+#include "sim/checkers/read_rules.hpp"
 #include "sim/checkers/reply_rules.hpp"
 #include "sim/network/network.hpp"
 #include "sim/network/peering.hpp"
@@ -220,6 +221,7 @@ private:
     Network network_;
     ClusterRules rules_;
     ReplyRules reply_rules_;
+    ReadRules read_rules_;
     NodeRules node_rules_;
     std::vector<NodeOptions> node_options_;  // by node
     std::vector<std::unique_ptr<SimNode>> nodes_;

@@ -92,7 +92,7 @@ Gateway::Gateway(Context& context, const GatewayOptions& options)
                {options.unread_bytes_max, options.unread_bytes_per_client_max}),
       writes_(context, options_, in_flight_, replies_,
               {kRetryWrites, kMoreAnswers, kPieces, kBatchDelay}),
-      reads_(context, in_flight_, replies_, kRetryReads, options.read_patience),
+      reads_(context, in_flight_, replies_, kRetryReads, options),
       renewals_(context,
                 {in_flight_, replies_, writes_, reads_, std::bind_front(&Gateway::author, this)},
                 kRenewals),

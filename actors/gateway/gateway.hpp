@@ -128,6 +128,7 @@ public:
     std::string describe() const override;
 
     const InFlight& in_flight() const { return in_flight_; }
+    const GatewayReads& reads() const { return reads_; }
     const GatewayWatches& watches() const { return watches_; }
     const GatewayOptions& options() const { return options_; }
     // Proposals whose outcomes are not known yet.

@@ -12,7 +12,7 @@ std::optional<OptionFault> fault_in(const GatewayOptions& options) {
          {options.key_bytes_max, options.requests_max, options.requests_per_client_max,
           options.bytes_max, options.batch_bytes_max, options.scan_items_max,
           options.unread_bytes_max, options.unread_bytes_per_client_max, options.watches_max,
-          options.watches_per_client_max})
+          options.watches_per_client_max, options.read_groups_max})
         CHECK(limit > 0, "the table of options refuses 0");
     if (options.batch_bytes_max > kPayloadBytesMax)
         return OptionFault{{"batch-bytes-max"}, "must be at most 15MiB"};

@@ -18,9 +18,6 @@ using client::ErrorCode;
 
 constexpr Duration kHold = 10ms;                 // between a refusal and the next question
 constexpr std::uint64_t kAnswerBytes = 4 << 20;  // of one ReadState's answers
-// Groups of plain reads of one kind that the state machine has not answered yet. Confirmed reads
-// wait for a state that lags, and must not take the places of local reads.
-constexpr std::size_t kReadingMax = 256;
 // drop_abandoned() looks at every group, so it runs only once per this many groups and expired
 // read.
 constexpr std::size_t kGroupsPerExpiry = 1'024;
@@ -102,11 +99,12 @@ void erase_reads(std::vector<RequestKey>& reads, std::vector<Query>& queries, Re
 }  // namespace
 
 GatewayReads::GatewayReads(Context& context, InFlight& in_flight, Replies& replies,
-                           TimerId retry_timer, Duration patience)
+                           TimerId retry_timer, const GatewayOptions& options)
     : context_(context),
       in_flight_(in_flight),
       replies_(replies),
-      first_patience_(patience),
+      first_patience_(options.read_patience),
+      groups_max_(options.read_groups_max),
       last_read_(context.random(kNumbersFrom)),
       retry_(context, retry_timer) {}
 
@@ -176,7 +174,7 @@ void GatewayReads::send(Reading reading, bool resumed) {
     CHECK(reading.reads.size() == reading.queries.size());
     if (std::ranges::any_of(reading.queries, reads_many_keys)) queue_scans(reading, resumed);
     if (reading.reads.empty()) return;
-    if (places_taken(reading.kind, Place::plain) >= kReadingMax) return put_off(std::move(reading));
+    if (places_taken(reading.kind, Place::plain) >= groups_max_) return put_off(std::move(reading));
     tell(std::move(reading));
 }
 
@@ -249,7 +247,7 @@ void GatewayReads::put_off(Reading reading) {
 
 void GatewayReads::send_put_off() {
     for (Reading& waiting : put_off_) {
-        if (waiting.reads.empty() || places_taken(waiting.kind, Place::plain) >= kReadingMax)
+        if (waiting.reads.empty() || places_taken(waiting.kind, Place::plain) >= groups_max_)
             continue;
         prune(waiting.reads, waiting.queries);
         send(std::exchange(waiting, {}));

@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "actors/context.hpp"
+#include "actors/gateway/options.hpp"
 #include "actors/gateway/requests/connection_queue.hpp"
 #include "actors/gateway/requests/in_flight.hpp"
 #include "actors/gateway/requests/replies.hpp"
@@ -34,9 +35,8 @@ enum class ReadKind : std::uint8_t {
 
 class GatewayReads {
 public:
-    // `patience`: see GatewayOptions::read_patience.
     GatewayReads(Context& context, InFlight& in_flight, Replies& replies, TimerId retry_timer,
-                 Duration patience);
+                 const GatewayOptions& options);
 
     void guarded_by(GatewayAccess& access) { access_ = &access; }
 
@@ -67,6 +67,9 @@ public:
     // A read's deadline has passed. Returns the failure, with which the caller answers. `local`: it
     // did not have to be confirmed.
     client::Failure expired(bool local);
+
+    // Returns the number of reads that wait because the state machine has too many groups.
+    std::size_t held_back() const { return put_off_[0].reads.size() + put_off_[1].reads.size(); }
 
 private:
     // Reads that are confirmed together.
@@ -145,6 +148,7 @@ private:
     InFlight& in_flight_;
     Replies& replies_;
     const Duration first_patience_;
+    const std::size_t groups_max_;
     GatewayAccess* access_ = nullptr;  // The gateway sets it before its first turn.
     Newest newest_;
     LeaderChanged leader_;

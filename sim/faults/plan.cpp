@@ -212,6 +212,7 @@ void draw_command_limits(std::uint64_t seed, Plan& plan) {
     if (plan.node.work_max > 200 && sometimes(4, plan.node.work_max, 100, 200))
         plan.pace.work = std::min(plan.pace.work, Duration(1'000));
     sometimes(4, state.deletions.overtaking_bytes_max, 0, 2'000);
+    sometimes(2, plan.node.gateway.read_groups_max, 1, 2);
     load.limits = state.commands;
     load.bulky = plan.node.raft.pieces.huge_bytes == PieceOptions().huge_bytes &&
                  plan.node.work_max >= 1'000;

@@ -325,6 +325,8 @@ mutate(pin_covers_all_keys storage/kv/history/pinned_keys.hpp
 mutate(count_has_later_revision etcd/services/ranges.cpp
     REPLACE [[signed_in(reply["at"])]]
     BY [[signed_in(reply[request_.revision > 0 ? "at" : "applied"])]])
+mutate(slow_reads_block_others actors/gateway/reads.cpp
+    REPLACE [[later.place = Place::slow;]])
 mutate(retried_lock_withdrawn etcd/services/locks.cpp
     AFTER [[{"key", Binary{key_}}, {]] REPLACE [["if_revision"]] BY [["ignored_field"]])
 

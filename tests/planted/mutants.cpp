@@ -377,6 +377,8 @@ std::vector<Bug> mutants() {
          200, with_store},
         {"count_has_later_revision", "a long count reports the revision at which it ended",
          "ranges.cpp", 1000, with_store},
+        {"slow_reads_block_others", "reads that wait for the disk or a deletion keep their places",
+         "reads.cpp", 400, with_store},
         {"retried_lock_withdrawn", "a failed Lock call deletes the key of its retry", "locks.cpp",
          400, with_store},
         {"renewed_in_request_order",
