@@ -29,6 +29,20 @@ void expect_range(etcd::RangeResponse got, const etcd::RangeResponse& expected) 
     expect_equal(got, expected, "returns a wrong range");
 }
 
+// Both branches read the ranges. With `compares`, the Txn succeeds if the last range's key exists.
+etcd::TxnRequest txn_of(const std::vector<etcd::RangeRequest>& ranges, bool compares) {
+    etcd::TxnRequest txn;
+    if (compares)
+        txn.compare.push_back({.result = etcd::CompareResult::greater,
+                               .target = etcd::CompareTarget::mod,
+                               .key = ranges.back().key,
+                               .mod_revision = 0});
+    for (const etcd::RangeRequest& range : ranges)
+        for (auto* const branch : {&txn.success, &txn.failure})
+            branch->emplace_back().request_range = std::make_unique<etcd::RangeRequest>(range);
+    return txn;
+}
+
 }  // namespace
 
 void EtcdClient::begin_area() {
@@ -55,10 +69,10 @@ void EtcdClient::next_call() {
     if (!is_current(area()) || area().model.events().size() > kEtcdAreaEvents) return begin_area();
     if (area().model.events().empty()) return put();
     if (random_.below(8) == 0) watch_area();
-    constexpr std::array kCalls = {&EtcdClient::put,       &EtcdClient::put,    &EtcdClient::put,
-                                   &EtcdClient::erase,     &EtcdClient::update, &EtcdClient::range,
-                                   &EtcdClient::range,     &EtcdClient::range,  &EtcdClient::grant,
-                                   &EtcdClient::put_leased};
+    constexpr std::array kCalls = {
+        &EtcdClient::put,    &EtcdClient::put,        &EtcdClient::put,       &EtcdClient::erase,
+        &EtcdClient::update, &EtcdClient::range,      &EtcdClient::range,     &EtcdClient::range,
+        &EtcdClient::grant,  &EtcdClient::put_leased, &EtcdClient::read_lease};
     if (random_.below(24) == 0) return compact();
     (this->*kCalls[random_.below(kCalls.size())])();
 }
@@ -87,7 +101,8 @@ void EtcdClient::call(std::string_view path, const Request& request, bool writes
         ports.abandon(node, number);
         if (turn == turn_) end_call(writes && number);
     });
-    if (writes && number && random_.below(2) == 0) read_during_write(node, kEtcdReadsPerWrite);
+    if (writes && number && !area().model.events().empty() && random_.below(2) == 0)
+        read_during_write(node, kEtcdReadsPerWrite);
 }
 
 std::string EtcdClient::some_key() {
@@ -107,6 +122,9 @@ etcd::RangeRequest EtcdClient::some_range() {
     if (random_.below(2) == 0) range.sort_target = static_cast<etcd::SortTarget>(random_.below(5));
     range.keys_only = random_.below(4) == 0;
     range.count_only = random_.below(4) == 0;
+    for (std::int64_t* const bound : {&range.min_mod_revision, &range.max_mod_revision,
+                                      &range.min_create_revision, &range.max_create_revision})
+        if (random_.below(10) == 0) *bound = some_revision();
     return range;
 }
 
@@ -162,28 +180,37 @@ void EtcdClient::range() {
     });
 }
 
-// Sends one Txn without writes after the other, until the write has ended. The first range of a Txn
-// fixes its revision. That range is often a count, which takes several turns if turns are short.
+// Sends one read after the other, until the write has ended. Most of them begin with a count, which
+// takes several turns if turns are short.
 void EtcdClient::read_during_write(NodeId node, int reads_left) {
-    std::vector<etcd::RangeRequest> ranges{some_range(), some_range()};
+    std::vector<etcd::RangeRequest> ranges{some_range(), some_range(), {some_key()}};
     ranges.front().count_only = random_.below(4) != 0;
-    etcd::TxnRequest txn;
-    for (etcd::RangeRequest& range : ranges) {
-        range.serializable = true;
-        txn.success.emplace_back().request_range = std::make_unique<etcd::RangeRequest>(range);
-    }
+    for (etcd::RangeRequest& range : ranges) range.serializable = true;
+    const bool alone = random_.below(3) == 0;
+    const bool compares = !alone && random_.below(3) == 0;
     const auto on_message = [=, this, &read = area(), turn = turn_](const std::string& message) {
         if (!is_current(read)) return;
-        const auto response = etcd::protobuf::decode<etcd::TxnResponse>(message);
-        for (std::size_t i = 0; i < ranges.size(); ++i) {
-            read.reads.push_back({ranges[i], *response.responses.at(i).response_range});
-            read.reads.back().request.revision = response.header.revision;
+        const auto add = [&](std::size_t i, etcd::RangeResponse response, std::int64_t revision) {
+            read.reads.push_back({ranges[i], std::move(response)});
+            read.reads.back().request.revision = revision;
+        };
+        if (alone) {
+            const auto response = etcd::protobuf::decode<etcd::RangeResponse>(message);
+            add(0, response, response.header.revision);
+        } else {
+            const auto response = etcd::protobuf::decode<etcd::TxnResponse>(message);
+            for (std::size_t i = 0; i < ranges.size(); ++i)
+                add(i, *response.responses.at(i).response_range, response.header.revision);
+            expect_etcd(!compares || response.succeeded == (read.reads.back().response.count > 0),
+                        "compares at another revision than it reads");
         }
         judge_reads(read);
         if (turn == turn_ && reads_left > 1) read_during_write(node, reads_left - 1);
     };
+    const std::string request = alone ? etcd::protobuf::encode(ranges.front())
+                                      : etcd::protobuf::encode(txn_of(ranges, compares));
     const std::uint64_t number =
-        ports.call(node, "/v3/kv/txn", etcd::protobuf::encode(txn), kEtcdTimeout,
+        ports.call(node, alone ? "/v3/kv/range" : "/v3/kv/txn", request, kEtcdTimeout,
                    {on_message, [](const etcd::RpcStatus&) {}});
     cluster_.after(2 * kEtcdTimeout, [=, this] { ports.abandon(node, number); });
 }
@@ -210,17 +237,41 @@ void EtcdClient::compact() {
 
 // ---- leases
 
+bool EtcdClient::must_have_lease() {
+    const Duration shortest =
+        Duration(std::chrono::seconds(kEtcdLeaseSeconds)) * NodeClock::kTrueRate / fastest_clock_;
+    return area().granted && cluster_.now() - *area().granted < shortest;
+}
+
 void EtcdClient::grant() {
     const etcd::LeaseGrantRequest grant{kEtcdLeaseSeconds, area().lease};
     call<etcd::LeaseResponse>(
         "/v3/lease/grant", grant, false, [this, asked = cluster_.now()](const auto& response) {
             expect_etcd(response.id == area().lease, "ignores the id of a lease");
-            const Duration shortest = Duration(std::chrono::seconds(kEtcdLeaseSeconds)) *
-                                      NodeClock::kTrueRate / fastest_clock_;
-            expect_etcd(!area().granted || cluster_.now() - *area().granted >= shortest,
-                        "grants a lease whose id is in use");
+            expect_etcd(!must_have_lease(), "grants a lease whose id is in use");
             area().granted = asked;
             watch_leased();
+        });
+}
+
+void EtcdClient::read_lease() {
+    if (random_.below(2) == 0)
+        return call<etcd::LeaseLeasesResponse>(
+            "/v3/lease/leases", etcd::Empty(), false, [this](const auto& response) {
+                const auto listed =
+                    std::ranges::count(response.leases, area().lease, &etcd::LeaseId::id);
+                expect_etcd(listed == 1 || (listed == 0 && !must_have_lease()),
+                            "lists leases wrongly");
+            });
+    const etcd::LeaseTimeToLiveRequest request{area().lease, /*keys=*/true};
+    call<etcd::LeaseTimeToLiveResponse>(
+        "/v3/lease/timetolive", request, false, [this](const auto& response) {
+            if (response.ttl < 0) return expect_etcd(!must_have_lease(), "forgets a lease");
+            const bool own_keys =
+                response.keys.empty() || response.keys == std::vector{area().prefix + "leased"};
+            expect_etcd(own_keys && response.granted_ttl == kEtcdLeaseSeconds &&
+                            response.ttl <= kEtcdLeaseSeconds,
+                        "describes a lease wrongly");
         });
 }
 

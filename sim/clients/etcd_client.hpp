@@ -66,6 +66,7 @@ private:
     static void judge_reads(Area& area);
     void compact();
     void grant();
+    void read_lease();
     void put_leased();
     void watch_area();
     void watch_leased();
@@ -73,6 +74,8 @@ private:
 
     Area& area() { return areas_.back(); }
     bool is_current(const Area& area) const;
+    // Returns true if the area's lease was granted too recently to have expired.
+    bool must_have_lease();
     std::string some_key();
     std::int64_t some_revision();
     etcd::RangeRequest some_range();

@@ -11,6 +11,11 @@ bool is_selected(const std::string& key, const auto& request) {
                                      : request.key <= key && key < request.range_end;
 }
 
+// A bound of 0 means no bound.
+bool is_within(std::int64_t revision, std::int64_t least, std::int64_t most) {
+    return revision >= least && (most == 0 || revision <= most);
+}
+
 auto sort_key(const etcd::KeyValue& held, etcd::SortTarget target) {
     using enum etcd::SortTarget;
     return std::pair(target == version  ? held.version
@@ -54,12 +59,15 @@ etcd::RangeResponse EtcdModel::range(const etcd::RangeRequest& range) const {
     }
     etcd::RangeResponse response{.count = std::ssize(then)};
     if (range.count_only) return response;
-    for (const auto& [key, held] : then) response.kvs.push_back(held);
+    for (const auto& [key, held] : then)
+        if (is_within(held.mod_revision, range.min_mod_revision, range.max_mod_revision) &&
+            is_within(held.create_revision, range.min_create_revision, range.max_create_revision))
+            response.kvs.push_back(held);
     std::ranges::stable_sort(response.kvs, [&](const etcd::KeyValue& a, const etcd::KeyValue& b) {
         const auto first = sort_key(a, range.sort_target), second = sort_key(b, range.sort_target);
         return range.sort_order == etcd::SortOrder::descend ? second < first : first < second;
     });
-    response.more = range.limit > 0 && response.count > range.limit;
+    response.more = range.limit > 0 && std::ssize(response.kvs) > range.limit;
     if (response.more) response.kvs.resize(static_cast<std::size_t>(range.limit));
     if (range.keys_only)
         for (etcd::KeyValue& held : response.kvs) held.value.clear();

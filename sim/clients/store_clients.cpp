@@ -12,6 +12,7 @@ namespace {
 constexpr std::size_t kStoreClients = 2;
 constexpr std::uint64_t kStoreTimeoutMs = 1'500;
 constexpr std::uint64_t kAreaEvents = 150;  // then a client takes another prefix: models stay small
+constexpr int kStoreReadsPerWrite = 6;
 constexpr std::string_view kSharedCounter = "store/counter";
 constexpr std::string_view kLeased = "store/leased/";
 
@@ -57,8 +58,10 @@ bool StoreClients::idle() const {
 }
 
 void StoreClients::begin_area() {
-    later(areas_.emplace_back(
-        Area{std::string(kPrefix) + std::to_string(areas_.size()) + "/", StoreModel(versioned_)}));
+    Area& area = areas_.emplace_back(
+        Area{std::string(kPrefix) + std::to_string(areas_.size()) + "/", StoreModel(versioned_)});
+    area.incarnation = cluster_.rules().incarnation().since;
+    later(area);
 }
 
 // Often at once, so that renewals follow each other closely.
@@ -75,6 +78,35 @@ void StoreClients::ask(Area& area) {
     area.asked = cluster_.now();
     if (random_.below(4) == 0) area.node = {};
     send(area);
+    const bool writes = !is_query(area.request) && !is_on_lease(area.request);
+    if (writes && area.model.newest() && random_.below(3) == 0)
+        read_during_write(area, kStoreReadsPerWrite);
+}
+
+// Sends one local read after the other, until the write has ended. Such a read is not repeated.
+void StoreClients::read_during_write(Area& area, int reads_left) {
+    Value::Map request = draw_read(area, /*overlaps=*/true);
+    if (versioned_) request.emplace_back("with_version", true);
+    request.insert(request.end(), {{"id", ++last_id_}, {"timeout_ms", kStoreTimeoutMs}});
+    cluster_.request(area.node, {SharedBytes::copy(area.prefix), SharedBytes::own(pack(request))});
+    overlaps_.emplace(last_id_, Overlap{&area, area.seq, std::move(request), reads_left - 1});
+}
+
+void StoreClients::receive_overlap(const Overlap& overlap, const Value& reply) {
+    if (is_transient(reply) || reply["error"].text() == "TIMEOUT") return;
+    Area& area = *overlap.area;
+    area.reads.push_back({overlap.request, reply});
+    if (overlap.reads_left > 0 && area.seq == overlap.seq && !area.request.empty() && area.node)
+        read_during_write(area, overlap.reads_left);
+}
+
+// No write is under way, so the model knows every revision that a reply has reported so far.
+void StoreClients::judge_overlaps(Area& area) const {
+    const bool same_history = area.incarnation == cluster_.rules().incarnation().since;
+    for (const Read& read : std::exchange(area.reads, {}))
+        if (same_history && !judge_read(area, read.request, read.reply))
+            throw RuleBroken("a read during a write is answered wrongly: " + shown(read.reply) +
+                             " to " + shown(read.request));
 }
 
 void StoreClients::send(Area& area) {
@@ -101,6 +133,7 @@ void StoreClients::on_reply(const Value& reply) {
         if (!reply["event"].empty()) watching->second.told.push_back(reply);
         return judge_watch(watching->second);
     }
+    if (const auto overlap = overlaps_.extract(id)) return receive_overlap(overlap.mapped(), reply);
     const auto attempt = attempts_.extract(id);
     if (attempt && !is_transient(reply) && reply["error"].text() != "TIMEOUT")
         receive(*attempt.mapped(), reply);
@@ -114,6 +147,7 @@ void StoreClients::receive(Area& area, const Value& reply) {
                          shown(area.request));
     area.request = {};
     if (lost) return begin_area();
+    judge_overlaps(area);
     for (auto& [id, watching] : watches_)
         if (watching.area == &area) judge_watch(watching);
     later(area);
@@ -162,6 +196,8 @@ Value::Map StoreClients::draw_request(Area& area) {
         request = {{"op", "CONFIG"},
                    {"name", "history-revisions"},
                    {"value", product_below(random_, 4, 200)}};
+    } else if (drawn == 38) {
+        request = {{"op", "QUOTAS"}};
     } else if (drawn < 4) {
         request = {{"op", "INCREMENT"}, {"key", kSharedCounter}};
         ++increments_;
@@ -270,21 +306,26 @@ Value StoreClients::draw_nested(const Area& area) {
                       {"else", Value::List(1, get)}};
 }
 
-Value::Map StoreClients::draw_read(const Area& area) {
+Value::Map StoreClients::draw_read(const Area& area, bool overlaps) {
     const char* const op = std::array{"GET", "SCAN", "SCAN", "COUNT", "HISTORY"}[random_.below(5)];
-    Value::Map request{{"op", op},
-                       {"key", some_key(area)},
-                       {"prefix", some_prefix(area)},
-                       {"limit", 1 + random_.below(8)},
-                       {"reverse", random_.below(2) == 0},
-                       {"consistency", random_.below(4) == 0 ? "local" : "linearizable"}};
+    Value::Map request{
+        {"op", op},
+        {"key", some_key(area)},
+        {"prefix", some_prefix(area)},
+        {"limit", 1 + random_.below(8)},
+        {"reverse", random_.below(2) == 0},
+        {"consistency", overlaps || random_.below(4) == 0 ? "local" : "linearizable"}};
     if (versioned_ && area.seq % 3 == 0)
         request.insert(request.end(),
                        {{"sort", std::array{"revision", "created", "version"}[area.seq / 3 % 3]},
                         {"keys_only", true}});
     if (!area.model.newest()) return request;
-    if (random_.below(3) != 0) request.emplace_back("at", some_revision(area));
-    if (random_.below(4) == 0) request.emplace_back("min_revision", some_revision(area));
+    if (random_.below(6) < (overlaps ? 1 : 4))
+        request.emplace_back("at", some_revision(area));
+    else if (!versioned_ && random_.below(2) == 0)
+        request.emplace_back("with_ttl", true);
+    for (const char* const bound : {"min_revision", "max_revision"})
+        if (random_.below(4) == 0) request.emplace_back(bound, some_revision(area));
     return request;
 }
 
@@ -300,7 +341,8 @@ Value::Map StoreClients::draw_on_lease(const Area& area) {
                 {"key", keys + std::to_string(lease.keys)},
                 {"value", keys},
                 {"lease", lease.id}};
-    if (drawn < 7) return {{"op", "COUNT"}, {"prefix", keys}};
+    if (drawn < 6) return {{"op", "COUNT"}, {"prefix", keys}};
+    if (drawn == 6) return {{"op", "LEASES"}, {"lease", lease.id}, {"prefix", keys}};
     return {{"op", "RENEW"}, {"lease", lease.id}};
 }
 
@@ -312,7 +354,8 @@ bool StoreClients::judge(Area& area, const Value& reply) {
     const bool ok = reply["ok"].is_true();
     if (op == "SESSION") return (area.session = reply["session"].number()) != 0;
     if (is_on_lease(request)) return judge_lease(area, reply);
-    if (is_query(request)) return judge_read(area, reply);
+    if (is_query(request)) return judge_read(area, request, reply);
+    if (op == "QUOTAS") return ok && judge_quotas(area, reply);
     if (op == "CONFIG") return ok;
     if (op == "COMPACT") return ok || reply["first"].number() >= request["revision"].number();
     if (op == "QUOTA" && reply["error"].text() == "QUOTA_EXCEEDED") return true;  // too many
@@ -335,13 +378,12 @@ bool StoreClients::judge_counter(const Value& reply) {
            (std::next(at) == counted_.end() || value < std::next(at)->second);
 }
 
-bool StoreClients::judge_read(const Area& area, const Value& reply) const {
-    const Value& request = area.request;
+bool StoreClients::judge_read(const Area& area, const Value& request, const Value& reply) {
     const std::uint64_t asked = request["at"].number(), at = reply["at"].number();
     if (reply["error"].text() == "COMPACTED")  // also a long read whose pin was not kept
         return reply["first"].number() > asked;
     if (!reply["ok"].is_true()) return false;
-    if (request["op"].text() == "HISTORY") return judge_history(area, reply);
+    if (request["op"].text() == "HISTORY") return judge_history(area, request, reply);
     const bool local = request["consistency"].text() == "local";
     if (asked ? at != asked : !local && at < area.model.newest()) return false;
     Value::Map expected = area.model.read(request, at);
@@ -354,10 +396,13 @@ bool StoreClients::judge_read(const Area& area, const Value& reply) const {
 }
 
 // Newest first: all changes after `first`, and then what the key held at that revision.
-bool StoreClients::judge_history(const Area& area, const Value& reply) const {
-    const Value& request = area.request;
-    if (request["at"].empty() && request["consistency"].text() == "local") return true;
-    const std::uint64_t last = request["at"].empty() ? UINT64_MAX : request["at"].number();
+bool StoreClients::judge_history(const Area& area, const Value& request, const Value& reply) {
+    std::uint64_t last = request["at"].empty() ? UINT64_MAX : request["at"].number();
+    if (request["at"].empty() && request["consistency"].text() == "local") {
+        // The newest event is the only revision that such a reply reports.
+        if (reply["events"].list().empty()) return true;
+        last = reply["events"][0]["revision"].number();
+    }
     Value::List expected;
     for (auto event = area.model.events().rbegin(); event != area.model.events().rend(); ++event) {
         const std::uint64_t revision = (*event)["revision"].number();
@@ -380,6 +425,27 @@ bool StoreClients::judge_history(const Area& area, const Value& reply) const {
     return reply["more"].is_true() == more && has_all_of(expected, reply["events"]);
 }
 
+bool StoreClients::judge_quotas(const Area& area, const Value& reply) {
+    for (const Value& quota : reply["quotas"].list())
+        if (quota["prefix"].text() == area.prefix) return has_all_of(area.model.quota(), quota);
+    return area.model.quota().empty();
+}
+
+// A renewal that needs no entry trusts that no clock is twice as fast as its gateway's.
+bool StoreClients::may_have_expired(const Lease& lease) const {
+    const auto ttl_us = static_cast<std::int64_t>(lease.ttl_ms) *
+                        (fastest_clock_ > NodeClock::kTrueRate ? 875 : 1'000);
+    const auto passed_us =
+        (cluster_.now() - lease.renewed).count() * fastest_clock_ / NodeClock::kTrueRate;
+    return passed_us >= ttl_us;
+}
+
+bool StoreClients::judge_lease_report(const Lease& lease, const Value& reply) const {
+    if (reply["leases"].list().empty()) return lease.gone || may_have_expired(lease);
+    return !lease.gone && reply["leases"][0]["keys"].number() == lease.keys &&
+           (reply["more"].is_true() || reply["keys"].list().size() == lease.keys);
+}
+
 // A lease is never gone early, never comes back, and has all of its keys or none, unless it is
 // so large that it expires in portions.
 bool StoreClients::judge_lease(Area& area, const Value& reply) const {
@@ -391,18 +457,13 @@ bool StoreClients::judge_lease(Area& area, const Value& reply) const {
         return ok || (reply["error"].text() == "QUOTA_EXCEEDED" &&
                       limits_.leases_max < CommandLimits().leases_max);
     }
+    if (op == "LEASES") return ok && judge_lease_report(lease, reply);
     if (op == "COUNT" && (lease.keys == 0 || !ok)) return reply["count"].number() == 0;
     if (!ok && reply["error"].text() != "LEASE_EXPIRED") return false;
     const std::uint64_t count = reply["count"].number();
     const bool in_portions = lease.keys > limits_.lease_expiry_max && count < lease.keys;
-    if (op == "COUNT" ? count == 0 || in_portions : !ok) {
-        // A renewal that needs no entry trusts that no clock is twice as fast as its gateway's.
-        const auto ttl_us = static_cast<std::int64_t>(lease.ttl_ms) *
-                            (fastest_clock_ > NodeClock::kTrueRate ? 875 : 1'000);
-        const auto passed_us =
-            (cluster_.now() - lease.renewed).count() * fastest_clock_ / NodeClock::kTrueRate;
-        return std::exchange(lease.gone, true) || passed_us >= ttl_us;
-    }
+    if (op == "COUNT" ? count == 0 || in_portions : !ok)
+        return std::exchange(lease.gone, true) || may_have_expired(lease);
     if (lease.gone) return false;
     if (op == "RENEW") lease.renewed = area.asked;
     lease.keys += op == "SET";

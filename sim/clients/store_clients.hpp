@@ -6,6 +6,7 @@
 //
 // Each has a prefix of its own, asks one thing at a time, and repeats it in its session until it is
 // answered. So a StoreModel knows each answer. If the session is lost, it takes another prefix.
+// Further reads overlap with its writes, and must be true at the revisions that they report.
 //
 // Owns: their requests, and the judgement of each answer. Must not know: faults, Raft.
 #pragma once
@@ -47,6 +48,9 @@ private:
         std::uint64_t keys = 0;
         bool gone = false;  // as the client was told
     };
+    struct Read {
+        Value request, reply;
+    };
     // What one client knows, for as long as its session lives.
     struct Area {
         std::string prefix;
@@ -57,6 +61,15 @@ private:
         Moment asked = {};
         std::uint64_t attempt = 0;  // the id that is awaited
         NodeId node = {};
+        LogIndex incarnation = {};     // The incarnation in which the area began.
+        std::vector<Read> reads = {};  // These reads have overlapped with a write.
+    };
+    // A read that was sent during the write with that `seq`.
+    struct Overlap {
+        Area* area;
+        std::uint64_t seq;
+        Value request;
+        int reads_left;
     };
     struct Watching {
         const Area* area;
@@ -70,6 +83,9 @@ private:
     void ask(Area& area);
     void send(Area& area);
     void receive(Area& area, const Value& reply);
+    void read_during_write(Area& area, int reads_left);
+    void receive_overlap(const Overlap& overlap, const Value& reply);
+    void judge_overlaps(Area& area) const;
     void watch(const Area& area);
     void judge_watch(Watching& watching);
 
@@ -78,15 +94,18 @@ private:
     Value::Map draw_transaction(const Area& area);
     Value draw_comparison(const Area& area, bool on_range);
     Value draw_nested(const Area& area);
-    Value::Map draw_read(const Area& area);
+    Value::Map draw_read(const Area& area, bool overlaps = false);
     Value::Map draw_on_lease(const Area& area);
     std::string some_key(const Area& area);
     std::string some_prefix(const Area& area);
     std::uint64_t some_revision(const Area& area);
     // Each returns whether the reply is right.
     bool judge(Area& area, const Value& reply);
-    bool judge_read(const Area& area, const Value& reply) const;
-    bool judge_history(const Area& area, const Value& reply) const;
+    static bool judge_read(const Area& area, const Value& request, const Value& reply);
+    static bool judge_history(const Area& area, const Value& request, const Value& reply);
+    static bool judge_quotas(const Area& area, const Value& reply);
+    bool judge_lease_report(const Lease& lease, const Value& reply) const;
+    bool may_have_expired(const Lease& lease) const;
     bool judge_lease(Area& area, const Value& reply) const;
     bool judge_counter(const Value& reply);
 
@@ -98,6 +117,7 @@ private:
     std::deque<Area> areas_;
     std::map<std::uint64_t, Area*> attempts_;    // by id
     std::map<std::uint64_t, Watching> watches_;  // by id
+    std::map<std::uint64_t, Overlap> overlaps_;  // by id
     std::uint64_t last_id_ = 0;
     std::uint64_t modern_ = 0;  // a revision at which the cluster spoke the newest version; 0: none
     std::map<std::uint64_t, std::uint64_t> counted_;  // the counter that all share, by revision

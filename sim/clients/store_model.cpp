@@ -151,6 +151,11 @@ Value::Map StoreModel::read(const Value& request, std::uint64_t revision) const 
     return read_in(then, request);
 }
 
+Value::Map StoreModel::quota() const {
+    if (!keys_max_) return {};
+    return {{"keys_max", keys_max_}, {"keys", std::uint64_t{keys_.size()}}};
+}
+
 Value::Map StoreModel::read_in(const Keys& keys, const Value& request) const {
     if (request["op"].text() == "GET") {
         const auto held = keys.find(request["key"].text());
@@ -160,7 +165,8 @@ Value::Map StoreModel::read_in(const Keys& keys, const Value& request) const {
     Value::List items;
     for (const auto& [key, held] : keys)
         if (key.starts_with(request["prefix"].text()) &&
-            held.revision >= request["min_revision"].number())
+            held.revision >= request["min_revision"].number() &&
+            (request["max_revision"].empty() || held.revision <= request["max_revision"].number()))
             items.push_back(versioned_ ? Value::List{key, held.value, held.revision, held.created,
                                                      held.version, std::uint64_t{0}}
                                        : Value::List{key, held.value, held.revision});

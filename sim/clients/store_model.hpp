@@ -22,6 +22,8 @@ public:
     Value::Map write(const Value& request, std::uint64_t revision);
     // The same for GET, SCAN and COUNT as of a revision; a scan with all its items.
     Value::Map read(const Value& request, std::uint64_t revision) const;
+    // Returns the fields of the prefix's quota in QUOTAS, or no field if there is no quota.
+    Value::Map quota() const;
 
     // As a watch with `prev` is told them, oldest first.
     const std::vector<Value>& events() const { return events_; }
