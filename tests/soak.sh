@@ -16,6 +16,7 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
        tests/soak.sh permissions [N]
        tests/soak.sh clients [KILLS]
        tests/soak.sh etcd [SECONDS]
+       tests/soak.sh robustness [SEEDS]
        tests/soak.sh etcd-switch [OBJECTS]
        tests/soak.sh kubernetes
        tests/soak.sh replay [SECONDS]
@@ -36,6 +37,8 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
 
   power-cuts  cuts the power of real nodes' disks, ROUNDS times for each file system (default 20)
   pauses      pauses and resumes real followers, N times (default 500)
+  robustness  checks every reply and event of three members of `raftbus etcd` against a model, under
+              random faults, for SEEDS runs of 30 seconds (default 100)
   memory      fills every limit of real nodes that have 1 GiB of memory each
   large       runs each load of `bench/compare.sh --large` on real nodes with KEYS keys, and fails
               if a request does (default 100000000, which needs about 70 GB of disk)
@@ -148,6 +151,13 @@ if [[ ${1:-} == etcd ]]; then
         micromamba create -y -q -p "$PWD/build/kubernetes" -c conda-forge kubernetes-server
     RAFTBUS_KUBE_BIN=$PWD/build/kubernetes/bin RAFTBUS_ETCD_SECONDS=${2:-60} \
         exec "$python" tests/system/run.py etcd_chaos_test etcd_soak control_plane_soak
+fi
+
+if [[ ${1:-} == robustness ]]; then
+    require golang-go golang-etcd-server-dev
+    cd "$top"
+    RAFTBUS_ROBUSTNESS_SEEDS=${2:-100} RAFTBUS_SEED=${RAFTBUS_SEED:-$RANDOM} \
+        exec "$python" tests/system/run.py robustness_test
 fi
 
 if [[ ${1:-} == etcd-switch ]]; then

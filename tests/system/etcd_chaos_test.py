@@ -17,6 +17,7 @@ from chaos_test import Nemesis
 from cluster import PATIENCE, ROOT, eventually
 from diagnosis_test import ask_node
 from etcd_port import EtcdCluster
+from go_build import build_go
 
 SECONDS = float(os.environ.get("RAFTBUS_ETCD_SECONDS", "20"))
 SEED = int(os.environ.get("RAFTBUS_CHAOS_SEED") or random.SystemRandom().randrange(10**9))
@@ -24,17 +25,7 @@ WATCHERS = 3
 
 
 def build_clients():
-    program = ROOT / "build/go/etcd_clients"
-    environment = {"GO111MODULE": "off", "GOPATH": "/usr/share/gocode", "GOFLAGS": "", "CGO_ENABLED": "0",
-                   "GOCACHE": str(program.parent / "cache")}
-    text, source = (ROOT / "tests/system/etcd_clients.go").read_text(), program.with_suffix(".go")
-    if os.path.isdir("/usr/share/gocode/src/go.etcd.io/etcd/client/v3"):  # etcd 3.5 has moved these packages.
-        text = text.replace('etcd/clientv3"', 'etcd/client/v3"').replace('etcd/mvcc/mvccpb"', 'etcd/api/mvccpb"')
-    source.parent.mkdir(parents=True, exist_ok=True)
-    source.write_text(text)
-    subprocess.run(["/usr/bin/go", "build", "-gcflags=all=-N -l", "-o", program, source],
-                   env={**os.environ, **environment}, check=True)
-    return program
+    return build_go("etcd_clients", [ROOT / "tests/system/etcd_clients.go"])
 
 
 class Partitioner(Nemesis):

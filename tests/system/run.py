@@ -29,7 +29,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 ALONE = {"threads_test"}
 # These need other languages, a browser or other large packages (cmake/packages-test-extra.txt).
 INTEROP = {"clients_test", "etcd_chaos_test", "etcd_differential_test", "etcd_fields_test", "etcd_takeover_test",
-           "library_test", "recipes_test", "site_test", "trace_views_test", "wire_secrecy_test"}
+           "library_test", "recipes_test", "robustness_test", "site_test", "trace_views_test", "wire_secrecy_test"}
 # CI runs these on the program with ASan and UBSan; page_test runs only there.
 SANITIZED = {"etcd_cluster_test", "etcd_command_test",
              "etcd_memory_test", "etcd_node_test", "etcd_test", "etcd_tls_test", "etcd_users_test", "http_ports_test",

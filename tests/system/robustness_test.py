@@ -1,0 +1,44 @@
+# SPDX-License-Identifier: MPL-2.0
+"""Three members of `raftbus etcd` under random traffic and faults: every reply and event must match one model.
+
+The program in robustness/ sends the traffic, causes the faults and checks the recorded history.
+`tests/soak.sh robustness` runs many seeds, and also tests the checker with falsified histories.
+With RAFTBUS_OLD_BIN, the members begin with that release and are upgraded one by one.
+"""
+
+import os
+import subprocess
+import unittest
+
+from cluster import PROGRAM, ROOT, free_ports
+from go_build import build_go
+
+SEEDS = int(os.environ.get("RAFTBUS_ROBUSTNESS_SEEDS", "0"))  # 0 selects the short run.
+FIRST_SEED = int(os.environ.get("RAFTBUS_SEED", "1"))
+
+
+class Robustness(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.program = build_go("robustness", sorted((ROOT / "tests/system/robustness").glob("*.go")))
+
+    def play(self, seed, seconds, *options):
+        environment = {**os.environ, "RAFTBUS": str(PROGRAM), "PORT": str(free_ports(30)),
+                       "OLD": os.environ.get("RAFTBUS_OLD_BIN", "") if SEEDS else ""}
+        done = subprocess.run([self.program, "-seed", str(seed), "-seconds", str(seconds), *options],
+                              env=environment, capture_output=True, text=True, timeout=seconds + 600)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        for checked in ("writes", "reads", "events"):
+            self.assertRegex(done.stdout, rf"checked: (.*, )?{checked}=[1-9]")
+
+    def test_every_reply_and_event_matches_the_model(self):
+        if not SEEDS:
+            return self.play(FIRST_SEED, 8, "-rate", "200", "-faults", "kill,killall,pause,lag,freeze,move")
+        self.play(FIRST_SEED, 30, "-inject")
+        for seed in range(FIRST_SEED + 1, FIRST_SEED + SEEDS):
+            with self.subTest(seed=seed):
+                self.play(seed, 30)
+
+
+if __name__ == "__main__":
+    unittest.main()
