@@ -40,6 +40,7 @@ private:
         WatchCreateRequest request;
         EventBatch events;
         std::uint64_t native_id = 0;
+        std::int64_t subscribed_from = 0;  // The native watch begins at this revision.
         bool begun = false;  // The gateway has confirmed the native watch.
         // The last event was this part of this revision, and further parts follow; 0: none follow.
         std::int64_t partial_revision = 0;
@@ -102,6 +103,7 @@ private:
         add_keys(watch.fields(), request.key, request.range_end);
         if (from > 0) watch.add("from", native_number(from));
         if (watcher.partial_revision > 0) watch.add("from_part", watcher.parts);
+        watcher.subscribed_from = from;
         watcher.begun = false;
         ++subscriptions_;
         if (request.progress_notify) watch.add("progress_ms", kProgressNotifyMs);
@@ -204,6 +206,14 @@ private:
         // A watch from a future revision begins now, and its early events are dropped.
         if (creating_ == id && failed_with(failure, "BAD_REVISION"))
             return subscribe(id, signed_in(failure["revision"]) + 1);
+        // The loss of those early events is therefore no reason to end the watch.
+        if (Watcher& watcher = watchers_.at(id); failed_with(failure, "COMPACTED")) {
+            const std::int64_t first = signed_in(failure["first"]);
+            if (watcher.subscribed_from < first && first <= watcher.request.start_revision) {
+                watcher.partial_revision = 0;
+                return subscribe(id, first);
+            }
+        }
         // Some clients do not resume a stream, so a slow reader's watch continues here.
         if (failed_because(failure, Incident::Reason::fell_behind) || lost_its_key(failure)) {
             const std::int64_t partial = watchers_.at(id).partial_revision;

@@ -151,6 +151,26 @@ class LaggingMembers(WithClients):
         ended = watcher.receive()
         self.assertEqual((ended["error"], ended["first"]), ("COMPACTED", compacted))
 
+    def test_a_watch_from_a_future_revision_outlives_an_earlier_compaction(self):
+        cluster = self.enterContext(EtcdCluster(3, SHORT_LOG))
+        leader = cluster.wait_until_ready()
+        late = cluster.node(cluster.others(leader)[0])
+        start = self.client(cluster.node(leader)).put("now") + 300
+        responses = self.client(late).stream("watch", {"create_request": {"key": "watched", "start_revision": start}})
+        self.assertTrue(next(responses)["created"])
+        late.pause()
+        compacted = write_beyond_window(cluster, leader)
+        client = self.client(cluster.node(leader))
+        client.done("kv/compaction", revision=compacted)
+        self.assertLess(client.put("later"), start)
+        drop_logs(cluster, cluster.others(late.number))
+        late.resume()
+        eventually(lambda: "installed a snapshot" in late.log.read_text(), "a snapshot overtakes the watch")
+        with cluster.client(late.number) as writer:
+            while (revision := writer.done("SET", key="watched", value="v")["revision"]) < start:
+                pass
+        self.assertEqual([event["kv"]["mod_revision"] for event in next(responses).get("events", [])], [revision])
+
 
 if __name__ == "__main__":
     unittest.main()
