@@ -41,7 +41,7 @@ private:
         EventBatch events;
         std::uint64_t native_id = 0;
         std::int64_t subscribed_from = 0;  // The native watch begins at this revision.
-        bool begun = false;  // The gateway has confirmed the native watch.
+        bool begun = false;                // The gateway has confirmed the native watch.
         // The last event was this part of this revision, and further parts follow; 0: none follow.
         std::int64_t partial_revision = 0;
         std::uint64_t parts = 0;
