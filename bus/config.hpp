@@ -91,6 +91,7 @@ struct KeyOptions {
 struct PeerUrlOptions {
     std::vector<std::string> more_binds;  // The peer port listens on these endpoints too.
     PeerTunnels* tunnels = nullptr;       // It must outlive the node. Null: links connect directly.
+    std::string origin = {};              // The peer port answers kOriginQuestion with these bytes.
 };
 
 struct NodeConfig {

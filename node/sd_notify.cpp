@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstdlib>
 #include <cstring>
+#include <string>
 
 namespace raftbus::cli {
 
@@ -24,6 +25,10 @@ void sd_notify(std::string_view state) {
     (void)sendto(socket_fd, state.data(), state.size(), MSG_NOSIGNAL,
                  reinterpret_cast<const sockaddr*>(&address), static_cast<socklen_t>(length));
     close(socket_fd);
+}
+
+void extend_start_timeout(std::string_view status) {
+    sd_notify("EXTEND_TIMEOUT_USEC=300000000\nSTATUS=" + std::string(status));
 }
 
 }  // namespace raftbus::cli

@@ -10,4 +10,7 @@ namespace raftbus::cli {
 // Sends "READY=1" or the like. Does nothing without a service manager, and ignores errors.
 void sd_notify(std::string_view state);
 
+// Shows `status`, which is one line, and asks for five more minutes to start.
+void extend_start_timeout(std::string_view status);
+
 }  // namespace raftbus::cli

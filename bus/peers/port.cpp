@@ -91,8 +91,7 @@ bool PeerPort::take(std::size_t bound) {
 }
 
 void PeerPort::take_message(Moment now) {
-    if (frames_.size() == 2 && shared_.config.peer_urls && view_of(frames_[1]) == kMembersQuestion)
-        return answer_joiner();
+    if (frames_.size() == 2 && shared_.config.peer_urls && answer_starting_member()) return;
     if (frames_.size() <= kHeadFrame) return complain("short", "it has too few frames", now);
     const auto preamble = decode_preamble(view_of(frames_[kPreambleFrame]));
     if (!preamble) {
@@ -185,13 +184,21 @@ bool PeerPort::answer_client() {
     return true;
 }
 
-void PeerPort::answer_joiner() {
+// Returns false if the message is not a question of such a member.
+bool PeerPort::answer_starting_member() {
+    const std::string_view question = view_of(frames_[1]);
+    if (question != kMembersQuestion && question != kOriginQuestion) return false;
     Frames answer;
     answer.push_back(std::move(frames_[0]));
-    answer.push_back(copied_frame(shared_.config.cluster));
-    answer.push_back(copied_frame(encode_configuration(admission_.configuration())));
+    if (question == kOriginQuestion) {
+        answer.push_back(copied_frame(shared_.config.peer_urls->origin));
+    } else {
+        answer.push_back(copied_frame(shared_.config.cluster));
+        answer.push_back(copied_frame(encode_configuration(admission_.configuration())));
+    }
     send_frames(socket_, answer);
     set_ready(true);
+    return true;
 }
 
 void PeerPort::complain(const std::string& cause, const std::string& text, Moment now) {

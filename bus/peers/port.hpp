@@ -23,6 +23,8 @@ namespace raftbus {
 // A node that is about to join sends this frame alone to a port with NodeConfig::peer_urls. The
 // answer has two frames: the cluster's name, and the encoded configuration in force.
 inline constexpr std::string_view kMembersQuestion = "raftbus-members";
+// The answer to this frame is one frame with PeerUrlOptions::origin. Older releases do not answer.
+inline constexpr std::string_view kOriginQuestion = "raftbus-origin";
 
 class PeerPort final : public EventSource {
 public:
@@ -50,7 +52,7 @@ private:
     void take_admitted(const Preamble& preamble, Moment now);
     void refuse(RefusalCause cause, const Preamble& preamble, Moment now);
     bool answer_client();
-    void answer_joiner();
+    bool answer_starting_member();
     void complain(const std::string& cause, const std::string& text, Moment now);
 
     NodeShared& shared_;

@@ -20,9 +20,9 @@ std::string next_step(const Versions& a, std::string_view who_a, const Versions&
 std::string different_copies(std::string_view peers_cluster, std::string_view own_cluster) {
     return fmt::format(
         "the members have not converted the same keys, users and members from etcd: the peer has "
-        "\"{}\", but this node has \"{}\". If no quorum serves, start etcd again on all members, "
-        "stop its clients, and then stop etcd. Otherwise remove the member that differs, and add "
-        "it again with an empty data directory (docs/start/migrate/etcd.md)",
+        "\"{}\", but this node has \"{}\". If a quorum serves, remove the member that differs, "
+        "and add it again with an empty data directory. Otherwise undo the switch on all members, "
+        "and repeat it (docs/start/migrate/etcd.md)",
         peers_cluster, own_cluster);
 }
 

@@ -9,7 +9,7 @@
 #include <filesystem>
 
 #include "cli/migrate/dumps.hpp"
-#include "node/takeover/etcd_files.hpp"
+#include "node/takeover/etcd_directory.hpp"
 #include "storage/disk/posix_calls.hpp"
 #include "toolkit/failure.hpp"
 #include "toolkit/files.hpp"
@@ -74,6 +74,9 @@ void read_etcd(const std::string& path, Intake& intake, const Output& output) {
     std::error_code unknown;
     const std::string file =
         std::filesystem::is_directory(path, unknown) ? path + std::string(kEtcdDatabasePath) : path;
+    if (std::filesystem::is_regular_file(file, unknown) && is_fence(file))
+        throw Failure(Exit::refused, file + " is no database, because raftbus etcd has fenced it",
+                      "import a snapshot from etcdctl snapshot save");
     Input input = Input::of_file(file);
     const FileKind kind = FileKind::of(input);
     if (kind.store != "etcd" || !kind.binary) return read_etcd_dump(std::move(input), intake);

@@ -124,7 +124,23 @@ void BoltReader::each(std::string_view bucket, const Visit& visit) {
     walk_leaf(page, walk);
 }
 
+void BoltReader::keep_end_of(std::string_view bucket) {
+    const auto found = buckets_.find(bucket);
+    if (found == buckets_.end()) return;
+    const Visit nothing;
+    Walk walk{nothing, 0, meta_.pages};
+    auto id = number_at<std::uint64_t>(found->second, 0);
+    for (std::size_t depth = 0; id != 0 && depth <= kTreeDepthMax; ++depth) {
+        const std::string& page = kept_pages_.emplace(id, read_page(id, walk)).first->second;
+        if (number_at<PageKind>(page, kPageKindAt) != PageKind::branch) return;
+        const std::size_t count = PageContent(page, id).count();
+        if (count == 0) return;
+        id = number_at<std::uint64_t>(page, PageContent::element_at(count - 1) + kBranchChildAt);
+    }
+}
+
 std::string BoltReader::read_page(std::uint64_t id, Walk& walk) {
+    if (auto kept = kept_pages_.extract(id)) return std::move(kept.mapped());
     if (id >= meta_.pages) throw Malformed(fmt::format("page {} is beyond its last page", id));
     std::string page = file_.read(id * meta_.page_bytes, meta_.page_bytes);
     const std::uint64_t pages = 1 + std::uint64_t{number_at<std::uint32_t>(page, kPageOverflowAt)};

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 // bolt_reader: reads the buckets of a bbolt file, in the order of their keys.
 //
-// The reader accepts any bytes, and throws Malformed if they break the format. It holds one page
+// The reader accepts any bytes, and throws Malformed if they break the format. It holds two pages
 // for each level of a tree, and reads at most the size of the file for each bucket. Pages have no
 // checksums, so a changed byte inside a key or a value can pass. Must not know: what buckets hold.
 #pragma once
@@ -32,6 +32,9 @@ public:
     // Visits the entries of a bucket. A missing bucket is empty. The views last for one call.
     using Visit = std::function<void(std::string_view key, std::string_view value)>;
     void each(std::string_view bucket, const Visit& visit);
+    // Reads the pages that lead to the bucket's last entry now, and uses these copies later. A
+    // running etcd appends to its keys, and soon reuses exactly these pages.
+    void keep_end_of(std::string_view bucket);
 
 private:
     struct Meta {
@@ -48,6 +51,7 @@ private:
     const File& file_;
     const Meta meta_;
     std::map<std::string, std::string, std::less<>> buckets_;  // The entries of the root bucket.
+    std::map<std::uint64_t, std::string> kept_pages_;          // By their ids.
     std::uint64_t bytes_read_ = 0;
 };
 

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <charconv>
 #include <nlohmann/json.hpp>
 
 #include "etcd/api/protobuf.hpp"
@@ -118,6 +119,7 @@ bool verify_hash(const File& file, const OnProgress& on_progress) {
 DatabaseReader::DatabaseReader(const File& file) : bolt_(file) {
     for (const std::string_view bucket : {kKeyBucket, kMetaBucket})
         if (!bolt_.has(bucket)) throw Malformed(fmt::format("it has no bucket \"{}\"", bucket));
+    bolt_.keep_end_of(kKeyBucket);
     read_meta();
     read_leases();
     read_auth();
@@ -166,6 +168,12 @@ void DatabaseReader::read_auth() {
 void DatabaseReader::read_members() {
     bolt_.each(kMemberBucket, [this](std::string_view, std::string_view value) {
         summary_.members.push_back(decode_member(value));
+    });
+    bolt_.each(kClusterBucket, [this](std::string_view name, std::string_view value) {
+        constexpr std::string_view kMajor = "3.";
+        if (name == kClusterVersionKey && value.starts_with(kMajor))
+            std::from_chars(value.data() + kMajor.size(), value.data() + value.size(),
+                            summary_.minor_version);
     });
 }
 

@@ -29,8 +29,13 @@ struct Summary {
     std::uint64_t compacted = 0;         // The revision of the last compaction.
     std::vector<LeaseRecord> leases;     // In the order of their ids as unsigned numbers.
     AuthRecords auth;
-    std::vector<MemberRecord> members;
+    std::vector<MemberRecord> members;  // They can be wrong unless has_true_members().
+    unsigned minor_version = 0;  // It is 5 for a cluster of etcd 3.5, and 0 if it is unknown.
 
+    // Before 3.5, only changes of keys, users and roles advance the consistent index.
+    bool has_exact_index() const { return minor_version >= 5; }
+    // Before 3.6, etcd writes the bucket of the members, but takes its members from elsewhere.
+    bool has_true_members() const { return minor_version >= 6; }
     // Returns null if the lease does not exist.
     const LeaseRecord* find_lease(std::uint64_t id) const;
 };

@@ -14,11 +14,13 @@ namespace raftbus::etcd::database {
 
 inline constexpr std::string_view kKeyBucket = "key", kLeaseBucket = "lease", kMetaBucket = "meta",
                                   kAuthBucket = "auth", kUserBucket = "authUsers",
-                                  kRoleBucket = "authRoles", kMemberBucket = "members";
+                                  kRoleBucket = "authRoles", kMemberBucket = "members",
+                                  kClusterBucket = "cluster";
 inline constexpr std::string_view kConsistentIndexKey = "consistent_index",
                                   kFinishedCompactionKey = "finishedCompactRev",
                                   kScheduledCompactionKey = "scheduledCompactRev",
-                                  kAuthEnabledKey = "authEnabled";
+                                  kAuthEnabledKey = "authEnabled",
+                                  kClusterVersionKey = "clusterVersion";
 
 // A revision is stored as 8 bytes, an underscore, and 8 bytes that number its changes.
 inline constexpr std::size_t kNumberBytes = 8, kRevisionBytes = 2 * kNumberBytes + 1;

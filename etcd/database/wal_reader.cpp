@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 
 #include "etcd/api/protobuf.hpp"
 #include "etcd/database/bolt_format.hpp"
@@ -29,22 +30,13 @@ struct WalRecord {
 struct WalEntry {
     static constexpr std::int64_t kRequest = 0, kMemberChange = 1;
     std::int64_t type = kRequest;
-    std::uint64_t index = 0;
+    std::uint64_t term = 0, index = 0;
     Bytes data = {};
     static void fields(auto& self, auto&& use) {
         use(1, "Type", self.type);
+        use(2, "Term", self.term);
         use(3, "Index", self.index);
         use(4, "Data", self.data);
-    }
-};
-
-struct WalMemberChange {
-    static constexpr std::int64_t kAddVoter = 0, kRemove = 1, kAddLearner = 3;
-    std::int64_t type = kAddVoter;
-    std::uint64_t member = 0;
-    static void fields(auto& self, auto&& use) {
-        use(2, "Type", self.type);
-        use(3, "NodeID", self.member);
     }
 };
 
@@ -58,14 +50,31 @@ struct NumberField {
     }
 };
 
-// The fields of a request in the WAL. A request of API v2 has the second field too, as its method.
+// The fields of etcd's InternalRaftRequest. A request of API v2 has the second field too, as its
+// method.
 constexpr std::uint32_t kIdField = 1, kV2Field = 2, kPutField = 4, kDeleteField = 5, kTxnField = 6,
                         kGrantField = 8, kRevokeField = 9, kHeaderField = 100,
                         kAuthEnableField = 1000, kAuthDisableField = 1011;
-// These requests change nothing that is converted: API v2, Range, compactions, alarms, checkpoints
-// of leases, logins, reads of users and roles, versions, and the attributes of members.
-constexpr std::uint32_t kHarmlessFields[] = {kV2Field, 3,    7,    10,   11,   1012, 1013,
-                                             1101,     1106, 1107, 1201, 1300, 1301, 1302};
+// These requests change nothing that is converted.
+constexpr std::uint32_t kHarmlessFields[] = {
+    kV2Field,
+    3,     // range
+    7,     // compaction
+    10,    // alarm
+    11,    // lease_checkpoint
+    1012,  // authenticate
+    1013,  // auth_status
+    1102,  // auth_user_get
+    1106,  // auth_user_list
+    1107,  // auth_role_list
+    1202,  // auth_role_get
+    1300,  // cluster_version_set
+    1301,  // cluster_member_attr_set
+    1302,  // downgrade_info_set
+};
+
+// A restore begins the log anew, with one entry for each member. The next entries are unique.
+constexpr std::uint64_t kOpeningEntries = 32;
 
 Malformed damaged_at(std::uint64_t offset) {
     return Malformed(fmt::format("the record at offset {} is damaged", offset));
@@ -86,12 +95,12 @@ bool has_unwritten_sector(std::string_view record, std::uint64_t offset) {
 }  // namespace
 
 // The highest byte of a frame holds the length of the record's padding. Zeros follow the records.
-void WalReader::read_records(const File& file, bool last, bool only_owner) {
+void WalReader::read(const File& file, bool last) {
     constexpr int kPaddingShift = 56;
     constexpr std::uint64_t kPaddingMax = 7;
     for (std::uint64_t offset = 0; offset + kFrameBytes <= file.size();) {
         const auto frame = number_at<std::uint64_t>(file.read(offset, kFrameBytes), 0);
-        if (frame == 0 || (only_owner && member_ != 0)) break;
+        if (frame == 0) break;
         const std::uint64_t size = frame & ((std::uint64_t{1} << kPaddingShift) - 1);
         const std::uint64_t padded = size + ((frame >> kPaddingShift) & kPaddingMax);
         const std::uint64_t start = offset + kFrameBytes;
@@ -106,7 +115,7 @@ void WalReader::read_records(const File& file, bool last, bool only_owner) {
         }
         offset = start + padded;
     }
-    if (member_ == 0) throw Malformed("it does not name its member");
+    if (log_.member == 0) throw Malformed("it does not name its member");
 }
 
 // Returns false if the record is damaged. Each file begins with the checksum of the earlier files.
@@ -122,63 +131,146 @@ bool WalReader::take_record(std::string_view bytes) {
     if (!begins && record.crc != crc32c(record.data, crc_)) return false;
     crc_ = record.crc;
     if (record.type == WalRecord::kMetadata) {
-        member_ = NumberField<1>::in(record.data);
-        cluster_ = NumberField<2>::in(record.data);
+        log_.member = NumberField<1>::in(record.data);
+        log_.cluster = NumberField<2>::in(record.data);
     }
     if (record.type == WalRecord::kEntry) take_entry(record.data);
-    if (record.type == WalRecord::kSnapshot) {
-        const std::uint64_t index = NumberField<1>::in(record.data);
-        if (index > database_.consistent_index) missing_.push_back({index, "a snapshot"});
-    }
+    if (record.type == WalRecord::kState) log_.committed = NumberField<3>::in(record.data);
+    if (record.type == WalRecord::kSnapshot)
+        take_snapshot({NumberField<1>::in(record.data), NumberField<2>::in(record.data)});
     return true;
 }
 
 // An entry replaces all entries from its index on.
 void WalReader::take_entry(std::string_view bytes) {
     const auto entry = protobuf::decode<WalEntry>(bytes);
-    while (!missing_.empty() && missing_.back().index >= entry.index) missing_.pop_back();
-    if (entry.index <= database_.consistent_index) return;
-    std::string_view kind = "an entry of an unknown kind";
-    if (entry.type == WalEntry::kRequest) kind = missing_request(entry.data);
-    if (entry.type == WalEntry::kMemberChange) kind = missing_member_change(entry.data);
-    if (!kind.empty()) missing_.push_back({entry.index, kind});
+    const EntryPosition at{entry.index, entry.term};
+    if (at.index == 0) throw Malformed("an entry has no index");
+    forget_from(at.index);
+    if (at.index - 1 > last_.index || at.index <= log_.complete_after)
+        log_.complete_after = at.index - 1;
+    last_ = at;
+    TailEntry known{at, Effect::change, "an entry of an unknown kind"};
+    if (entry.type == WalEntry::kRequest) {
+        known = classify(at, entry.data);
+        if (at.index <= kOpeningEntries && !entry.data.empty())
+            log_.opening.push_back({at.index, crc32c(entry.data)});
+    } else if (entry.type == WalEntry::kMemberChange) {
+        known = {at, Effect::members, "a change of the members"};
+        log_.member_changes.push_back({at.index, entry.data});
+    }
+    if (at.index > database_.consistent_index) return tail_.push_back(known);
+    if (at.index == database_.consistent_index) stored_term_ = at.term;
+    if (known.effect == Effect::accounts) log_.accounts_changed = at.index;
 }
 
-// Returns the kind of the write; empty if the database lacks nothing. etcd 3.4 does not advance the
-// consistent index for leases, members and AuthEnable, so the database itself decides about those.
-std::string_view WalReader::missing_request(std::string_view request) const {
+// A member records its own snapshots after their entries. A snapshot from the leader takes the
+// place of all entries that the member does not know as committed.
+void WalReader::take_snapshot(EntryPosition at) {
+    snapshot_ = std::max(snapshot_, at.index);
+    if (at.index == database_.consistent_index) stored_term_ = at.term;
+    if (at.index <= std::min(log_.committed, last_.index)) return;
+    if (at.index > 0 && last_.index > 0) forget_from(log_.committed + 1);
+    last_ = at;
+    log_.complete_after = at.index;
+    if (at.index > database_.consistent_index) tail_.push_back({at, Effect::change, "a snapshot"});
+}
+
+void WalReader::forget_from(std::uint64_t index) {
+    while (!tail_.empty() && tail_.back().at.index >= index) tail_.pop_back();
+    while (!log_.opening.empty() && log_.opening.back().index >= index) log_.opening.pop_back();
+    std::vector<LoggedMemberChange>& changes = log_.member_changes;
+    while (!changes.empty() && changes.back().index >= index) changes.pop_back();
+}
+
+WalReader::TailEntry WalReader::classify(EntryPosition at, std::string_view request) {
     try {
         for (protozero::pbf_reader in(request.data(), request.size()); in.next(); in.skip()) {
             const std::uint32_t field = in.tag();
             if (field == kIdField || field == kHeaderField) continue;
-            if (std::ranges::count(kHarmlessFields, field) > 0) return {};
-            if (field == kPutField) return "a put";
-            if (field == kDeleteField) return "a deletion";
-            if (field == kTxnField) return "a transaction";
-            if (field == (database_.auth.enabled ? kAuthEnableField : kAuthDisableField)) return {};
-            if (field >= kAuthEnableField) return "a change of users or roles";
+            if (std::ranges::count(kHarmlessFields, field) > 0) return {at};
             if (!in.has_wire_type(protozero::pbf_wire_type::length_delimited)) break;
+            if (field == kPutField) {
+                const bool leased = NumberField<3>::in(in.get_bytes()) != 0;
+                return {at, leased ? Effect::possible_change : Effect::change, "a put"};
+            }
+            if (field == kDeleteField) return {at, Effect::possible_change, "a deletion"};
+            if (field == kTxnField) return {at, Effect::possible_change, "a transaction"};
             if (field == kGrantField)
-                return database_.find_lease(NumberField<2>::in(in.get_bytes())) ? "" : "a lease";
+                return {at, Effect::grant, "a lease", NumberField<2>::in(in.get_bytes())};
             if (field == kRevokeField)
-                return database_.find_lease(NumberField<1>::in(in.get_bytes())) ? "a lease's end"
-                                                                                : "";
+                return {at, Effect::revoke, "a lease's end", NumberField<1>::in(in.get_bytes())};
+            if (field == kAuthEnableField)
+                return {at, Effect::enable, "a change of authentication"};
+            if (field == kAuthDisableField)
+                return {at, Effect::change, "a change of authentication"};
+            if (field > kAuthEnableField)
+                return {at, Effect::accounts, "a change of users or roles"};
             break;
         }
     } catch (const protozero::exception&) {
         throw Malformed("a request cannot be decoded");
     }
-    return request.empty() ? "" : "a request of an unknown kind";
+    if (request.empty()) return {at};
+    return {at, Effect::change, "a request of an unknown kind"};
 }
 
-std::string_view WalReader::missing_member_change(std::string_view change) const {
-    const auto [type, id] = protobuf::decode<WalMemberChange>(change);
-    const auto member = std::ranges::find(database_.members, id, &MemberRecord::id);
-    const bool exists = member != database_.members.end();
-    const bool included = (type == WalMemberChange::kAddVoter && exists && !member->learner) ||
-                          (type == WalMemberChange::kAddLearner && exists) ||
-                          (type == WalMemberChange::kRemove && !exists);
-    return included ? "" : "a change of the members";
+// Returns the last committed entry after which the store equals the database. The consistent index
+// of etcd 3.4 ignores leases and AuthEnable, so the database's content decides about those.
+EntryPosition WalReader::last_included(bool possible_changes_failed) const {
+    EntryPosition included{database_.consistent_index, stored_term_};
+    std::set<std::uint64_t> differing_leases, revoked;
+    for (const TailEntry& entry : tail_) {
+        if (entry.at.index > log_.committed) break;
+        switch (entry.effect) {
+            case Effect::none:
+                break;
+            case Effect::change:
+            case Effect::accounts:
+                return included;
+            case Effect::possible_change:
+                if (!possible_changes_failed) return included;
+                break;
+            case Effect::enable:
+                if (!database_.auth.enabled) return included;
+                break;
+            case Effect::members:
+                if (database_.has_true_members()) return included;
+                break;
+            case Effect::grant:
+            case Effect::revoke: {
+                const bool grants = entry.effect == Effect::grant;
+                // The database may still have the id's earlier lease, with its keys.
+                if (grants && revoked.contains(entry.lease) && !possible_changes_failed)
+                    return included;
+                if (!grants) revoked.insert(entry.lease);
+                if ((database_.find_lease(entry.lease) != nullptr) == grants)
+                    differing_leases.erase(entry.lease);
+                else
+                    differing_leases.insert(entry.lease);
+                break;
+            }
+        }
+        if (differing_leases.empty()) included = entry.at;
+    }
+    return included;
+}
+
+WalSummary WalReader::finish() const {
+    if (last_.index < database_.consistent_index)
+        throw Malformed(fmt::format("it ends at Raft entry {}, but the database includes entry {}",
+                                    last_.index, database_.consistent_index));
+    WalSummary log = log_;
+    log.applied = last_included(/*possible_changes_failed=*/false);
+    log.settled = last_included(!database_.has_exact_index()).index;
+    log.accounts_changed = std::max(log.accounts_changed, log.complete_after);
+    log.restored = snapshot_ > 0 && last_.index == snapshot_ && last_.term == 1;
+    while (!log.opening.empty() && log.opening.back().index > log.applied.index)
+        log.opening.pop_back();
+    for (const TailEntry& entry : tail_)
+        if (entry.at.index > log.applied.index && entry.effect != Effect::none)
+            log.missing.push_back({entry.at.index, entry.at.term, entry.kind});
+    return log;
 }
 
 }  // namespace raftbus::etcd::database

@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "etcd/translator/failures.hpp"
+#include "messages/peers/converted_cluster.hpp"
 
 namespace raftbus::etcd {
 namespace {
@@ -16,7 +17,10 @@ constexpr std::uint64_t kCatchUpTimeoutMs = 500;
 bool is_able(const ValueView& status) {
     const bool removed = !status["member"].empty() && !status["member"].is_true();
     const std::uint64_t committed = status["applied"].number() + status["behind"].number();
-    return !removed && status["damaged"].empty() && status["diverged"].empty() &&
+    // A cluster that has taken over from etcd begins with data, which this node has yet to receive.
+    const bool lacks_data = status["applied"].number() == 0 &&
+                            status["cluster_name"].text().starts_with(kConvertedClusterPrefix);
+    return !removed && !lacks_data && status["damaged"].empty() && status["diverged"].empty() &&
            status["snapshot_bytes"].empty() &&
            committed <= status["last"].number() + kMissingEntriesMax;
 }

@@ -10,6 +10,7 @@
 
 #include "bus/peers/inquiry.hpp"
 #include "messages/fnv.hpp"
+#include "messages/peers/converted_cluster.hpp"
 #include "node/options.hpp"
 #include "os/clock.hpp"
 #include "toolkit/failure.hpp"
@@ -77,12 +78,17 @@ UrlsByName initial_members(const EtcdMemberSettings& settings) {
     return members;
 }
 
-Result<Identity> identity_in(const ClusterDescription& cluster, const etcd::Url& own_url) {
+// `own_disk` is the id of a directory that an earlier first start has left, or 0.
+Result<Identity> identity_in(const ClusterDescription& cluster, const etcd::Url& own_url,
+                             std::uint64_t own_disk) {
+    // Until then, empty members could elect one of themselves.
+    if (cluster.name.starts_with(kConvertedClusterPrefix) && !cluster.configuration.formed)
+        return Error{"it has not finished the switch from etcd"};
     const std::vector<Member> members = cluster.configuration.everybody();
     const auto self = std::ranges::find(members, own_url.address.text(), &Member::peer);
     if (self == members.end()) return Error{"it has no member with the peer URL " + own_url.text()};
     // The member has forgotten its votes and acknowledgements, which others may have counted.
-    if (self->disk != 0)
+    if (self->disk != 0 && self->disk != own_disk)
         throw Failure(Exit::refused,
                       fmt::format("member {:x} with the peer URL {} has run before, but this data "
                                   "directory is empty",
@@ -95,9 +101,8 @@ Result<Identity> identity_in(const ClusterDescription& cluster, const etcd::Url&
     return identity;
 }
 
-}  // namespace
-
-Identity founding_identity(const EtcdMemberSettings& settings) {
+// Numbers the members from 1 in the order of their names, so that all members agree on the ids.
+Identity identity_of_founder(const EtcdMemberSettings& settings) {
     constexpr std::size_t kFoundersMax = 64;
     Identity identity;
     for (const auto& [name, urls] : initial_members(settings)) {
@@ -113,8 +118,54 @@ Identity founding_identity(const EtcdMemberSettings& settings) {
     return identity;
 }
 
+// Returns why the peer may have data; empty if a new cluster may form. A peer that is down gets a
+// short time, because the members of a cluster often restart together.
+std::string obstacle_to_founding(const PeerAnswer& answer, bool within_grace) {
+    if (answer.presence == PeerAnswer::Presence::unreachable && !within_grace) return {};
+    if (answer.origin.from_etcd ||
+        (answer.cluster && answer.cluster->name.starts_with(kConvertedClusterPrefix)))
+        return "it has etcd's data, and waits for a quorum of members with such data";
+    return answer.trouble;
+}
+
+}  // namespace
+
+Identity founding_identity(const EtcdMemberSettings& settings, const PeerAccess& access,
+                           std::uint64_t own_disk, spdlog::logger& log) {
+    const Identity founder = identity_of_founder(settings);
+    if (founder.members.size() == 1) return founder;
+    const OriginResponder responder(access, {});
+    PeerSurvey survey(access);
+    for (const Member& member : founder.members)
+        if (member.node != founder.node) survey.ask(member.peer);
+    for (WaitForPeers wait(log);;) {
+        std::vector<std::string> obstacles;
+        for (const auto& [peer, answer] : survey.answers()) {
+            if (answer.has_formed()) {
+                const Result<Identity> identity =
+                    identity_in(*answer.cluster, settings.self.peer_urls.front(), own_disk);
+                if (identity) return *identity;
+                throw Failure(Exit::refused,
+                              fmt::format("this data directory is empty, but a cluster runs at {}, "
+                                          "and {}",
+                                          peer, identity.error().message),
+                              "restore the directory, run etcdctl member add, or correct "
+                              "--initial-cluster");
+            }
+            const std::string obstacle =
+                obstacle_to_founding(answer, wait.waited() < access.election_timeout);
+            if (!obstacle.empty()) obstacles.push_back(fmt::format("{} [{}]", peer, obstacle));
+        }
+        if (obstacles.empty()) return founder;
+        wait.pause(
+            fmt::format("this data directory is empty; waiting for {}, because a new cluster "
+                        "must not form beside a member with data",
+                        fmt::join(obstacles, " and ")));
+    }
+}
+
 Identity joining_identity(const EtcdMemberSettings& settings, PeerTunnels* tunnels,
-                          spdlog::logger& log) {
+                          std::uint64_t own_disk, spdlog::logger& log) {
     constexpr Duration kJoinWithin = 10s, kAskAgainAfter = 200ms;
     UrlsByName others = initial_members(settings);
     others.erase(settings.self.name);
@@ -130,7 +181,8 @@ Identity joining_identity(const EtcdMemberSettings& settings, PeerTunnels* tunne
             const auto cluster =
                 inquire_at(urls.front().address, tunnels, settings.link.address_timeout);
             const Result<Identity> identity =
-                cluster ? identity_in(*cluster, settings.self.peer_urls.front()) : cluster.error();
+                cluster ? identity_in(*cluster, settings.self.peer_urls.front(), own_disk)
+                        : cluster.error();
             if (identity) {
                 log.info("joining cluster \"{}\" as node {}", identity->cluster,
                          identity->node.value);

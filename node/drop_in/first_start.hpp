@@ -7,16 +7,22 @@
 
 #include "bus/peers/tunnels.hpp"
 #include "node/drop_in/member_settings.hpp"
+#include "node/drop_in/peer_survey.hpp"
 #include "storage/log/identity.hpp"
 
 namespace raftbus::cli::drop_in {
 
-// Numbers the members from 1 in the order of their names, so that all members agree on the ids.
-Identity founding_identity(const EtcdMemberSettings& settings);
+// In both functions, `own_disk` is the id of the directory if an earlier first start has left one
+// that never took part in a cluster, and otherwise 0.
+
+// Returns the identity in a new cluster, once no reachable member can have data. If the cluster has
+// formed already, this member enters it, or is refused because it has lost its data.
+Identity founding_identity(const EtcdMemberSettings& settings, const PeerAccess& access,
+                           std::uint64_t own_disk, spdlog::logger& log);
 
 // Asks the other members for the cluster, to which MemberAdd has added this member's peer URL. It
 // keeps asking for some seconds. `tunnels` is null without peer TLS.
 Identity joining_identity(const EtcdMemberSettings& settings, PeerTunnels* tunnels,
-                          spdlog::logger& log);
+                          std::uint64_t own_disk, spdlog::logger& log);
 
 }  // namespace raftbus::cli::drop_in

@@ -2,18 +2,22 @@
 #include "node/drop_in/member_process.hpp"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
+#include <sys/stat.h>
 
 #include <filesystem>
+#include <fstream>
 
 #include "bus/peers/endpoint.hpp"
-#include "etcd/api/url.hpp"
+#include "messages/peers/converted_cluster.hpp"
 #include "node/drop_in/first_start.hpp"
+#include "node/drop_in/switch_from_etcd.hpp"
 #include "node/drop_in/tls_tunnels.hpp"
 #include "node/join.hpp"
-#include "node/takeover/takeover.hpp"
+#include "node/takeover/former_voters.hpp"
+#include "storage/log/recovery.hpp"
 #include "storage/startup.hpp"
 #include "toolkit/failure.hpp"
+#include "toolkit/files.hpp"
 
 namespace raftbus::cli::drop_in {
 namespace {
@@ -23,12 +27,32 @@ bool has_identity(const std::string& data) {
     return std::filesystem::exists(data + "/identity", unknown);
 }
 
-// An empty store beside that node's data would look as if every key had been deleted.
+// An empty store beside that node's data would look as if every key had been deleted. From here
+// on, the files and directories that the process creates are private, as etcd's are.
 const std::string& checked_directory(const std::string& directory) {
+    ::umask(::umask(0) | S_IRWXG | S_IRWXO);
     if (!has_identity(directory)) return directory;
     throw Failure(
         Exit::refused, directory + " is the data directory of a node, not of raftbus etcd",
         "start it with raftbus node --etcd, or pass its parent if raftbus etcd created it");
+}
+
+std::string stored_origin(const std::string& data) {
+    constexpr std::size_t kOriginBytesMax = 1 << 20;
+    std::ifstream file(data + "/" + kEtcdChoiceFile, std::ios::binary);
+    return file ? read_all(file, kOriginBytesMax) : std::string();
+}
+
+// Such a member would continue alone with no key at all.
+void refuse_recovery_without_data(Disk& disk, const Identity& identity) {
+    if (!identity.cluster.starts_with(kConvertedClusterPrefix)) return;
+    const Result<Recovery> log = judge_log(disk, {.identity = identity_hash(identity)});
+    if (log && !report_of(*log).last.index)
+        throw Failure(Exit::refused,
+                      "this member has not received the cluster's data yet, which "
+                      "--force-new-cluster needs",
+                      "use another member, or undo the switch on this one "
+                      "(docs/start/migrate/etcd.md)");
 }
 
 std::string bind_text(const Endpoint& address) {
@@ -44,8 +68,8 @@ EtcdMemberProcess::EtcdMemberProcess(NodeSettings& settings, spdlog::logger& log
     for (const std::string& note : member_->notes) log.info("{}", note);
     for (const std::string& warning : member_->warnings) log.warn("{}", warning);
     if (member_->peer_tls) tunnels_ = std::make_unique<TlsTunnels>(*member_, sockets_, log);
-    convert_etcd_data(settings);
-    settings.id = prepare_identity(settings);
+    settings.id = prepare_directory(settings);
+    origin_ = stored_origin(settings.data);
     settings.client = "ipc://" + sockets_.path_of(settings.id, SocketDirectory::kClient);
     settings.trace = "ipc://" + sockets_.path_of(settings.id, SocketDirectory::kTrace);
     settings.client_bind = settings.client;
@@ -55,24 +79,41 @@ EtcdMemberProcess::EtcdMemberProcess(NodeSettings& settings, spdlog::logger& log
 
 EtcdMemberProcess::~EtcdMemberProcess() = default;
 
-// etcd ignores the --initial-… flags once it has data, so the members come from that data.
-void EtcdMemberProcess::convert_etcd_data(NodeSettings settings) const {
-    const EtcdDirectory source{member_->directory, member_->wal_directory};
-    if (!needs_take_over(source, settings.data)) return;
-    const EtcdMembership membership = read_etcd_membership(source);
-    for (const EtcdMember& member : membership.members) {
-        const auto urls = etcd::parse_urls(fmt::format("{}", fmt::join(member.peer_urls, ",")),
-                                           etcd::UrlUse::publish);
-        if (!urls)
+PeerAccess EtcdMemberProcess::peer_access(const NodeSettings& settings) const {
+    NodeConfig config;
+    configure(config);
+    PeerAccess access{{config.peer_bind}, tunnels_.get(), settings.raft.election_timeout_min};
+    std::ranges::copy(config.peer_urls->more_binds, std::back_inserter(access.binds));
+    return access;
+}
+
+// The fence is complete before a recovery or the node writes to the log.
+NodeId EtcdMemberProcess::prepare_directory(const NodeSettings& settings) const {
+    const EtcdDirectory directory{member_->directory, member_->wal_directory, settings.data};
+    switch (content_of_directory(directory)) {
+        case DirectoryContent::etcd_data:
+            switch_from_etcd(directory, settings, peer_access(settings), log_);
+            break;
+        case DirectoryContent::node_data:
+            ::chmod(settings.data.c_str(), S_IRWXU);  // An older release has left it readable.
+            for (const std::uint32_t node : record_former_voters(directory))
+                log_.warn("{}", former_voter_warning(node));
+            fence_etcd(directory);
+            break;
+        case DirectoryContent::only_fence:
+            if (member_->initial.exists) break;
             throw Failure(Exit::refused,
-                          fmt::format("etcd's member {:x} cannot be converted: {}", member.id,
-                                      urls.error().message),
-                          "start etcd, and correct the URL with etcdctl member update");
-        const NodeId node(static_cast<std::uint32_t>(settings.members.size() + 1));
-        settings.members.push_back({node, !member.learner, urls->front().address.text()});
-        if (member.id == membership.own_id) settings.id = node;
+                          fmt::format("raftbus has run on {}, but its data in {} is missing",
+                                      directory.data, directory.node),
+                          "put that directory back, or undo the switch "
+                          "(docs/start/migrate/etcd.md); to start without data, also move member/ "
+                          "away");
+        case DirectoryContent::nothing:
+            break;
     }
-    take_over_etcd(source, settings, log_);
+    const NodeId node = prepare_identity(settings);
+    fence_etcd(directory);
+    return node;
 }
 
 // A first start that has never reached a peer does not count, so that wrong flags can be corrected.
@@ -81,6 +122,7 @@ NodeId EtcdMemberProcess::prepare_identity(const NodeSettings& settings) const {
     const std::optional<Identity> known = or_refuse(load_identity(*disk));
     const bool unused = known && never_took_part(*disk, *known);
     if (known && !unused) {
+        if (member_->recover) refuse_recovery_without_data(*disk, *known);
         disk.reset();
         if (member_->recover) member_->recover(settings.data);
         return known->node;
@@ -91,8 +133,10 @@ NodeId EtcdMemberProcess::prepare_identity(const NodeSettings& settings) const {
             fmt::format("{} has no data, which {} needs", member_->directory,
                         member_->recover ? "--force-new-cluster" : "RAFTBUS_EXPECT_EXISTING"),
             "correct --data-dir, or remove that setting to create an empty member");
-    Identity identity = member_->initial.exists ? joining_identity(*member_, tunnels_.get(), log_)
-                                                : founding_identity(*member_);
+    const std::uint64_t own_disk = known ? known->disk : 0;
+    Identity identity = member_->initial.exists
+                            ? joining_identity(*member_, tunnels_.get(), own_disk, log_)
+                            : founding_identity(*member_, peer_access(settings), own_disk, log_);
     if (unused) {
         // A leader may have bound the member to this directory already.
         identity.disk = known->disk;
@@ -104,7 +148,7 @@ NodeId EtcdMemberProcess::prepare_identity(const NodeSettings& settings) const {
 }
 
 void EtcdMemberProcess::configure(NodeConfig& config) const {
-    config.peer_urls = PeerUrlOptions{.tunnels = tunnels_.get()};
+    config.peer_urls = PeerUrlOptions{.tunnels = tunnels_.get(), .origin = origin_};
     if (tunnels_) {
         config.peer_bind = "ipc://" + sockets_.path_of(TlsTunnels::kPeerSocket);
         return;

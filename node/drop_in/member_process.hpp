@@ -18,11 +18,13 @@ class TlsContext;
 namespace raftbus::cli::drop_in {
 
 class TlsTunnels;
+struct PeerAccess;
 
 class EtcdMemberProcess {
 public:
     // Completes `settings` with the node's id and sockets. Afterwards, the data directory has an
-    // identity. `log` must outlive this object. Throws Failure.
+    // identity, and etcd is fenced. The constructor may wait for other members. `log` must outlive
+    // this object. Throws Failure.
     EtcdMemberProcess(NodeSettings& settings, spdlog::logger& log);
     ~EtcdMemberProcess();
 
@@ -34,13 +36,15 @@ public:
     static std::uint64_t files_max(const NodeSettings& settings, std::uint64_t members);
 
 private:
-    void convert_etcd_data(NodeSettings settings) const;
+    PeerAccess peer_access(const NodeSettings& settings) const;
+    NodeId prepare_directory(const NodeSettings& settings) const;
     NodeId prepare_identity(const NodeSettings& settings) const;
 
     const std::shared_ptr<const EtcdMemberSettings> member_;
     spdlog::logger& log_;
     const SocketDirectory sockets_;
     std::unique_ptr<TlsTunnels> tunnels_;  // It is null without peer TLS.
+    std::string origin_;                   // It is an encoded MemberOrigin.
 };
 
 }  // namespace raftbus::cli::drop_in

@@ -73,6 +73,8 @@ public:
             hash_.add(fmt::format("{} {} {} ", member.node.value, member.voter, member.peer));
         // The first leader replaces this configuration, so the members may differ in the epoch.
         configuration.epoch = epoch_above(index, epoch_of_new_cluster(wall_now()));
+        for (const etcd::database::LeaseRecord& lease : summary_.leases)
+            hash_.add(fmt::format("{} ", lease.id));
         keep_accounts(index);
         result_.applied = {index, Term(1)};
         result_.fingerprint = big_endian_at(hash_.finish());
@@ -112,9 +114,12 @@ private:
     void keep_accounts(LogIndex index) {
         const etcd::database::AuthRecords& records = summary_.auth;
         if (!records.enabled && records.users.empty() && records.roles.empty()) return;
-        Result<auth::Keyring> keyring = auth::Keyring::of(accounts_of(records), index);
-        if (!keyring) refuse_etcd_data(keyring.error().message, "correct its users and roles");
-        parts_.keyring = std::move(*keyring);
+        auth::Accounts accounts = accounts_of(records);
+        if (const Result<auth::Keyring> whole = auth::Keyring::of(accounts, index); !whole)
+            refuse_etcd_data(whole.error().message, "correct its users and roles");
+        // Each member of etcd 3.4 hashes a password with a salt of its own.
+        for (auth::Account& user : accounts.users) user.password_hash.clear();
+        parts_.keyring = auth::Keyring::of(std::move(accounts), index).value();
         hash_.add(parts_.keyring.encode());
     }
 

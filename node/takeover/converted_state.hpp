@@ -13,7 +13,7 @@ namespace raftbus::cli {
 
 struct ConvertedState {
     EntryId applied;  // Its index is etcd's revision.
-    // The hash of everything in the state, and of the members. It is also the state's digest.
+    // The hash of the state, the members and the ids of all leases. It is also the state's digest.
     std::uint64_t fingerprint = 0;
     std::uint64_t keys = 0;
     std::uint64_t keys_of_lost_leases = 0;  // These keys name a lease that etcd does not have.
@@ -22,8 +22,8 @@ struct ConvertedState {
 // Returns the time of a lease, within the bounds of etcd.
 std::uint64_t lease_time_ms(std::int64_t seconds);
 
-// Creates the state in `directory`/state. It has only the leases with keys, and these do not expire
-// until a command restores them. Throws Failure{refused} and DiskFailed.
+// Creates the state in `directory`/state. It has no passwords and only the leases with keys, which
+// do not expire; commands in the log complete it. Throws Failure{refused} and DiskFailed.
 ConvertedState convert_state(EtcdDatabase& database, const std::string& directory,
                              const std::vector<Member>& members,
                              const EtcdDatabase::OnProgress& on_progress);

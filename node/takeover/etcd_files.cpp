@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "etcd/api/decoding.hpp"
-#include "etcd/database/wal_reader.hpp"
+#include "etcd/database/raft_members.hpp"
 #include "messages/check.hpp"
 #include "storage/disk/posix_calls.hpp"
 #include "storage/disk/run_sorter.hpp"
@@ -40,11 +40,9 @@ public:
         size_ = static_cast<std::uint64_t>(status.st_size);
     }
 
-    // etcd holds an exclusive lock on its database while it runs.
-    void lock() const {
-        if (::flock(fd_.get(), LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK)
-            throw EtcdRunning(Exit::refused, "etcd is still running on " + path_,
-                              "stop etcd with SIGTERM, and wait until it has exited");
+    // Returns false while etcd runs, because etcd holds an exclusive lock on its database.
+    bool try_lock() const {
+        return ::flock(fd_.get(), LOCK_SH | LOCK_NB) == 0 || errno != EWOULDBLOCK;
     }
 
     std::uint64_t size() const override { return size_; }
@@ -74,7 +72,9 @@ private:
 
 std::unique_ptr<EtcdFile> open_locked(const std::string& path) {
     auto file = std::make_unique<EtcdFile>(path);
-    file->lock();
+    if (!file->try_lock())
+        throw Failure(Exit::refused, "etcd is still running on " + path,
+                      "stop etcd with SIGTERM, and wait until it has exited");
     return file;
 }
 
@@ -83,92 +83,175 @@ auto refusing_damage(const std::string& name, const Read& read) {
     try {
         return read();
     } catch (const etcd::Malformed& error) {
-        throw Failure(Exit::refused, fmt::format("{} is damaged: {}", name, error.what()),
-                      std::string(kUseEtcdSnapshot));
+        throw EtcdDamaged(Exit::refused, fmt::format("{} is damaged: {}", name, error.what()),
+                          std::string(kUseEtcdSnapshot));
     }
 }
 
-struct WalFile {
+std::unique_ptr<etcd::database::DatabaseReader> reader_of(const etcd::database::File& file,
+                                                          const std::string& name) {
+    return refusing_damage(name,
+                           [&] { return std::make_unique<etcd::database::DatabaseReader>(file); });
+}
+
+// The names SEQUENCE-INDEX.wal and TERM-INDEX.snap have 16 hexadecimal digits for each number.
+struct NumberedFile {
     std::string path;
     std::uint64_t sequence = 0;
-    std::uint64_t first_index = 0;  // The index of the first entry that the file was begun for.
+    std::uint64_t index = 0;  // The first entry of a file of the WAL, or the last of a snapshot.
 };
 
-// The name of a file is SEQUENCE-INDEX.wal, with 16 hexadecimal digits for each number.
-std::optional<WalFile> wal_file_at(const std::filesystem::path& path) {
+std::optional<NumberedFile> numbered_file_at(const std::filesystem::path& path) {
     constexpr std::size_t kDigits = 16;
     const std::string name = path.stem().string();
     const auto parse = [&](std::size_t offset, std::uint64_t& number) {
         const char* const end = &name[offset] + kDigits;
         return std::from_chars(&name[offset], end, number, 16).ptr == end;
     };
-    WalFile file{path.string()};
-    const bool valid = path.extension() == ".wal" && name.size() == 2 * kDigits + 1 &&
-                       parse(0, file.sequence) && parse(kDigits + 1, file.first_index);
+    NumberedFile file{path.string()};
+    const bool valid =
+        name.size() == 2 * kDigits + 1 && parse(0, file.sequence) && parse(kDigits + 1, file.index);
     return valid ? std::optional(file) : std::nullopt;
 }
 
-// Returns at least one file, in the order of the WAL.
-std::vector<WalFile> wal_files_in(const std::string& directory) {
-    std::vector<WalFile> files;
-    std::error_code error;
+std::vector<std::string> files_with_extension(const std::string& directory,
+                                              std::string_view extension, std::error_code& error) {
+    std::vector<std::string> paths;
     for (std::filesystem::directory_iterator entry(directory, error), end; !error && entry != end;
          entry.increment(error))
-        if (auto file = wal_file_at(entry->path())) files.push_back(std::move(*file));
+        if (entry->path().extension() == extension) paths.push_back(entry->path().string());
+    std::ranges::sort(paths);
+    return paths;
+}
+
+// Returns the files in the order of their names.
+std::vector<NumberedFile> numbered_files_in(const std::string& directory,
+                                            std::string_view extension, std::error_code& error) {
+    std::vector<NumberedFile> files;
+    for (const std::string& path : files_with_extension(directory, extension, error))
+        if (auto file = numbered_file_at(path)) files.push_back(std::move(*file));
+    return files;
+}
+
+// Returns the newest files that follow each other without a gap; at least one file.
+std::vector<NumberedFile> wal_files_in(const std::string& directory) {
+    std::error_code error;
+    std::vector<NumberedFile> files = numbered_files_in(directory, ".wal", error);
     if (error || files.empty())
         throw Failure(
             Exit::refused,
             fmt::format("cannot find etcd's WAL in {}{}, so etcd's database may lack writes",
                         directory, error ? " (" + error.message() + ")" : ""),
             fmt::format("pass etcd's --wal-dir if it had one; otherwise {}", kUseEtcdSnapshot));
-    std::ranges::sort(files, {}, &WalFile::sequence);
+    auto first = files.end() - 1;
+    while (first != files.begin() && (first - 1)->sequence + 1 == first->sequence) --first;
+    files.erase(files.begin(), first);
     return files;
+}
+
+// Replays the changes after the newest Raft snapshot that is not ahead of the database.
+etcd::database::RaftMembers replay_members(const std::string& snapshot_directory,
+                                           const etcd::database::WalSummary& wal) {
+    std::error_code unknown;  // It has the effect of a missing snapshot.
+    NumberedFile newest{snapshot_directory};
+    for (const NumberedFile& file : numbered_files_in(snapshot_directory, ".snap", unknown))
+        if (file.index > newest.index && file.index <= wal.settled) newest = file;
+    try {
+        if (newest.index < std::min(wal.complete_after, wal.settled))
+            throw etcd::Malformed(
+                fmt::format("no Raft snapshot reaches entry {}, after which the "
+                            "WAL begins",
+                            wal.complete_after));
+        etcd::database::RaftMembers members;
+        if (newest.index > 0) {
+            const EtcdFile file(newest.path);
+            members = etcd::database::RaftMembers(file.read(0, file.size()));
+        }
+        for (const auto& [index, change] : wal.member_changes)
+            if (index > newest.index && index <= wal.settled) members.apply(change);
+        return members;
+    } catch (const etcd::Malformed& error) {
+        throw Failure(
+            Exit::refused,
+            fmt::format("cannot determine etcd's members from {}: {}", newest.path, error.what()),
+            "replace this member in etcd, or save a snapshot of a healthy member and restore it "
+            "with etcdutl on all members (docs/start/migrate/etcd.md)");
+    }
 }
 
 }  // namespace
 
+std::vector<std::string> preallocated_wal_files(const std::string& wal_directory) {
+    std::error_code unknown;  // Reading the WAL reports it.
+    return files_with_extension(wal_directory, ".tmp", unknown);
+}
+
 EtcdDatabase::EtcdDatabase(const std::string& path, const std::string& name)
-    : name_(name.empty() ? path : name),
+    : path_(path),
+      name_(name.empty() ? path : name),
       file_(open_locked(path)),
-      reader_(refusing_damage(
-          name_, [this] { return std::make_unique<etcd::database::DatabaseReader>(*file_); })) {}
+      reader_(reader_of(*file_, name_)) {}
+
+EtcdDatabase::EtcdDatabase(const std::string& path, Unlocked)
+    : path_(path),
+      name_(path),
+      file_(std::make_unique<EtcdFile>(path)),
+      reader_(reader_of(*file_, name_)) {}
 
 EtcdDatabase::~EtcdDatabase() = default;
 
-EtcdDatabase::Owner EtcdDatabase::owner(const std::string& wal_directory) const {
-    const std::string path = wal_files_in(wal_directory).front().path;
-    etcd::database::WalReader wal(summary());
-    refusing_damage(path, [&] { wal.read_owner(EtcdFile(path)); });
-    return {wal.cluster(), wal.member()};
+bool EtcdDatabase::is_in_use(const std::string& path) {
+    return !EtcdFile(path).try_lock();
 }
 
-void EtcdDatabase::require_complete(const std::string& wal_directory) const {
+etcd::database::WalSummary EtcdDatabase::read_wal(const std::string& wal_directory) const {
     const std::uint64_t included = summary().consistent_index;
-    std::vector<WalFile> files = wal_files_in(wal_directory);
-    const auto begins_in_time = [&](const WalFile& file) {
-        return file.first_index == 0 || file.first_index - 1 <= included;
-    };
-    const auto first = std::find_if(files.rbegin(), files.rend(), begins_in_time);
-    if (first != files.rend()) files.erase(files.begin(), first.base() - 1);
-    if (!begins_in_time(files.front()) ||
-        files.back().sequence - files.front().sequence != files.size() - 1)
+    const std::vector<NumberedFile> files = wal_files_in(wal_directory);
+    if (files.front().index > 0 && files.front().index - 1 > included)
         throw Failure(Exit::refused,
                       fmt::format("{} ends at Raft entry {}, and {} lacks a file of later entries",
                                   name_, included, wal_directory),
                       std::string(kUseEtcdSnapshot));
     etcd::database::WalReader wal(summary());
-    for (const WalFile& file : files)
+    for (const NumberedFile& file : files)
         refusing_damage(file.path, [&] { wal.read(EtcdFile(file.path), &file == &files.back()); });
-    if (wal.missing().empty()) return;
-    const auto [index, kind] = wal.missing().front();
+    return refusing_damage("the WAL in " + wal_directory, [&] { return wal.finish(); });
+}
+
+void EtcdDatabase::require_complete(const std::string& wal_directory) const {
+    const std::vector<etcd::database::MissingWrite> missing = read_wal(wal_directory).missing;
+    if (missing.empty()) return;
     throw Failure(
         Exit::refused,
         fmt::format("etcd's WAL has {} write{} that {} lacks, beginning with {} in Raft entry {}",
-                    wal.missing().size(), wal.missing().size() == 1 ? "" : "s", name_, kind, index),
-        "etcd was killed, or was stopped during a write: stop its clients, start etcd again on all "
-        "members, wait until it is healthy, and stop it with SIGTERM (etcd 3.4 must write a key "
-        "first); but if a quorum already runs raftbus, remove this member, and add it again with "
-        "an empty directory");
+                    missing.size(), missing.size() == 1 ? "" : "s", name_, missing.front().kind,
+                    missing.front().index),
+        "etcd was killed, or was stopped during a write: start etcd again, and use a snapshot from "
+        "etcdctl snapshot save");
+}
+
+std::vector<etcd::database::MemberRecord> EtcdDatabase::read_members(
+    const etcd::database::WalSummary& wal) const {
+    using etcd::database::MemberRecord;
+    std::vector<MemberRecord> members = summary().members;
+    std::ranges::sort(members, {}, &MemberRecord::id);
+    bool removed = std::ranges::count(members, wal.member, &MemberRecord::id) == 0;
+    if (!summary().has_true_members()) {
+        const auto raft = replay_members(std::filesystem::path(path_).parent_path().string(), wal);
+        const std::vector<MemberRecord> stored = std::exchange(members, raft.list());
+        removed = raft.was_removed(wal.member);
+        // A member publishes its name after it was added.
+        for (MemberRecord& member : members)
+            if (const auto record = std::ranges::find(stored, member.id, &MemberRecord::id);
+                record != stored.end() && !record->name.empty())
+                member.name = record->name;
+    }
+    if (!removed && !std::ranges::all_of(members, &MemberRecord::learner)) return members;
+    throw Failure(Exit::refused,
+                  fmt::format("{} belongs to member {:x}, which is not in etcd's list of members",
+                              name_, wal.member),
+                  "if that member was removed or has never caught up, move its data directory "
+                  "away; otherwise restore a snapshot with etcdutl on all members");
 }
 
 std::uint64_t EtcdDatabase::each_key(

@@ -10,8 +10,10 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "etcd/database/database_reader.hpp"
+#include "etcd/database/wal_reader.hpp"
 #include "toolkit/failure.hpp"
 
 namespace raftbus::cli {
@@ -20,17 +22,27 @@ namespace raftbus::cli {
 inline constexpr std::string_view kEtcdDatabasePath = "/member/snap/db",
                                   kEtcdWalPath = "/member/wal";
 
-// The refusal of a database that etcd has open.
-struct EtcdRunning : Failure {
+// The refusal of a file that cannot be decoded.
+struct EtcdDamaged : Failure {
     using Failure::Failure;
 };
 
+// Returns the WAL's preallocated files. A running etcd has one, and removes it when it closes the
+// WAL, so a remaining file shows that etcd was killed.
+std::vector<std::string> preallocated_wal_files(const std::string& wal_directory);
+
 class EtcdDatabase {
 public:
+    struct Unlocked {};
+
     // Opens a snapshot or member/snap/db, and keeps etcd from starting on that file. Messages call
     // the file `name`, if that is given.
     explicit EtcdDatabase(const std::string& path, const std::string& name = {});
+    // Opens a database that etcd may be using. Changes by etcd can then look like damage.
+    EtcdDatabase(const std::string& path, Unlocked);
     ~EtcdDatabase();
+    // Returns true if etcd has the database open.
+    static bool is_in_use(const std::string& path);
 
     const etcd::database::Summary& summary() const { return reader_->summary(); }
     std::uint64_t bytes() const { return file_->size(); }
@@ -39,11 +51,11 @@ public:
 
     // Refuses if the WAL in that directory has writes that the database lacks.
     void require_complete(const std::string& wal_directory) const;
-    // Returns the ids of the cluster and of the member that the WAL belongs to.
-    struct Owner {
-        std::uint64_t cluster = 0, member = 0;
-    };
-    Owner owner(const std::string& wal_directory) const;
+    etcd::database::WalSummary read_wal(const std::string& wal_directory) const;
+    // Returns the members as of the entry `wal.settled`, in the order of their ids. Refuses if the
+    // WAL's owner was removed.
+    std::vector<etcd::database::MemberRecord> read_members(
+        const etcd::database::WalSummary& wal) const;
 
     // Checks the whole file, and then visits the current version of each key, in the order of the
     // keys. Returns etcd's revision. A temporary file in `scratch_directory` takes up to the size
@@ -55,7 +67,7 @@ public:
                            const OnProgress& on_progress);
 
 private:
-    const std::string name_;
+    const std::string path_, name_;
     const std::unique_ptr<etcd::database::File> file_;
     std::unique_ptr<etcd::database::DatabaseReader> reader_;
 };

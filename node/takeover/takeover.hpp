@@ -1,16 +1,19 @@
 // SPDX-License-Identifier: MPL-2.0
-// takeover: converts the data directory of a stopped etcd into that of a node.
+// takeover: converts the data directory of a stopped etcd into that of a node (design.txt).
 //
-// Each member converts its own copy. Equal keys give equal states and equal cluster names, so the
-// nodes form one cluster without a transfer, and nodes with different keys refuse each other.
-// design.txt gives the reasons. etcd's files are only read. Must not know: etcd's flags.
+// The conversion works in a directory beside the node's. Only install() changes anything else, and
+// etcd cannot start while a TakeOver exists. Errors throw Failure{refused}. Must not know: etcd's
+// flags, and how the members reach each other.
 #pragma once
 
-#include <cstdint>
+#include <memory>
 #include <string>
-#include <vector>
 
 #include "node/options.hpp"
+#include "node/takeover/converted_state.hpp"
+#include "node/takeover/etcd_directory.hpp"
+#include "node/takeover/state_report.hpp"
+#include "storage/log/identity.hpp"
 
 namespace spdlog {
 class logger;
@@ -18,35 +21,44 @@ class logger;
 
 namespace raftbus::cli {
 
-struct EtcdDirectory {
-    std::string data;  // etcd's --data-dir.
-    std::string wal;   // etcd's --wal-dir; empty for member/wal in the data directory.
+struct Conversion {
+    StateReport report;
+    ConvertedState state;
 };
 
-struct EtcdMember {
-    std::uint64_t id = 0;
-    std::string name;  // It is empty if the member has never started.
-    std::vector<std::string> peer_urls, client_urls;
-    bool learner = false;
+// Reads all of etcd's files, and creates the state in `scratch`/state. This is the part of a
+// take-over that a rehearsal runs too. Throws Failure{refused} and DiskFailed.
+Conversion convert_etcd_data(const EtcdDirectory& directory, EtcdDatabase& database,
+                             const std::string& scratch,
+                             const EtcdDatabase::OnProgress& on_progress);
+
+class TakeOver {
+public:
+    // The directory's content is etcd_data. The last two arguments must outlive this object.
+    TakeOver(EtcdDirectory directory, const NodeSettings& settings, spdlog::logger& log);
+    TakeOver(TakeOver&&) = delete;
+    // Removes an unfinished conversion.
+    ~TakeOver();
+
+    const StateReport& convert();
+
+    // One of these two methods follows convert(). It creates the node's directory atomically, and
+    // fences etcd. The first keeps the converted state. The second leaves the node empty, so that
+    // the leader sends it a snapshot; `identity` lists the node as a learner, which never leads.
+    void install(const MemberOrigin& origin);
+    void install_empty(Identity identity, const MemberOrigin& origin);
+
+private:
+    void save(Identity& identity);
+    void finish(const MemberOrigin& origin);
+
+    const EtcdDirectory directory_;
+    const std::string unfinished_;
+    const NodeSettings& settings_;
+    spdlog::logger& log_;
+    EtcdDatabase database_;
+    std::unique_ptr<Disk> disk_;  // It is `unfinished_`, from convert() until the installation.
+    Conversion conversion_;
 };
-
-struct EtcdMembership {
-    std::uint64_t cluster_id = 0;
-    std::uint64_t own_id = 0;         // The member that the directory belongs to.
-    std::vector<EtcdMember> members;  // In the order of their ids. The list has `own_id`.
-};
-
-// All three functions throw Failure{refused}. The last two are for a directory that needs a
-// take-over.
-
-// Returns true if etcd has data from which the node's directory `converted` must be created, or
-// created again. Refuses if both etcd and the node have run since the conversion.
-bool needs_take_over(const EtcdDirectory& etcd, const std::string& converted);
-
-EtcdMembership read_etcd_membership(const EtcdDirectory& etcd);
-
-// Creates `settings.data`, a directory of its own, for node `settings.id` of `settings.members`.
-// The directory appears atomically.
-void take_over_etcd(const EtcdDirectory& etcd, const NodeSettings& settings, spdlog::logger& log);
 
 }  // namespace raftbus::cli

@@ -83,7 +83,7 @@ includes() {
 
 @test "the command has no connection to a node's port for clients besides the core's and the load's" {
     grep -rlE 'socket_type::dealer|ZMQ_DEALER' cli toolkit observe node clients/cpp |
-        only clients/cpp/core/link.cpp cli/bench/load/load.cpp
+        only clients/cpp/core/link.cpp cli/bench/load/load.cpp node/drop_in/peer_survey.cpp # That one asks peer ports.
 }
 
 @test "the bus includes no single actor, only their common interface" {
@@ -118,7 +118,7 @@ includes() {
 @test "only these places start threads or lock" {
     grep -rlE 'std::(jthread|thread\b[^:]|async|mutex|shared_mutex|condition_variable|counting_semaphore)' "${layers[@]}" --exclude-dir=cpp |
         only bus/workers/{job_runner.cpp,job_runner.hpp,worker.cpp,worker.hpp} os/resolver.cpp bus/client_port/receive_hook.cpp \
-            bus/client_port/local_clients.hpp net/{relay,server}.?pp etcd/transport/scrapes.?pp node/etcd_port.?pp node/drop_in/tls_tunnels.hpp etcd/auth/password_hasher.?pp \
+            bus/client_port/local_clients.hpp net/{relay,server}.?pp etcd/transport/scrapes.?pp node/etcd_port.?pp node/drop_in/{tls_tunnels.hpp,peer_survey.?pp} etcd/auth/password_hasher.?pp \
             storage/values/files.hpp bus/recent_marks.hpp bus/metrics/{journal,vitals}.hpp node/http/metrics.cpp observe/page/{login,sampler}.?pp node/backup/scheduler.?pp \
             storage/disk/posix_{disk.cpp,reserve.hpp} cli/sim/seeds.cpp node/{black_box.hpp,host/{data_watch,log_writer}.?pp,inspector.?pp,logger.cpp,process.cpp,value_recording.?pp} \
             bus/metrics/load_meter.hpp observe/page/{calls,faults,feed,gatherer,server,site,trends}.hpp cli/running/demo.cpp

@@ -307,6 +307,8 @@ Inputs etcd_wals() {
             entry(0, proto_field(8, proto_field(2, 3)) + header),
             entry(0, proto_field(9, proto_field(1, 3)) + header),
             entry(1, proto_field(2, 1) + proto_field(3, 7)),
+            entry(1, etcd_samples::member_change(3, 8, R"({"peerURLs":["http://b:1"]})")),
+            '\6' + proto_field(1, R"({"Root":{"Children":{"0":{"Children":null}}}})"),
             '\5' + proto_field(1, 500)};
 }
 

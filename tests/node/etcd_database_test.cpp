@@ -8,6 +8,7 @@
 #include "etcd/api/decoding.hpp"
 #include "etcd/database/bolt_reader.hpp"
 #include "etcd/database/database_reader.hpp"
+#include "etcd/database/raft_members.hpp"
 #include "etcd/database/sha256.hpp"
 #include "etcd/database/wal_reader.hpp"
 #include "tests/testing/etcd_files.hpp"
@@ -16,8 +17,10 @@ namespace raftbus::etcd::database {
 namespace etcd_database_test {
 
 using raftbus::etcd_samples::etcd_database;
+using raftbus::etcd_samples::member_change;
 using raftbus::etcd_samples::MemoryFile;
 using raftbus::etcd_samples::proto_field;
+using raftbus::etcd_samples::raft_snapshot;
 using raftbus::etcd_samples::WalWriter;
 using Entries = std::map<std::string, std::string>;
 
@@ -128,18 +131,22 @@ protected:
     static std::string request(std::uint32_t field, const std::string& content = "x") {
         return proto_field(field, content) + proto_field(100, proto_field(1, 5));
     }
-    std::vector<std::uint64_t> missing(bool last = true) const {
+    WalSummary read(bool last = true) const {
         WalReader reader(summary);
         reader.read(MemoryFile(wal.bytes), last);
-        EXPECT_EQ(std::pair(reader.member(), reader.cluster()), std::pair(7UL, 9UL));
+        return reader.finish();
+    }
+    std::vector<std::uint64_t> missing(bool last = true) const {
+        const WalSummary log = read(last);
+        EXPECT_EQ(std::pair(log.member, log.cluster), std::pair(7UL, 9UL));
         std::vector<std::uint64_t> indexes;
-        for (const MissingWrite& write : reader.missing()) indexes.push_back(write.index);
+        for (const MissingWrite& write : log.missing) indexes.push_back(write.index);
         return indexes;
     }
     using Indexes = std::vector<std::uint64_t>;
 
-    const Summary summary{.consistent_index = 10, .leases = {{3, 60}}, .members = {{7}}};
-    const std::string put = request(4);
+    Summary summary{.consistent_index = 10, .leases = {{3, 60}}, .minor_version = 4};
+    const std::string put = request(4, proto_field(1, "key"));
     WalWriter wal;
 };
 
@@ -154,12 +161,39 @@ TEST_F(EtcdWal, AnEntryThatALaterLeaderHasReplacedIsNotMissing) {
     EXPECT_EQ(missing(), Indexes{11});
 }
 
-TEST_F(EtcdWal, TheDatabaseDecidesAboutLeasesMembersAndAuthentication) {
-    wal.entry(11, request(8, proto_field(2, 3))).entry(12, request(8, proto_field(2, 4)));
-    wal.entry(13, request(9, proto_field(1, 3))).entry(14, request(9, proto_field(1, 4)));
-    wal.entry(15, proto_field(3, 7), 1).entry(16, proto_field(3, 8), 1);
-    wal.entry(17, request(1000)).entry(18, request(1011));
-    EXPECT_EQ(missing(), (Indexes{12, 13, 16, 17}));
+TEST_F(EtcdWal, OnlyGetsAndListsOfUsersAndRolesAreReads) {
+    std::uint64_t index = 10;
+    for (const std::uint32_t field : {1102, 1106, 1107, 1202, 1101, 1201})
+        wal.entry(++index, request(field));
+    EXPECT_EQ(missing(), (Indexes{15, 16}));
+}
+
+TEST_F(EtcdWal, TheDatabaseDecidesAboutCommittedLeasesAndAuthEnable) {
+    const auto grant = [](std::uint64_t id) { return request(8, proto_field(2, id)); };
+    wal.entry(11, grant(3)).entry(12, grant(4)).entry(13, request(9, proto_field(1, 4)));
+    wal.entry(14, member_change(0, 8, "{}"), 1).entry(15, request(1000)).entry(16, grant(5));
+    wal.commit(11);
+    EXPECT_EQ(missing(), (Indexes{12, 13, 14, 15, 16}));
+    wal.commit(16);
+    EXPECT_EQ(missing(), (Indexes{15, 16}));
+    summary.auth.enabled = true;
+    EXPECT_EQ(missing(), Indexes{16});
+    summary.minor_version = 6;
+    EXPECT_EQ(missing(), (Indexes{14, 15, 16}));
+}
+
+TEST_F(EtcdWal, OnlyEtcd34MayHaveAppliedATransactionWithoutRecordingIt) {
+    wal.entry(11, request(6)).entry(12, request(5)).entry(13, put).commit(13);
+    EXPECT_EQ(std::pair(read().applied.index, read().settled), std::pair(10UL, 12UL));
+    summary.minor_version = 5;
+    EXPECT_EQ(read().settled, 10U);
+}
+
+TEST_F(EtcdWal, AWalThatEndsBeforeTheDatabaseIsDamaged) {
+    wal.entry(9, put);
+    EXPECT_THROW(read(), Malformed);
+    wal.record(5, proto_field(1, 10));
+    EXPECT_EQ(missing(), Indexes{});
 }
 
 TEST_F(EtcdWal, ASnapshotThatTheDatabaseLacksIsMissing) {
@@ -168,16 +202,48 @@ TEST_F(EtcdWal, ASnapshotThatTheDatabaseLacksIsMissing) {
 }
 
 TEST_F(EtcdWal, OnlyTheLastFileMayEndWithATornRecord) {
-    wal.entry(11, put).entry(12, request(4, std::string(2'000, 'v')));
+    wal.entry(11, put).entry(12, request(6, std::string(2'000, 'v')));
     wal.bytes.replace(1'024, 512, 512, '\0');
     EXPECT_EQ(missing(), Indexes{11});
     EXPECT_THROW(missing(/*last=*/false), Malformed);
 }
 
 TEST_F(EtcdWal, AChangedByteIsDamage) {
-    wal.entry(11, request(4, std::string(2'000, 'v')));
+    wal.entry(11, request(6, std::string(2'000, 'v')));
     wal.bytes[1'000] = 'w';
     EXPECT_THROW(missing(), Malformed);
+}
+
+std::string roles_in(const RaftMembers& members) {
+    std::string text;
+    for (const MemberRecord& one : members.list())
+        text += std::to_string(one.id) + (one.learner ? "L " : "V ") + one.peer_urls.at(0) + " ";
+    return text;
+}
+
+TEST(EtcdMembers, RaftDecidesTheRolesInASnapshotAndMustAgreeOnTheIds) {
+    EXPECT_EQ(roles_in(RaftMembers(raft_snapshot(proto_field(1, 7)))), "7V http://a:1 ");
+    EXPECT_THROW(RaftMembers(raft_snapshot(proto_field(1, 7) + proto_field(1, 8))), Malformed);
+    EXPECT_THROW(RaftMembers(raft_snapshot("")), Malformed);
+    std::string changed = raft_snapshot(proto_field(1, 7));
+    changed[changed.find("a:1")] = 'b';
+    EXPECT_THROW(RaftMembers{changed}, Malformed);
+}
+
+TEST(EtcdMembers, ChangesThatEtcdRejectsHaveNoEffect) {
+    const auto at = [](const std::string& host) { return R"({"peerURLs":[")" + host + R"("]})"; };
+    RaftMembers members(raft_snapshot(proto_field(1, 7)));
+    members.apply(member_change(3, 8, at("b")));
+    members.apply(member_change(3, 9, at("second learner")));
+    members.apply(member_change(0, 5, at("removed id")));
+    members.apply(member_change(0, 8, at("existing id")));
+    members.apply(member_change(0, 10, at("b")));
+    members.apply(member_change(2, 7, at("b")));
+    EXPECT_EQ(roles_in(members), "7V http://a:1 8L b ");
+    members.apply(member_change(0, 8, R"({"peerURLs":null,"isPromote":true})"));
+    members.apply(member_change(2, 8, at("c")));
+    members.apply(member_change(1, 7, ""));
+    EXPECT_EQ(roles_in(members), "8V c ");
 }
 
 }  // namespace etcd_database_test

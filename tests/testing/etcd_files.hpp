@@ -48,6 +48,22 @@ inline std::string proto_field(std::uint32_t number, std::uint64_t value) {
     return message;
 }
 
+// Returns a ConfChange. The types are 0 for a voter, 1 for a removal, 2 for an update, and 3 for a
+// learner.
+inline std::string member_change(std::uint64_t type, std::uint64_t id, const std::string& json) {
+    return proto_field(2, type) + proto_field(3, id) + proto_field(4, json);
+}
+
+// Returns the content of a .snap file, whose v2 store has member 7 and has removed member 5.
+inline std::string raft_snapshot(const std::string& conf_state) {
+    const std::string store = R"({"Root":{"Children":{"0":{"Children":{
+        "removed_members":{"Children":{"5":{}}},
+        "members":{"Children":{"7":{"Children":{
+            "raftAttributes":{"Value":"{\"peerURLs\":[\"http://a:1\"],\"isLearner\":true}"}}}}}}}}}})";
+    const std::string data = proto_field(1, store) + proto_field(2, proto_field(1, conf_state));
+    return proto_field(1, crc32c(data)) + proto_field(2, data);
+}
+
 // Writes one file of a WAL, for member 7 of cluster 9.
 class WalWriter {
 public:
@@ -67,6 +83,7 @@ public:
     WalWriter& entry(std::uint64_t index, const std::string& request, std::uint64_t type = 0) {
         return record(2, proto_field(1, type) + proto_field(3, index) + proto_field(4, request));
     }
+    WalWriter& commit(std::uint64_t index) { return record(3, proto_field(3, index)); }
 
     std::string bytes;
 
