@@ -3,6 +3,7 @@
 #include "cli/runner.hpp"
 #include "cli/running/node.hpp"
 #include "cli/verb.hpp"
+#include "node/drop_in/rehearsal.hpp"
 #include "node/drop_in/translation.hpp"
 
 namespace raftbus::cli {
@@ -13,9 +14,16 @@ Exit run_etcd(Session& session) {
         throw Failure(Exit::refused, "a program with its own machine cannot take etcd's place",
                       "use the command node, whose option --etcd serves etcd's API for the keys");
     const Environment& environment = session.runner.environment();
-    const drop_in::FlagValues flags(session.options.words, environment);
+    // etcd has no such flag, so no variable or file may turn a start into a rehearsal.
+    std::vector<std::string> words = session.options.words;
+    const bool rehearses = std::erase(words, "--check") + std::erase(words, "-check") > 0;
+    const drop_in::FlagValues flags(words, environment);
     if (flags.on("help") || flags.on("version")) {
         session.output.out << (flags.on("help") ? drop_in::flags_help() : drop_in::version_text());
+        return Exit::done;
+    }
+    if (rehearses) {
+        drop_in::rehearse_switch(flags, environment, session.output.out);
         return Exit::done;
     }
     const auto recover = [&session](const std::string& data) {
@@ -40,10 +48,14 @@ Verb etcd_verb() {
             "Accepts etcd's flags, ETCD_* variables and --config-file; raftbus etcd --help lists "
             "them. A link named etcd runs this command too. The other commands reach the node "
             "through its data directory, as in --endpoints ./default.etcd "
-            "(docs/operations/etcd.md).",
+            "(docs/operations/etcd.md).\n"
+            "With --check, the command only rehearses the switch from etcd, which may keep "
+            "running. Its exit codes: 0 the member is ready, 2 the switch would fail, 4 the "
+            "rehearsal itself has failed, 5 the outcome depends on the other members.",
         .examples = {{{"raftbus etcd", "serve one node on localhost:2379"},
-                      {"raftbus etcd --config-file /etc/etcd/etcd.yml",
-                       "use etcd's configuration"}}},
+                      {"raftbus etcd --config-file /etc/etcd/etcd.yml", "use etcd's configuration"},
+                      {"raftbus etcd --check --config-file /etc/etcd/etcd.yml",
+                       "rehearse the switch beside the running etcd"}}},
         .words_max = SIZE_MAX,
         .speaks_to_cluster = false,
         .in_shell = false,

@@ -1,0 +1,269 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "node/drop_in/rehearsal.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <filesystem>
+
+#include "messages/auth/keyring.hpp"
+#include "node/drop_in/member_settings.hpp"
+#include "node/drop_in/translation.hpp"
+#include "node/takeover/state_choice.hpp"
+#include "node/takeover/takeover.hpp"
+#include "os/clock.hpp"
+#include "toolkit/files.hpp"
+#include "toolkit/interrupt.hpp"
+#include "toolkit/progress.hpp"
+
+namespace raftbus::cli::drop_in {
+namespace {
+
+void print_finding(std::ostream& out, std::string_view topic, std::string_view text) {
+    out << fmt::format("{:<13}{}\n", topic, text) << std::flush;
+}
+
+Failure scratch_failure(const std::string& cause) {
+    return {Exit::not_executed, "cannot rehearse the conversion: " + cause,
+            "set TMPDIR to a directory with free space of twice the size of etcd's database"};
+}
+
+// A private temporary directory, which is removed with this object.
+class ScratchDirectory {
+public:
+    explicit ScratchDirectory(const std::string& parent) : path_(parent + "/raftbus-check-XXXXXX") {
+        if (::mkdtemp(path_.data()) == nullptr)
+            throw scratch_failure(with_reason("cannot create a directory in " + parent));
+    }
+    ScratchDirectory(ScratchDirectory&&) = delete;
+    ~ScratchDirectory() {
+        std::error_code ignored;
+        std::filesystem::remove_all(path_, ignored);
+    }
+
+    const std::string& path() const { return path_; }
+    std::uint64_t bytes() const {
+        std::uint64_t bytes = 0;
+        for (const auto& entry : std::filesystem::recursive_directory_iterator(path_))
+            if (entry.is_regular_file()) bytes += entry.file_size();
+        return bytes;
+    }
+
+private:
+    std::string path_;
+};
+
+// Examines one member. It reports every obstacle that it can find, and not only the first.
+class Rehearsal {
+public:
+    Rehearsal(const NodeSettings& settings, std::string scratch_parent, std::ostream& out)
+        : settings_(settings),
+          member_(*settings.ports.etcd.member),
+          directory_{member_.directory, member_.wal_directory, settings.data},
+          scratch_parent_(std::move(scratch_parent)),
+          out_(out) {}
+
+    void run() {
+        for (const std::string& note : member_.notes) print("flags", note);
+        for (const std::string& warning : member_.warnings) print("warning", warning);
+        if (member_.client_tls) check_certificate("clients", *member_.client_tls);
+        if (member_.peer_tls) {
+            const auto& [server, client] = *member_.peer_tls;
+            check_certificate("peers", server);
+            if (client.certificate != server.certificate) check_certificate("peers", client);
+        }
+        try {
+            check_directory();
+        } catch (const Failure& failure) {
+            if (failure.exit != Exit::refused) throw;
+            object(failure);
+        }
+        if (obstacle_) throw Failure(*obstacle_);
+        if (doubt_) throw Failure(*doubt_);
+        print("result", "this member is ready for raftbus etcd");
+    }
+
+private:
+    // The results of one conversion.
+    struct Trial {
+        Conversion conversion;
+        std::size_t leases = 0, users = 0;
+        std::uint64_t database_bytes = 0, state_bytes = 0;
+        Duration time{};
+    };
+
+    void print(std::string_view topic, std::string_view text) { print_finding(out_, topic, text); }
+    void object(const Failure& failure) {
+        print("refused", failure.text("; "));
+        if (!obstacle_)
+            obstacle_.emplace(Exit::refused,
+                              fmt::format("the switch would fail: {}", failure.what()),
+                              failure.next);
+    }
+
+    void check_certificate(std::string_view use, const net::TlsFiles& files) {
+        constexpr std::int64_t kMicrosecondsPerSecond = 1'000'000;
+        net::TlsContext context(files);
+        if (const Result<bool> loaded = context.reload(); !loaded)
+            return object({Exit::refused, loaded.error().message});
+        for (const auto& [file, expires] : {std::pair(files.certificate, context.expires()),
+                                            {files.authority, context.authority_expires()}}) {
+            if (file.empty()) continue;
+            const WallTime end(expires * kMicrosecondsPerSecond);
+            print("certificate",
+                  fmt::format("{} for {}, valid until {}", file, use, auth::date_text(end)));
+            // A bundle of authorities often keeps an expired one.
+            if (end < wall_now() && file == files.certificate)
+                object({Exit::refused, "the certificate " + file + " has expired", "renew it"});
+        }
+    }
+
+    void check_directory() {
+        const DirectoryContent content = content_of_directory(directory_);
+        if (content == DirectoryContent::node_data)
+            return print("directory", directory_.data + " has been switched already");
+        if (content != DirectoryContent::etcd_data)
+            throw Failure(Exit::refused, directory_.data + " has no data of etcd",
+                          "pass the member's real flags and variables, above all --data-dir");
+        const bool running = EtcdDatabase::is_in_use(directory_.database_path());
+        print("directory", fmt::format("{}, on which etcd is {}", directory_.data,
+                                       running ? "running" : "stopped"));
+        const Trial trial = convert_patiently(running);
+        const StateReport& report = trial.conversion.report;
+        print_members(report);
+        print("data",
+              fmt::format("{} keys at revision {}, {} leases, {} users",
+                          trial.conversion.state.keys, report.revision, trial.leases, trial.users));
+        check_space(trial);
+        print_downtime(trial);
+        if (running)
+            warn_of_stale_wal_file();
+        else
+            check_last_writes(report);
+    }
+
+    // A compaction by a running etcd can overwrite pages before they are read.
+    Trial convert_patiently(bool running) const {
+        constexpr int kAttempts = 5;
+        for (int attempt = 1;; ++attempt) {
+            try {
+                return convert();
+            } catch (const EtcdDamaged&) {
+                if (!running || attempt == kAttempts) throw;
+            }
+            ::sleep(1);
+            throw_if_interrupted();
+        }
+    }
+
+    Trial convert() const try {
+        const Moment begun = steady_now();
+        const ScratchDirectory scratch(scratch_parent_);
+        EtcdDatabase database(directory_.database_path(), EtcdDatabase::Unlocked());
+        const auto on_progress = [](std::string_view, std::uint64_t, std::uint64_t) {
+            throw_if_interrupted();
+        };
+        return {convert_etcd_data(directory_, database, scratch.path(), on_progress),
+                database.summary().leases.size(),
+                database.summary().auth.users.size(),
+                database.bytes(),
+                scratch.bytes(),
+                steady_now() - begun};
+    } catch (const DiskFailed& failed) {
+        throw scratch_failure(failed.what());
+    }
+
+    void print_members(const StateReport& report) {
+        for (const ReportedMember& one : report.members) {
+            print("member",
+                  fmt::format("{:x} {}, {}, becomes member {:x}{}", one.id, one.text(),
+                              one.learner ? "learner" : "voter", report.node_of(one.id).value,
+                              one.id == report.member ? " (this member)" : ""));
+            if (report.members.size() > 1 &&
+                one.url.starts_with("https:") != member_.peer_tls.has_value())
+                object({Exit::refused, one.text() + " has another scheme than --listen-peer-urls",
+                        "use either http or https for all peer URLs of the cluster"});
+        }
+    }
+
+    // The sorted keys are deleted before the node creates its log and its reserve.
+    void check_space(const Trial& trial) {
+        constexpr std::uint64_t kLogSegments = 2;
+        const std::uint64_t node_bytes =
+            settings_.disk.reserve_bytes + kLogSegments * settings_.log.segment_bytes;
+        const std::uint64_t needed = trial.state_bytes + std::max(trial.database_bytes, node_bytes);
+        std::error_code unknown;
+        const std::uint64_t free = std::filesystem::space(directory_.data, unknown).available;
+        if (!unknown)
+            print("space", fmt::format("{} free, {} needed", bytes_text(free), bytes_text(needed)));
+        if (!unknown && free < needed)
+            object({Exit::refused, directory_.data + " has too little free space",
+                    "free some space, or compact and defragment etcd"});
+        for (const std::string& path : {directory_.data, directory_.data + "/member/snap"})
+            if (::access(path.c_str(), W_OK) != 0)
+                object({Exit::refused, with_reason("cannot write to " + path),
+                        "run raftbus as the user that runs etcd"});
+    }
+
+    void print_downtime(const Trial& trial) {
+        const auto seconds = [](Duration time) {
+            return std::chrono::duration<double>(time).count();
+        };
+        const Duration election = settings_.raft.election_timeout_max;
+        std::string text = fmt::format(
+            "about {:.1f} s after the last start: {:.1f} s to convert, {:.1f} s for an election",
+            seconds(trial.time + election), seconds(trial.time), seconds(election));
+        if (trial.conversion.report.members.size() > 1)
+            text += fmt::format("; a member that is behind first receives {}",
+                                bytes_text(trial.state_bytes));
+        print("downtime", text);
+    }
+
+    void warn_of_stale_wal_file() {
+        const std::vector<std::string> files = preallocated_wal_files(directory_.wal_path());
+        if (files.size() > 1)
+            print("warning",
+                  fmt::format("etcd was once killed, and has left one of {}; a stop under writes "
+                              "may then be refused, so stop the clients first",
+                              fmt::join(files, " and ")));
+    }
+
+    // A running etcd commits these writes to its database when it stops.
+    void check_last_writes(const StateReport& report) {
+        const StateChoice choice =
+            member_.recover ? choose_own_state(report) : choose_state(report, {});
+        if (const auto* refusal = std::get_if<Failure>(&choice)) return object(*refusal);
+        if (std::holds_alternative<Failure>(choose_own_state(report)))
+            doubt_.emplace(Exit::unknown,
+                           fmt::format("the switch succeeds only if another member has applied "
+                                       "this member's last writes: its WAL has {}",
+                                       report.missing_writes),
+                           "to be certain, start etcd again, and stop it with SIGTERM");
+    }
+
+    const NodeSettings& settings_;
+    const EtcdMemberSettings& member_;
+    const EtcdDirectory directory_;
+    const std::string scratch_parent_;
+    std::ostream& out_;
+    std::optional<Failure> obstacle_;  // The first reason for which the switch would fail.
+    std::optional<Failure> doubt_;     // Why the outcome depends on the other members.
+};
+
+}  // namespace
+
+void rehearse_switch(const FlagValues& flags, const Environment& environment, std::ostream& out) {
+    watch_interrupts();
+    // The translation stops at the first of these flags.
+    for (const Flag& flag : kFlags)
+        if (flag.use == Use::refused && flags.setting_of(flag).value != flag.fallback)
+            print_finding(out, "refused",
+                          fmt::format("--{} is not supported; {}", flag.name, flag.text));
+    const Translation node = translate(flags, environment, [](const std::string&) {});
+    Rehearsal(node.settings, environment("TMPDIR").value_or("/tmp"), out).run();
+}
+
+}  // namespace raftbus::cli::drop_in
