@@ -4,10 +4,12 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <map>
 
 #include "cli/cluster/setting_text.hpp"
 #include "cli/verb.hpp"
+#include "node/takeover/former_voters.hpp"
 #include "observe/health/mismatch.hpp"
 #include "observe/health/questions.hpp"
 #include "observe/health/trouble.hpp"
@@ -234,10 +236,25 @@ std::string way_back_text(const std::vector<NodeView>& views) {
         spoken, old.size() > 1 ? "the last of " : "", fmt::join(old, ", "));
 }
 
+// The sockets of `raftbus etcd` are in a directory beside the node's.
+void note_former_voters(Session& session, const std::vector<NodeView>& views) {
+    constexpr std::string_view kIpc = "ipc://";
+    const std::string& endpoint = session.client->endpoints().front();
+    const auto view =
+        std::ranges::find_if(views, [](const NodeView& one) { return one.status.has_value(); });
+    if (!endpoint.starts_with(kIpc) || view == views.end()) return;
+    const auto sockets = std::filesystem::path(endpoint.substr(kIpc.size())).parent_path();
+    for (const std::uint32_t node : recorded_former_voters((sockets / "../raftbus").string()))
+        for (const Value& member : (*view->status)["members"].list())
+            if (member["node"].number() == node && member["kind"].text() != "voter")
+                session.output.note("warning: " + former_voter_warning(node));
+}
+
 Exit run_status(Session& session) {
     const auto views =
         survey(*session.client, std::min<std::chrono::microseconds>(session.client->timeout(), 1s));
     print_status(session.output, views);
+    note_former_voters(session, views);
     if (const std::string way_back = way_back_text(views); !way_back.empty())
         session.output.note(way_back);
     if (leader_known(views)) return Exit::done;
