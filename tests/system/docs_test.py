@@ -38,7 +38,7 @@ RUN_ELSEWHERE = [
 NOT_RUN = {
     "needs root": ("sh", r"\bsudo |^docker |cmake --install"),
     "needs other machines": ("sh", r"^(scp|ssh) "),
-    "needs another store": ("sh", r"^etcd(ctl|utl) "),
+    "needs another store": ("sh", r"^etcd(ctl|utl) |db\.before-raftbus"),
     "takes minutes": ("sh", r"cluster\.sh up|tests/run\.sh|bench/compare\.sh|build/dev/"),
     "a diagram": ("text", "─|--"),
     "a line of the log": ("text", r"\A.*\n\Z"),
