@@ -18,6 +18,7 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
        tests/soak.sh etcd [SECONDS]
        tests/soak.sh robustness [SEEDS]
        tests/soak.sh etcd-switch [OBJECTS]
+       tests/soak.sh etcd-histories SEEDS FOLDER...
        tests/soak.sh kubernetes
        tests/soak.sh replay [SECONDS]
        tests/soak.sh refine [SEEDS]
@@ -52,6 +53,10 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
   etcd-switch takes three members with TLS from etcd to raftbus and back, under a kube-apiserver with
               OBJECTS objects (default 2000). PATH needs etcd, etcdctl and etcdutl 3.5, as in Debian 13;
               micromamba installs conda-forge's kubernetes-server in build/
+  etcd-histories
+              builds a cluster for each of SEEDS (50, or 7..9) with the etcd in each FOLDER, through
+              learners, replacements, restores, users and compactions. It rehearses the switch, stops
+              the members under writes, switches, and returns to etcd. One FOLDER needs etcdutl 3.5
   kubernetes  installs, upgrades and scales the Helm chart on a real control plane, and runs its pods
               in namespaces. Needs root, and Debian's bubblewrap, dnsmasq-base and iproute2;
               micromamba installs conda-forge's kubernetes-server and kubernetes-helm in build/
@@ -172,6 +177,16 @@ if [[ ${1:-} == etcd-switch ]]; then
         exec "$python" tests/system/run.py etcd_takeover_test etcd_switch_soak
 fi
 
+if [[ ${1:-} == etcd-histories ]]; then
+    if [[ ! ${2:-} =~ ^([0-9]+\.\.)?[0-9]+$ ]] || (($# < 3)); then
+        echo "tests/soak.sh: give the seeds, as in 50 or 7..9, and folders with etcd and etcdctl" >&2
+        exit 2
+    fi
+    folders=$(realpath -e -- "${@:3}" | paste -sd:)
+    cd "$top"
+    RAFTBUS_ETCD_SEEDS=$2 RAFTBUS_ETCD_FOLDERS=$folders exec "$python" tests/system/run.py etcd_histories_soak
+fi
+
 if [[ ${1:-} == kubernetes ]]; then
     require bubblewrap dnsmasq-base iproute2
     cd "$top"
@@ -261,6 +276,8 @@ if [[ ${1:-} == upgrade ]]; then
         ! grep -q "^$revision 8$" tests/system/old_releases.txt ||
             RAFTBUS_OLD_BIN=$PWD/build/upgrade/$revision/build/raftbus \
                 "$python" tests/system/run.py released_log_test
+        [[ $revision != e02126b ]] || RAFTBUS_OLD_ETCD_BIN=$PWD/build/upgrade/$revision/build/raftbus \
+            "$python" tests/system/run.py etcd_takeover_test.ConvertedByAnOlderRelease
     done
     exit
 fi

@@ -3,12 +3,14 @@
 
 import hashlib
 import json
+import os
 import pathlib
+import re
 import shutil
 import subprocess
 import tempfile
 
-from cluster import PATIENCE, PROGRAM, eventually, free_ports
+from cluster import PATIENCE, PROGRAM, ROOT, eventually, free_ports
 
 RAFTBUS = [PROGRAM, "etcd"]
 
@@ -24,6 +26,12 @@ def run_tool(*words, typed=None, fails=False):
 def etcdutl(*words):
     """Before etcd 3.5, etcdctl had these commands."""
     return run_tool(shutil.which("etcdutl") or "etcdctl", *words)
+
+
+def commands_under(heading):
+    """Returns the shell blocks of a section of the manual's page on the switch."""
+    page = (ROOT / "docs/start/migrate/etcd.md").read_text()
+    return re.findall(r"```sh\n(.*?)```", page.partition(f"\n## {heading}\n")[2].partition("\n## ")[0], re.DOTALL)
 
 
 class Member:
@@ -44,6 +52,13 @@ class Member:
         return {path: hashlib.sha256(path.read_bytes()).digest()
                 for path in (self.data / "member").rglob("*") if path.is_file()}
 
+    def logs(self, pattern):
+        eventually(lambda: re.search(pattern, self.said()), lambda: f"the log has {pattern!r}: {self.said()[-2000:]}")
+
+    def kill(self):
+        self.process.kill()
+        self.process.wait()
+
 
 class Members:
     """A context manager. Methods that take members act on all of them by default."""
@@ -51,7 +66,7 @@ class Members:
     def __init__(self, size=1, scheme="http"):
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix="raftbus-test-"))
         self.all = [Member(f"m{number}", self.directory, scheme) for number in range(1, size + 1)]
-        self.initial_cluster = ",".join(f"{member.name}={member.peer}" for member in self.all)
+        self.list_members()
         self.server_flags, self.client_flags = [], []
 
     def __enter__(self):
@@ -81,12 +96,36 @@ class Members:
         return ["--name", member.name, "--data-dir", member.data, "--initial-cluster", self.initial_cluster,
                 "--initial-advertise-peer-urls", member.peer]
 
+    def flags_of(self, member):
+        return [*self.cluster_flags(member), "--listen-peer-urls", member.peer, "--listen-client-urls", member.client,
+                "--advertise-client-urls", member.client, *self.server_flags]
+
     def launch(self, command, *members, flags=()):
         for member in members or self.all:
-            words = [*command, *self.cluster_flags(member), "--listen-peer-urls", member.peer, "--listen-client-urls",
-                     member.client, "--advertise-client-urls", member.client, *self.server_flags, *flags]
+            words = [*command, *self.flags_of(member), *flags]
             with open(member.log, "wb") as log:
                 member.process = subprocess.Popen([*map(str, words)], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+
+    def rehearse(self, member, *flags):
+        """Returns the exit code and the output of `--check`."""
+        done = subprocess.run([*map(str, [*RAFTBUS, "--check", *self.flags_of(member), *flags])], text=True,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=4 * PATIENCE, check=False)
+        return done.returncode, done.stdout
+
+    def type_in(self, commands, member, **variables):
+        """Runs a block of the manual for the member."""
+        variables |= {"NAME": member.name, "DATA": member.data, "PEER_URL": member.peer,
+                      "CLUSTER": self.initial_cluster, "ETCDCTL_ENDPOINTS": member.client}
+        done = subprocess.run(["bash", "-euc", commands], cwd=self.directory, capture_output=True, text=True,
+                              env=os.environ | {name: str(value) for name, value in variables.items()}, check=False)
+        assert done.returncode == 0, f"{commands}: {done.stderr}"
+
+    def restore_as_documented(self, **variables):
+        """Restores back.db on all members, which have stopped."""
+        _, compute, restore = commands_under("Return to etcd")
+        self.type_in(compute, self.all[0], **variables)
+        for member in self.all:
+            self.type_in(restore, member, **variables)
 
     def healthy(self, member):
         words = ["etcdctl", "--endpoints", member.client, "--command-timeout", "1s", *self.client_flags]
@@ -98,9 +137,9 @@ class Members:
             eventually(lambda: not member.runs() or self.healthy(member), lambda: member.said()[-2000:])
             assert member.runs(), member.said()
 
-    def refusal(self, member):
+    def refusal(self, member, *flags):
         """Starts raftbus, which must refuse, and returns its message."""
-        self.launch(RAFTBUS, member)
+        self.launch(RAFTBUS, member, flags=flags)
         assert member.process.wait(PATIENCE) == 2, member.said()
         return member.said()
 
@@ -125,6 +164,34 @@ class Members:
     def keys(self, at=None):
         """Returns all keys with their values, revisions, versions and leases."""
         return self.read("get", "", "--prefix", at=at).get("kvs", [])
+
+    def roles(self, at=None):
+        """Returns for each peer URL whether its member votes."""
+        return {one["peerURLs"][0]: not one.get("isLearner") for one in self.read("member", "list", at=at)["members"]}
+
+    def id_of(self, member):
+        return next(f"{one['ID']:x}" for one in self.read("member", "list")["members"]
+                    if member.peer in one["peerURLs"])
+
+    def change_members(self, *words):
+        """etcd refuses a change while a member is catching up."""
+        words = ["etcdctl", "--endpoints", self.all[0].client, *self.client_flags, "member", *words]
+        eventually(lambda: not subprocess.run([*map(str, words)], capture_output=True, check=False).returncode, words)
+
+    def list_members(self):
+        self.initial_cluster = ",".join(f"{member.name}={member.peer}" for member in self.all)
+
+    def add_learner(self, command, name):
+        member = Member(name, self.directory, "http")
+        self.change_members("add", name, "--learner", "--peer-urls", member.peer)
+        self.all.append(member)
+        self.list_members()
+        self.launch(command, member, flags=["--initial-cluster-state", "existing"])
+        return member
+
+    def promote(self, member):
+        self.change_members("promote", self.id_of(member))
+        eventually(lambda: self.healthy(member), lambda: member.said()[-2000:])
 
     def revision(self):
         return self.read("get", "any")["header"]["revision"]

@@ -6,26 +6,17 @@ The test follows docs/start/migrate/etcd.md, and runs the commands of that page.
 
 import base64
 import os
-import re
-import shutil
-import subprocess
 import time
 import unittest
 
 from api_server import MAPS, ApiServer
-from cluster import ROOT, eventually
-from etcd_switch import RAFTBUS, Members
+from cluster import eventually
+from etcd_switch import RAFTBUS, Members, commands_under
 
 OBJECTS = int(os.environ.get("RAFTBUS_KUBE_OBJECTS", "2000"))
-PAGE = (ROOT / "docs/start/migrate/etcd.md").read_text()
 # The API server rewrites these keys by itself, every few seconds.
 RESTLESS = (b"/registry/leases/", b"compact_rev_key")
 LISTS = (MAPS, "/api/v1/namespaces", "/api/v1/services", "/apis/rbac.authorization.k8s.io/v1/clusterroles")
-
-
-def commands_under(heading):
-    section = PAGE.partition(f"\n## {heading}\n")[2].partition("\n## ")[0]
-    return re.findall(r"```sh\n(.*?)```", section, re.DOTALL)
 
 
 class ThereAndBack(unittest.TestCase):
@@ -35,12 +26,9 @@ class ThereAndBack(unittest.TestCase):
         self.files = {"cacert": certificate, "cert": certificate, "key": key}
         self.api = ApiServer(self.members.directory)
 
-    def type_in(self, commands, member):
-        variables = {"NAME": member.name, "DATA": member.data, "PEER_URL": member.peer,
-                     "CLUSTER": self.members.initial_cluster, "ETCDCTL_ENDPOINTS": member.client,
-                     **{f"ETCDCTL_{name.upper()}": path for name, path in self.files.items()}}
-        subprocess.run(["bash", "-euc", commands], cwd=self.members.directory, check=True,
-                       env=os.environ | {name: str(value) for name, value in variables.items()})
+    def type_in(self, commands):
+        self.members.type_in(commands, self.members.all[0],
+                             **{f"ETCDCTL_{name.upper()}": path for name, path in self.files.items()})
 
     def objects(self):
         """Returns the objects as the API server has them, and as the store has them."""
@@ -63,33 +51,22 @@ class ThereAndBack(unittest.TestCase):
                                                    self.api.call("GET", f"{MAPS}?resourceVersion=0")[1][0]["items"]),
                    "the watch cache has the change", 120)
 
-    def settled(self, member):
-        return not member.runs() or "have not converted" in member.said() or self.members.healthy(member)
-
     def switch_to_raftbus(self):
-        """The API server keeps writing, so a write can fall between the stops of two members."""
+        """The API server keeps writing while the members stop."""
         save, check = commands_under("Switch to raftbus")
-        self.type_in(save, self.members.all[0])
-        for _ in range(3):
-            self.members.stop()
-            self.members.launch(RAFTBUS)
-            eventually(lambda: all(map(self.settled, self.members.all)), "raftbus serves or refuses", 120)
-            if all(map(self.members.healthy, self.members.all)):
-                break
-            self.members.stop()
-            for member in self.members.all:
-                shutil.rmtree(member.data / "raftbus", ignore_errors=True)
-            self.members.start(["etcd"])
-        self.type_in(check, self.members.all[0])
+        self.type_in(save)
+        for member in self.members.all:
+            self.members.stop(member)
+            self.members.launch(RAFTBUS, member)
+        eventually(lambda: all(map(self.members.healthy, self.members.all)), "raftbus serves", 120)
+        self.type_in(check)
         for member in self.members.all:
             self.assertIn("converted revision", member.said())
 
     def return_to_etcd(self):
-        save, restore = commands_under("Return to etcd")
-        self.type_in(save, self.members.all[0])
+        self.type_in(commands_under("Return to etcd")[0])
         self.members.stop()
-        for member in self.members.all:
-            self.type_in(restore, member)
+        self.members.restore_as_documented()
         self.members.start(["etcd"])
 
     def test_every_object_keeps_its_resource_version(self):

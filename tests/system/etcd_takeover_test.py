@@ -3,19 +3,26 @@
 
 import base64
 import concurrent.futures
+import contextlib
 import json
 import os
 import shutil
+import signal
+import socket
+import stat
 import subprocess
 import threading
 import unittest
+import unittest.mock
 
 from cluster import PATIENCE, PROGRAM, Cluster, eventually
 from etcd_differential_test import etcd_program
-from etcd_port import JsonClient
-from etcd_switch import RAFTBUS, Members, etcdutl, run_tool
+from etcd_port import JsonClient, encoded
+from etcd_switch import RAFTBUS, Members, commands_under, etcdutl, run_tool
 
 needs_etcd_3_5 = unittest.skipUnless(shutil.which("etcdutl"), "etcd 3.5 or later is not in PATH")
+QUICK = ["--heartbeat-interval", "50", "--election-timeout", "500", "--bcrypt-cost", "4",
+         "--strict-reconfig-check=false"]
 
 
 class Switching(unittest.TestCase):
@@ -24,9 +31,19 @@ class Switching(unittest.TestCase):
     def setUp(self):
         self.etcd = [etcd_program()]
         self.members = self.enterContext(Members(self.SIZE))
+        self.members.server_flags += QUICK
         self.first, self.ctl = self.members.all[0], self.members.ctl
         self.database = self.first.data / "member/snap/db"
         self.snapshot = self.members.directory / "saved.db"
+
+    def undo_the_switch(self):
+        for member in self.members.all:
+            self.members.type_in(*commands_under("Undo the switch"), member)
+
+    def assert_that_etcd_exits(self):
+        self.members.launch(self.etcd, self.first)
+        self.assertNotEqual(self.first.process.wait(PATIENCE), 0)
+        self.assertIn("invalid database", self.first.said())
 
     def json_client(self):
         return JsonClient(self.first.client.removeprefix("http://"))
@@ -91,7 +108,7 @@ class MovingIn(Switching):
         super().setUp()
         self.members.start(self.etcd)
 
-    def test_a_data_directory_keeps_its_revisions_and_leases_and_stays_untouched(self):
+    def test_a_data_directory_keeps_its_revisions_and_leases_and_can_be_recovered(self):
         self.make_data()
         self.members.stop()
         files = self.first.etcd_files()
@@ -107,8 +124,12 @@ class MovingIn(Switching):
             events = client.stream("watch", {"create_request": {"key": "many/0", "start_revision": self.newest + 1}})
             self.assertEqual(next(one for one in events if "events" in one)["events"][0]["kv"]["value"], "newer")
         self.members.stop()
-        self.assertEqual(self.first.etcd_files(), files)
         run_tool(PROGRAM, "check", self.first.data / "raftbus")
+        self.assertEqual([path for path in self.first.data.rglob("*") if stat.S_IMODE(path.stat().st_mode) & 0o077
+                          and path not in files], [])
+        self.assert_that_etcd_exits()
+        self.undo_the_switch()
+        self.assertEqual(self.first.etcd_files(), files)
 
     def test_a_restored_snapshot_continues_above_a_deletion_that_was_compacted(self):
         self.make_data()
@@ -153,7 +174,9 @@ class MovingIn(Switching):
         self.ctl("put", "colour", "red")
         self.first.process.kill()
         self.first.process.wait()
-        self.assertRegex(self.members.refusal(self.first), r"(?s)WAL has 1 write .*a put.*start etcd again")
+        self.assertRegex(self.members.refusal(self.first), r"(?s)was killed.*WAL has 1 write .*a put.*start etcd again")
+        code, report = self.members.rehearse(self.first)
+        self.assertEqual((code, "WAL has 1 write" in report), (2, True), report)
         self.assertIn("WAL has 1 write", run_tool(PROGRAM, "import", "--from", "etcd", "--dry-run", self.first.data,
                                                   fails=True))
         self.members.start(self.etcd)
@@ -181,16 +204,92 @@ class MovingIn(Switching):
         self.members.start(RAFTBUS, flags=["--wal-dir", self.first.data / "elsewhere"])
         self.check_data()
 
-    def test_a_directory_on_which_both_programs_have_written_is_refused(self):
-        for command, value in (RAFTBUS, "raftbus"), (self.etcd, "etcd"):
-            self.members.stop()
-            self.members.start(command)
-            self.ctl("put", "writer", value)
+    def test_a_deletion_of_a_user_that_is_only_in_the_wal_is_refused(self):
+        self.make_users()
         self.members.stop()
+        self.members.start(self.etcd, flags=["--backend-batch-interval", "1h"])
+        before = self.database.read_bytes()
+        self.ctl("user", "delete", "shop")
+        self.first.kill()
+        self.database.write_bytes(before)
+        self.assertIn("a change of users or roles", self.members.refusal(self.first))
+
+    def test_a_wal_that_ends_before_the_database_is_damaged(self):
+        self.ctl("put", "colour", "red")
+        [wal] = (self.first.data / "member/wal").glob("*.wal")
+        with open(wal, "rb") as file:
+            start = file.read(1 << 16)
+        self.ctl("put", "colour", "blue")
+        self.members.stop()
+        wal.write_bytes(start)
+        self.assertRegex(self.members.refusal(self.first), "WAL in .* is damaged: it ends at Raft entry")
+
+    def test_a_restore_leaves_no_former_member_and_a_second_one_is_not_ignored(self):
+        self.ctl("member", "add", "gone", "--learner", "--peer-urls", "http://127.0.0.1:1")
+        self.ctl("put", "colour", "saved")
+        self.ctl("snapshot", "save", self.snapshot)
+        self.members.stop()
+        self.members.restore(self.snapshot)
+        shutil.copytree(self.first.data / "member", self.members.directory / "restored")
+        self.members.start(RAFTBUS)
+        self.assertEqual(self.members.roles(), {self.first.peer: True})
+        self.ctl("put", "colour", "spoilt")
+        self.members.stop()
+        shutil.rmtree(self.first.data / "member")
+        (self.members.directory / "restored").rename(self.first.data / "member")
         self.assertIn("both etcd and raftbus have run", self.members.refusal(self.first))
         shutil.rmtree(self.first.data / "raftbus")
         self.members.start(RAFTBUS)
-        self.assertEqual(self.ctl("get", "writer"), "writer\netcd\n")
+        self.assertEqual(self.ctl("get", "colour"), "colour\nsaved\n")
+
+    def test_a_promoted_learner_votes_whatever_the_database_says(self):
+        mark = b'"isLearner":true,'
+        second = self.members.add_learner(self.etcd, "m2" + "x" * len(mark))
+        self.members.promote(second)
+        self.ctl("put", "colour", "red")
+        self.members.stop()
+        for member in self.members.all:
+            database, name = member.data / "member/snap/db", b'"name":"%s"' % second.name.encode()
+            self.assertIn(name, database.read_bytes())
+            database.write_bytes(database.read_bytes().replace(name, mark + b'"name":"m2"'))
+        self.members.start(RAFTBUS)
+        self.assertEqual(self.members.roles(), {self.first.peer: True, second.peer: True})
+
+    def test_a_rehearsal_beside_etcd_reports_the_member_and_changes_nothing(self):
+        self.make_data()
+        self.ctl("snapshot", "save", self.snapshot)  # etcd commits its database first.
+        names = set(self.first.data.rglob("*"))
+        code, report = self.members.rehearse(self.first, "--snapshot-count", "5")
+        self.assertEqual(code, 0, report)
+        for line in ("ignoring .*--snapshot-count", "etcd is running", f"m1 .{self.first.peer}., voter",
+                     f"{len(self.keys)} keys at revision {self.newest}, 2 leases", "free, .* needed",
+                     "downtime +about"):
+            self.assertRegex(report, line)
+        self.assertEqual(set(self.first.data.rglob("*")), names)
+        certificate, key = self.members.use_one_certificate()
+        self.members.server_flags = []
+        tls = ["--listen-client-urls", "https://127.0.0.1:1", "--cert-file", certificate, "--key-file"]
+        for flags, expected, text in (([*tls, key], 0, "tls.pem for clients, valid until"),
+                                      ([*tls, "absent.pem"], 2, "absent.pem"),
+                                      (["--auto-tls", "--discovery-srv=x"], 2, "(?s)--auto-tls.*--discovery-srv"),
+                                      (["--data-dir", self.members.directory / "absent"], 2, "has no data of etcd")):
+            code, report = self.members.rehearse(self.first, *flags)
+            self.assertEqual(code, expected, report)
+            self.assertRegex(report, text)
+        with unittest.mock.patch.dict(os.environ, TMPDIR=str(self.members.directory / "absent")):
+            self.assertEqual(self.members.rehearse(self.first)[0], 4)
+        self.ctl("put", "k" * 40_000, "too long")
+        self.ctl("snapshot", "save", self.snapshot)
+        code, report = self.members.rehearse(self.first)
+        self.assertEqual((code, "delete that key" in report), (2, True), report)
+
+    def test_a_conversion_extends_the_start_timeout_of_systemd(self):
+        self.members.stop()
+        with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as manager:
+            manager.bind(str(self.members.directory / "notify"))
+            manager.settimeout(PATIENCE)
+            self.members.launch(["env", f"NOTIFY_SOCKET={manager.getsockname()}", *RAFTBUS])
+            self.assertRegex(manager.recv(1000), rb"EXTEND_TIMEOUT_USEC=\d+\nSTATUS=converting")
 
     def test_import_reads_a_snapshot_a_pipe_and_a_directory(self):
         self.make_data()
@@ -221,8 +320,8 @@ class ThreeMembers(Switching):
         super().setUp()
         self.members.start(self.etcd)
 
-    def stop_one_by_one(self):
-        for member in self.members.all:
+    def stop_one_by_one(self, *members):
+        for member in members or self.members.all:
             if member.runs():
                 self.members.stop(member)
 
@@ -241,36 +340,170 @@ class ThreeMembers(Switching):
         eventually(lambda: self.members.healthy(self.members.all[1]), "the others have a leader")
         self.assertNotIn("diverged", "".join(member.said() for member in self.members.all))
 
-    def test_members_with_different_keys_refuse_each_other_until_etcd_has_run_again(self):
-        behind, ahead = self.members.all[2], self.first
-        self.members.stop(behind)
-        self.ctl("put", "colour", "red")
-        self.stop_one_by_one()
-        self.members.launch(RAFTBUS, behind, ahead)
-        eventually(lambda: "have not converted the same keys" in behind.said(), behind.said)
-        self.assertFalse(self.members.healthy(behind) or self.members.healthy(ahead))
-        self.members.stop(behind, ahead)
-        self.members.start(self.etcd)
-        self.members.keys(at=behind)
-        self.stop_one_by_one()
-        self.members.start(RAFTBUS)
-        self.assertEqual(self.ctl("get", "colour", at=behind), "colour\nred\n")
+    def store_all_writes(self):
+        """A snapshot makes etcd commit its database."""
+        for member in self.members.all:
+            self.members.keys(at=member)
+            self.ctl("snapshot", "save", self.snapshot, at=member)
 
-    def test_a_member_that_lacks_keys_is_replaced_while_the_others_serve(self):
-        behind = self.members.all[2]
-        self.members.stop(behind)
-        self.make_data()
-        self.stop_one_by_one()
+    def stop_member_and_write(self, member, *words):
+        self.members.stop(member)
+        other = next(one for one in self.members.all if one.runs())
+        eventually(lambda: self.members.healthy(other), "the others have a leader")
+        self.ctl(*words, at=other)
+
+    def test_members_that_are_behind_or_late_receive_the_newest_state(self):
+        newest, late, behind = self.members.all
+        self.ctl("user", "add", "root:old")
+        self.stop_member_and_write(behind, "user", "grant-role", "root", "root")
         self.members.launch(RAFTBUS, behind)
-        self.members.start(RAFTBUS, *self.members.all[:2])
-        eventually(lambda: "have not converted the same keys" in behind.said(), behind.said)
-        self.members.stop(behind)
-        shutil.rmtree(behind.data)
-        listed = next(line for line in self.ctl("member", "list").splitlines() if behind.peer in line)
-        self.ctl("member", "remove", listed.split(",")[0])
-        self.ctl("member", "add", behind.name, "--peer-urls", behind.peer)
-        self.members.start(RAFTBUS, behind, flags=["--initial-cluster-state", "existing"])
+        behind.logs(r"waiting for m\d .* and m\d .*only a quorum")
+        self.assertFalse(self.members.healthy(behind))
+        with socket.create_connection(("127.0.0.1", int(behind.peer.rpartition(":")[2])), PATIENCE) as link, \
+                contextlib.suppress(ConnectionError):  # etcd 3.4 does not stop before such a request has ended.
+            link.sendall(b"GET /version HTTP/1.1\r\nHost: peer\r\nUser-Agent: Go-http-client/1.1\r\n\r\n")
+            link.settimeout(PATIENCE / 2)
+            link.makefile("rb").read()
+        self.make_data()
+        self.ctl("user", "passwd", "root", "--interactive=false", typed=b"top")
+        self.ctl("auth", "enable")
+        self.members.client_flags = ["--user", "root:top"]
+        self.members.keys(at=late)
+        self.stop_one_by_one(newest, late)
+        self.members.start(RAFTBUS, newest)
+        behind.logs("will receive from the leader")
+        self.members.start(RAFTBUS, late)
+        late.logs("has the data with which")
+        eventually(lambda: self.members.healthy(behind), behind.said)
         self.check_data()
+        newest.kill()
+        eventually(lambda: self.members.healthy(behind), "the others have a leader")
+        self.assertNotIn("diverged", "".join(member.said() for member in self.members.all))
+
+    def test_a_member_without_the_data_takes_no_calls(self):
+        newest, _, behind = self.members.all
+        self.stop_member_and_write(behind, "put", "colour", "red")
+        self.stop_one_by_one()
+        # The only member with the data never campaigns within the test.
+        self.members.launch(RAFTBUS, newest, flags=["--election-timeout", "50000"])
+        self.members.launch(RAFTBUS, behind)
+        behind.logs("serves clients at")
+        with JsonClient(behind.client.removeprefix("http://")) as client:
+            self.assertIn("error", client.ask("kv/range", key="colour", serializable=True))
+        self.members.stop(behind)
+        self.assertIn("has not received the cluster's data", self.members.refusal(behind, "--force-new-cluster"))
+
+    def test_a_write_in_a_wal_makes_a_quorum_wait_for_the_last_member(self):
+        self.ctl("put", "colour", "red")
+        self.store_all_writes()
+        status = {one: self.members.read("endpoint", "status", at=one)[0]["Status"] for one in self.members.all}
+        leader, *followers = sorted(status, key=lambda one: status[one]["header"]["member_id"] != status[one]["leader"])
+        with JsonClient(leader.client.removeprefix("http://")) as client:
+            client.done("kv/range", key="colour")
+            for follower in followers:
+                follower.process.send_signal(signal.SIGSTOP)
+                os.waitid(os.P_PID, follower.process.pid, os.WSTOPPED)
+            client.connection.request("POST", "/v3/kv/put", json.dumps(encoded({"key": "a", "value": "only proposed"})))
+            [wal] = (leader.data / "member/wal").glob("*.wal")
+            with open(wal, "rb") as file:
+                eventually(lambda: b"only proposed" in os.pread(file.fileno(), 1 << 16, 0), "the leader has logged it")
+        for member in leader, *followers:
+            member.kill()
+        self.assertEqual(self.members.rehearse(leader)[0], 5)
+        self.members.launch(RAFTBUS, leader, followers[0])
+        leader.logs(f"waiting for {followers[1].name} .*may have acknowledged that write")
+        self.members.start(RAFTBUS, followers[1])
+        self.assertEqual([key["key"] for key in self.members.keys(at=followers[1])], ["Y29sb3Vy"])
+
+    def test_different_data_at_one_index_and_a_restored_member_are_refused(self):
+        first, second, third = self.members.all
+        self.ctl("put", "colour", "scarlet")
+        self.store_all_writes()
+        for member in self.members.all:
+            member.kill()  # After SIGTERM, a new leader could raise the index of only two members.
+        database = third.data / "member/snap/db"
+        database.write_bytes(database.read_bytes().replace(b"scarlet", b"crimson"))
+        self.members.start(RAFTBUS, first, second)
+        self.assertIn("cannot form one cluster", self.members.refusal(third))
+        shutil.rmtree(third.data)
+        etcdutl("snapshot", "restore", self.snapshot, *self.members.cluster_flags(third))
+        self.assertIn("this member was restored from a snapshot", self.members.refusal(third))
+        shutil.rmtree(third.data)
+        self.members.start(RAFTBUS, third)
+        self.assertEqual(self.ctl("get", "colour", at=third), "colour\nscarlet\n")
+
+    def test_a_higher_index_from_before_a_restore_does_not_win(self):
+        first, second, old = self.members.all
+        self.ctl("snapshot", "save", self.snapshot)
+        with self.json_client() as client:
+            for _ in range(20):
+                client.put("colour", "discarded")
+        self.members.keys(at=old)
+        self.members.stop()
+        for member in first, second:
+            shutil.rmtree(member.data)
+            etcdutl("snapshot", "restore", self.snapshot, *self.members.cluster_flags(member))
+        self.members.start(self.etcd, first, second)
+        self.ctl("put", "colour", "restored")
+        self.stop_one_by_one()
+        self.members.launch(RAFTBUS, first, old)
+        old.logs("different histories")
+        self.members.start(RAFTBUS, second)
+        self.assertEqual(old.process.wait(PATIENCE), 2)
+        self.assertEqual(self.ctl("get", "colour", at=second), "colour\nrestored\n")
+
+    def test_empty_members_found_no_cluster_beside_a_member_with_data(self):
+        survivor, *emptied = self.members.all
+        self.ctl("put", "colour", "red")
+        self.members.stop(*emptied)
+        for member in emptied:
+            shutil.rmtree(member.data)
+        self.members.launch(RAFTBUS, *emptied)
+        for member in emptied:
+            member.logs("its port is open, but raftbus does not answer")
+        self.members.stop(*emptied)
+        self.members.stop(survivor)
+        self.members.launch(RAFTBUS, survivor)
+        survivor.logs("converted revision")
+        self.members.launch(RAFTBUS, *emptied)
+        for member in emptied:
+            member.logs("it has etcd's data")
+        self.members.stop(*emptied)
+        self.members.stop(survivor)
+        self.members.start(RAFTBUS, survivor, flags=["--force-new-cluster"])
+        self.assertEqual(self.ctl("get", "colour"), "colour\nred\n")
+        self.assertIn("this data directory is empty, but a cluster runs", self.members.refusal(emptied[0]))
+
+
+@unittest.skipUnless(os.environ.get("RAFTBUS_OLD_ETCD_BIN"), "RAFTBUS_OLD_ETCD_BIN names no program of release e02126b")
+class ConvertedByAnOlderRelease(Switching):
+    def test_the_directories_keep_working_and_status_warns_of_a_former_voter(self):
+        old, mark = [os.environ["RAFTBUS_OLD_ETCD_BIN"], "etcd"], b'"isLearner":true,'
+        self.members.start(self.etcd)
+        second = self.members.add_learner(self.etcd, "m2" + "x" * len(mark))
+        self.members.promote(second)
+        self.ctl("put", "colour", "red")
+        self.members.keys(at=second)
+        self.members.stop()
+        for member in self.members.all:
+            database, name = member.data / "member/snap/db", b'"name":"%s"' % second.name.encode()
+            database.write_bytes(database.read_bytes().replace(name, mark + b'"name":"m2"'))
+        self.members.start(old)
+        self.ctl("put", "colour", "blue")
+        self.members.stop(self.first)
+        self.members.start(RAFTBUS, self.first)
+        self.members.stop(self.first)
+        self.assert_that_etcd_exits()
+        self.members.start(RAFTBUS, self.first)
+        self.assertEqual(self.ctl("get", "colour"), "colour\nblue\n")
+
+        def notes():
+            return subprocess.run([PROGRAM, "status", "-e", self.first.data], capture_output=True, text=True,
+                                  check=True).stderr
+
+        self.assertIn(f"etcdctl member promote {self.members.id_of(second)}", notes())
+        self.members.promote(second)
+        self.assertNotIn("was a voter", notes())
 
 
 class WithoutQuorum(Switching):
@@ -310,6 +543,28 @@ class MovingBack(Switching):
         self.ctl("compact", self.members.revision(), "--physical")
         self.ctl("defrag")
         self.assertEqual([base64.b64decode(key["key"]) for key in self.members.keys()], [b"empty", b"large"])
+
+    def test_a_founded_directory_is_fenced_too(self):
+        self.members.stop()
+        self.assert_that_etcd_exits()
+        refusal = run_tool(PROGRAM, "import", "--from", "etcd", "--dry-run", self.database, fails=True)
+        self.assertIn("has fenced", refusal)
+        shutil.rmtree(self.first.data / "raftbus")
+        self.assertIn("but its data in", self.members.refusal(self.first))
+
+    @needs_etcd_3_5
+    def test_revisions_rise_with_each_documented_restore_of_an_old_snapshot(self):
+        self.ctl("put", "colour", "red")
+        self.members.type_in(commands_under("Return to etcd")[0], self.first)
+        for command in RAFTBUS, RAFTBUS, self.etcd:
+            self.members.stop()
+            self.members.start(RAFTBUS, flags=["--force-new-cluster"])
+            last = self.members.read("put", "colour", "lost")["header"]["revision"]
+            self.members.stop()
+            self.members.restore_as_documented()
+            self.members.start(command)
+            self.assertEqual(self.ctl("get", "colour"), "colour\nred\n")
+            self.assertGreater(self.members.revision(), last)
 
     @needs_etcd_3_5
     def test_raftbus_takes_its_own_snapshot_over(self):
