@@ -69,11 +69,12 @@ public:
     void run() {
         for (const std::string& note : member_.notes) print("flags", note);
         for (const std::string& warning : member_.warnings) print("warning", warning);
-        if (member_.client_tls) check_certificate("clients", *member_.client_tls);
+        if (member_.client_tls) check_certificate(net::TlsRole::http_server, *member_.client_tls);
         if (member_.peer_tls) {
             const auto& [server, client] = *member_.peer_tls;
-            check_certificate("peers", server);
-            if (client.certificate != server.certificate) check_certificate("peers", client);
+            check_certificate(net::TlsRole::relay_server, server);
+            if (client.certificate != server.certificate)
+                check_certificate(net::TlsRole::relay_client, client);
         }
         try {
             check_directory();
@@ -104,9 +105,10 @@ private:
                               failure.next);
     }
 
-    void check_certificate(std::string_view use, const net::TlsFiles& files) {
+    void check_certificate(net::TlsRole role, const net::TlsFiles& files) {
         constexpr std::int64_t kMicrosecondsPerSecond = 1'000'000;
-        net::TlsContext context(files);
+        const std::string_view use = role == net::TlsRole::http_server ? "clients" : "peers";
+        net::TlsContext context(files, role);
         if (const Result<bool> loaded = context.reload(); !loaded)
             return object({Exit::refused, loaded.error().message});
         for (const auto& [file, expires] : {std::pair(files.certificate, context.expires()),
