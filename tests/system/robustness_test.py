@@ -15,6 +15,9 @@ from go_build import build_go
 
 SEEDS = int(os.environ.get("RAFTBUS_ROBUSTNESS_SEEDS", "0"))  # 0 selects the short run.
 FIRST_SEED = int(os.environ.get("RAFTBUS_SEED", "1"))
+OLD = os.environ.get("RAFTBUS_OLD_BIN", "") if SEEDS else ""
+# An upgrade runs `raftbus node --etcd`, whose members cannot be replaced through etcd's API.
+FAULTS = ["-faults", "kill,killall,term,pause,lag,freeze,move,cut"] if OLD else []
 
 
 class Robustness(unittest.TestCase):
@@ -23,8 +26,7 @@ class Robustness(unittest.TestCase):
         cls.program = build_go("robustness", sorted((ROOT / "tests/system/robustness").glob("*.go")))
 
     def play(self, seed, seconds, *options):
-        environment = {**os.environ, "RAFTBUS": str(PROGRAM), "PORT": str(free_ports(30)),
-                       "OLD": os.environ.get("RAFTBUS_OLD_BIN", "") if SEEDS else ""}
+        environment = {**os.environ, "RAFTBUS": str(PROGRAM), "PORT": str(free_ports(30)), "OLD": OLD}
         done = subprocess.run([self.program, "-seed", str(seed), "-seconds", str(seconds), *options],
                               env=environment, capture_output=True, text=True, timeout=seconds + 600)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
@@ -34,10 +36,10 @@ class Robustness(unittest.TestCase):
     def test_every_reply_and_event_matches_the_model(self):
         if not SEEDS:
             return self.play(FIRST_SEED, 8, "-rate", "200", "-faults", "kill,killall,pause,lag,freeze,move")
-        self.play(FIRST_SEED, 30, "-inject")
+        self.play(FIRST_SEED, 30, "-inject", *FAULTS)
         for seed in range(FIRST_SEED + 1, FIRST_SEED + SEEDS):
             with self.subTest(seed=seed):
-                self.play(seed, 30)
+                self.play(seed, 30, *FAULTS)
 
 
 if __name__ == "__main__":
