@@ -200,7 +200,8 @@ class DamagedHistory(unittest.TestCase):
         for number in self.cluster.numbers():
             self.assertEqual(self.read(self.old, number), "COMPACTED")
         for number in self.cluster.others(leader):
-            eventually(lambda: "is intact again" in self.cluster.node(number).log.read_text(), "it has asked its leader")
+            log = self.cluster.node(number).log
+            eventually(lambda: "is intact again" in log.read_text(), "it has asked its leader")
         for number in self.cluster.numbers():
             eventually(lambda: self.read(self.present, number) == self.present.values, "it serves the keys")
 
