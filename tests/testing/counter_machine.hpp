@@ -46,7 +46,9 @@ public:
             return {std::to_string(entry.time.time_since_epoch() / kMillisecond)};
         if (command == "boom" && flaw_ == Flaw::throws) throw std::runtime_error("it went boom");
         if (command == "boom" && flaw_ == Flaw::crashes) std::abort();
-        while (command == "boom" && flaw_ == Flaw::hangs) std::this_thread::yield();
+        // The loop must not yield, because the simulator recognizes a hang by its CPU time.
+        const volatile bool hangs = command == "boom" && flaw_ == Flaw::hangs;
+        while (hangs) continue;
         if (!command.starts_with("sleep ")) return reject("unknown command");
         std::this_thread::sleep_for(std::chrono::milliseconds(number));
         return {"slept"};
