@@ -126,7 +126,8 @@ TEST(WatchBounds, ARevisionThatLosesItsPinContinuesFromTheLog) {
     for (int i = 1'000; i < 3'000; ++i)
         store.replica.run(testing::set("k/" + std::to_string(i), ""));
     KvHistory& history = store.replica->history();
-    history.pin(KeyInterval::of_prefix("k/2"), store.replica->applied().index, Moment::max());
+    history.pin(KeyInterval::of_prefix("k/2"), store.replica->applied().index,
+                Moment(std::chrono::hours(1)));
     store.run({{.kind = StepKind::erase_range, .key = "k/"}});
     store.watch(1, "k/2", store.replica->applied().index);
     store.read_the_past(/*pieces=*/3);
