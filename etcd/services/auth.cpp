@@ -91,7 +91,7 @@ void change(Exchange& exchange, AccountAction action, NativeRequest fields = Nat
     });
 }
 
-// The same password keeps its hash. It is not stored again, because that would end its logins.
+// An unchanged password is not stored again, because a new hash would end the user's logins.
 void hash_and_store(Exchange& exchange, AccountAction action, const std::string& user,
                     const std::string& password, const std::string& current) {
     const auto store = [&exchange, action, user, current](const std::string& hash) {
