@@ -13,6 +13,7 @@ from etcd_port import EtcdCluster, JsonClient
 
 ITEMS = {"key": "item/", "range_end": "item0"}
 SHORT_LOG = ["--segment-bytes", "64KiB", "--log-keep-bytes", "0"]
+UNAVAILABLE = 14
 
 
 def put_all(client, values):
@@ -132,7 +133,7 @@ class LaggingMembers(WithClients):
 
         self.assertEqual({int(one["ID"]) for one in member_list(True)["members"]}, {leader, asked})
         cluster.node(leader).kill()
-        self.assertEqual(member_list(True).get("code"), 14)
+        self.assertEqual(member_list(True).get("code"), UNAVAILABLE)
         self.assertEqual(len(member_list(False)["members"]), 2)
 
     def test_a_watch_that_a_snapshot_overtakes_reports_the_real_compaction(self):
@@ -156,8 +157,12 @@ class LaggingMembers(WithClients):
         leader = cluster.wait_until_ready()
         late = cluster.node(cluster.others(leader)[0])
         start = self.client(cluster.node(leader)).put("now") + 300
-        responses = self.client(late).stream("watch", {"create_request": {"key": "watched", "start_revision": start}})
-        self.assertTrue(next(responses)["created"])
+
+        def watch():
+            stream = self.client(late).stream("watch", {"create_request": {"key": "watched", "start_revision": start}})
+            return next(stream).get("created") and stream
+
+        responses = eventually(watch, "the watch begins")
         late.pause()
         compacted = write_beyond_window(cluster, leader)
         client = self.client(cluster.node(leader))
@@ -169,7 +174,11 @@ class LaggingMembers(WithClients):
         with cluster.client(late.number) as writer:
             while (revision := writer.done("SET", key="watched", value="v")["revision"]) < start:
                 pass
-        self.assertEqual([event["kv"]["mod_revision"] for event in next(responses).get("events", [])], [revision])
+        response = next(responses)
+        # A port that notices the transfer of a snapshot ends its streams, and etcd's clients resume them.
+        if response.get("error", {}).get("code") == UNAVAILABLE:
+            response = next(eventually(watch, "the watch resumes"))
+        self.assertEqual([event["kv"]["mod_revision"] for event in response.get("events", [])], [revision], response)
 
 
 if __name__ == "__main__":
