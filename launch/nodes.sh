@@ -126,7 +126,7 @@ tail_logs() {
 fail_with_log() {
     local i others='' next=()
     # After a fatal error, the node logs its recent messages, which would hide the cause.
-    tail_logs "$1" -n 300 | grep -av 'actor=bus msg="recent: ' | tail -n 15 >&2 || true
+    tail_logs "$1" -n 300 | grep -avE 'actor=bus msg="recent: |"msg": ?"recent: ' | tail -n 15 >&2 || true
     if [[ " ${created_paths[*]} " != *" $home/n$1.log "* ]]; then
         next+=("$(advice logs "$1")   # shows more")
         for i in "${started_nodes[@]}"; do

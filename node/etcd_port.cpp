@@ -50,6 +50,8 @@ void describe_member(const EtcdMemberSettings& member, etcd::ServerOptions& serv
     server.logins.token_expiry = member.token_expiry;
     server.translator.request_bytes_max = member.request_bytes_max;
     server.translator.txn_ops_max = member.txn_ops_max;
+    server.translator.streams_max = member.streams_max;
+    if (member.progress_interval) server.translator.progress_interval = *member.progress_interval;
     server.translator.peer_tls = member.peer_tls.has_value();
 }
 
@@ -87,6 +89,11 @@ EtcdPort::EtcdPort(const NodeSettings& settings, const Options& options, bool ne
                                .connections_max = connections_max(settings),
                                .translator = {settings.memory / 4, DirectorySize(settings.data)}};
     server.translator.election_timeout = settings.raft.election_timeout_min;
+    server.translator.free_bytes = [data = settings.data]() -> std::uint64_t {
+        std::error_code error;
+        const std::filesystem::space_info space = std::filesystem::space(data, error);
+        return error ? 0 : space.available;
+    };
     server.startup = {.new_node = new_node,
                       .keeps_history = options.given("history"),
                       .keeps_value_limit = options.given("value-bytes-max")};
@@ -133,7 +140,13 @@ bool EtcdPort::drain() noexcept {
 }
 
 std::uint64_t EtcdPort::connections_max(const NodeSettings& settings) {
-    return has_etcd_port(settings) ? std::min(settings.connections_max, open_files_limit() / 4) : 0;
+    if (!has_etcd_port(settings)) return 0;
+    const std::uint64_t files = open_files_limit();
+    if (!settings.ports.etcd.member) return std::min(settings.connections_max, files / 4);
+    // Only the tools use the native port of `raftbus etcd`, so its clients get most open files.
+    constexpr std::uint64_t kOwnFiles = 1'024;
+    const std::uint64_t left = files / 4 * 3 - std::min(files / 4 * 3, kOwnFiles);
+    return std::min(settings.ports.etcd.member->connections_max, std::max(files / 4, left));
 }
 
 std::string EtcdPort::url(const NodeSettings& settings, const std::string& peer) {

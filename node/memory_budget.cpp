@@ -47,6 +47,24 @@ ClientPortOptions MemoryBudget::client_port() const {
     return port;
 }
 
+// A watch with a short key counts as about 600 bytes, and takes four times that in the gateway, the
+// state machine and the port together. Such watches may therefore take a quarter of the budget.
+std::uint64_t MemoryBudget::member_watch_bytes() const {
+    return bytes_ / 16;
+}
+
+// Connections may take half of the budget.
+std::uint64_t MemoryBudget::member_connections() const {
+    constexpr std::uint64_t kTlsConnectionBytes = 48 << 10;
+    return bytes_ / 2 / kTlsConnectionBytes;
+}
+
+// The calls of one connection may take as much as the port's budget.
+std::uint32_t MemoryBudget::member_streams() const {
+    constexpr std::uint64_t kStreamBytes = 4 << 10;
+    return std::min<std::uint64_t>(bytes_ / 4 / kStreamBytes, INT32_MAX);
+}
+
 void MemoryBudget::apply(NodeSettings& settings, const Options& options,
                          const HostMemory& host) const {
     const auto set_default = [&](node_config::Name name, std::uint64_t& option,

@@ -31,6 +31,11 @@ public:
     std::uint64_t buffer_bytes(std::uint64_t full) const { return between(full / 8, full); }
     // Returns the bounds of the client port's buffers.
     ClientPortOptions client_port() const;
+    // These three methods return limits of `raftbus etcd`, which only memory bounds: the gateway's
+    // watch_bytes_max, the number of connections, and the number of calls on one connection.
+    std::uint64_t member_watch_bytes() const;
+    std::uint64_t member_connections() const;
+    std::uint32_t member_streams() const;
 
     // Sizes the settings' consumers. Options that the user has set keep their values.
     void apply(NodeSettings& settings, const Options& options, const HostMemory& host) const;

@@ -16,6 +16,7 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
        tests/soak.sh permissions [N]
        tests/soak.sh clients [KILLS]
        tests/soak.sh etcd [SECONDS]
+       tests/soak.sh watches [N]
        tests/soak.sh robustness [SEEDS]
        tests/soak.sh etcd-switch [OBJECTS]
        tests/soak.sh etcd-histories SEEDS FOLDER...
@@ -50,6 +51,7 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
               SECONDS each (default 60), and then a control plane with 20,000 objects through
               restarts and a replaced member. Needs Debian's etcd-server, patroni, python3-etcd and
               postgresql; micromamba installs conda-forge's kubernetes-server in build/
+  watches     creates N watches on one member of `raftbus etcd` with 4 GiB (default 200000)
   etcd-switch takes three members with TLS from etcd to raftbus and back, under a kube-apiserver with
               OBJECTS objects (default 2000). PATH needs etcd, etcdctl and etcdutl 3.5, as in Debian 13;
               micromamba installs conda-forge's kubernetes-server in build/
@@ -156,6 +158,11 @@ if [[ ${1:-} == etcd ]]; then
         micromamba create -y -q -p "$PWD/build/kubernetes" -c conda-forge kubernetes-server
     RAFTBUS_KUBE_BIN=$PWD/build/kubernetes/bin RAFTBUS_ETCD_SECONDS=${2:-60} \
         exec "$python" tests/system/run.py etcd_chaos_test etcd_soak control_plane_soak
+fi
+
+if [[ ${1:-} == watches ]]; then
+    cd "$top"
+    RAFTBUS_WATCHES=${2:-200000} exec "$python" tests/system/run.py etcd_limits_test.Memory
 fi
 
 if [[ ${1:-} == robustness ]]; then

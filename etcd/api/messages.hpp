@@ -64,6 +64,7 @@ struct BasicKeyValue {
     }
 };
 using KeyValue = BasicKeyValue<Bytes>;
+using KeyView = BasicKeyValue<std::string_view>;
 enum class SortOrder : std::int32_t { none, ascend, descend };
 constexpr auto names_of(SortOrder) {
     return std::to_array<std::string_view>({"NONE", "ASCEND", "DESCEND"});
@@ -102,9 +103,10 @@ struct RangeRequest {
         use(13, "max_create_revision", self.max_create_revision);
     }
 };
-struct RangeResponse {
+template <class String>
+struct BasicRangeResponse {
     ResponseHeader header = {};
-    std::vector<KeyValue> kvs = {};
+    std::vector<BasicKeyValue<String>> kvs = {};
     bool more = false;
     std::int64_t count = 0;
     static void fields(auto& self, auto&& use) {
@@ -114,6 +116,9 @@ struct RangeResponse {
         use(4, "count", self.count);
     }
 };
+using RangeResponse = BasicRangeResponse<Bytes>;
+// A part of a response that is sent as it is read. Its keys are encoded without a copy.
+using RangeChunk = BasicRangeResponse<std::string_view>;
 struct PutRequest {
     Bytes key = {};
     Bytes value = {};
@@ -479,6 +484,8 @@ struct MemberListResponse {
         use(2, "members", self.members);
     }
 };
+// A cluster is never downgraded in etcd's way, so the message has no fields.
+using DowngradeInfo = Empty;
 struct StatusResponse {
     ResponseHeader header = {};
     Text version = {};
@@ -490,6 +497,9 @@ struct StatusResponse {
     std::vector<Text> errors = {};
     std::int64_t db_size_in_use = 0;
     bool is_learner = false;
+    Text storage_version = {};
+    std::int64_t db_size_quota = 0;
+    std::optional<DowngradeInfo> downgrade_info = {};
     static void fields(auto& self, auto&& use) {
         use(1, "header", self.header);
         use(2, "version", self.version);
@@ -501,6 +511,9 @@ struct StatusResponse {
         use(8, "errors", self.errors);
         use(9, "dbSizeInUse", self.db_size_in_use);
         use(10, "isLearner", self.is_learner);
+        use(11, "storageVersion", self.storage_version);
+        use(12, "dbSizeQuota", self.db_size_quota);
+        use(13, "downgradeInfo", self.downgrade_info);
     }
 };
 enum class AlarmAction : std::int32_t { get, activate, deactivate };
@@ -552,7 +565,11 @@ struct VersionPage {
 };
 struct HealthPage {
     Text health = {};
-    static void fields(auto& self, auto&& use) { use(1, "health", self.health); }
+    Text reason = {};
+    static void fields(auto& self, auto&& use) {
+        use(1, "health", self.health);
+        use(2, "reason", self.reason);
+    }
 };
 
 }  // namespace raftbus::etcd

@@ -15,6 +15,8 @@ struct HealthCheckResponse {
     static void fields(auto& self, auto&& use) { use(1, "status", self.status); }
 };
 
+constexpr Duration kQuotaPatience = std::chrono::milliseconds(200);
+
 struct ProbeCheck {
     std::string_view name;
     std::string_view fault;  // It is empty if the check has passed.
@@ -36,8 +38,8 @@ bool omits_check(const Exchange& exchange, std::string_view name) {
     return excludes(exchange, name) || (slash > 0 && path.substr(slash + 1) != name);
 }
 
-bool has_alarm(const ValueView& status, AlarmType type) {
-    return std::ranges::count(alarms_in(status), type, &AlarmMember::alarm) > 0;
+bool is_corrupt(const ValueView& status) {
+    return !status["diverged"].empty() || !status["damaged"].empty();
 }
 
 std::string_view service_fault(Exchange& exchange, const ValueView& status) {
@@ -71,14 +73,39 @@ void report_checks(Exchange& exchange, const std::vector<ProbeCheck>& checks) {
     exchange.finish({passed ? Code::ok : Code::unavailable});
 }
 
+void check_health(Exchange& exchange, const ValueView& status) {
+    const auto report = [&exchange](bool healthy, std::string reason = {}) {
+        exchange.send(HealthPage{{healthy ? "true" : "false"}, {std::move(reason)}});
+        exchange.finish({healthy ? Code::ok : Code::unavailable});
+    };
+    for (const AlarmMember& alarm : alarms_in(status, exchange.translator().quota())) {
+        const std::string_view name = names_of(alarm.alarm).at(std::size_t(alarm.alarm));
+        if (!excludes(exchange, name)) return report(false, fmt::format("ALARM {}", name));
+    }
+    if (has_parameter(exchange, "serializable=true")) return report(true);
+    if (!service_fault(exchange, status).empty()) return report(false);
+    check_quorum(exchange, status, report);
+}
+
+void scrape_metrics(Exchange& exchange) {
+    const auto& scrape = exchange.translator().options().scrape;
+    const bool accepted = scrape([waiting = exchange.weak_from_this()](const std::string& text) {
+        const std::shared_ptr<Exchange> asker = waiting.lock();
+        if (!asker) return;
+        asker->send_bytes(text);
+        asker->finish();
+    });
+    if (!accepted) exchange.finish(too_many_requests());
+}
+
 }  // namespace
 
-std::vector<AlarmMember> alarms_in(const ValueView& status) {
+std::vector<AlarmMember> alarms_in(const ValueView& status, const BackendQuota& quota) {
     std::vector<AlarmMember> alarms;
     const std::uint64_t node = status["node"].number();
-    if (status["storage_full"].is_true()) alarms.push_back({node, AlarmType::no_space});
-    if (!status["diverged"].empty() || !status["damaged"].empty())
-        alarms.push_back({node, AlarmType::corrupt});
+    if (status["storage_full"].is_true() || quota.state().alarm())
+        alarms.push_back({node, AlarmType::no_space});
+    if (is_corrupt(status)) alarms.push_back({node, AlarmType::corrupt});
     return alarms;
 }
 
@@ -89,18 +116,8 @@ const ValueView& setting_in(const ValueView& status, std::string_view name) {
 }
 
 void serve_health(Exchange& exchange, const Empty&) {
-    const auto report = [&exchange](bool healthy) {
-        exchange.send(HealthPage{{healthy ? "true" : "false"}});
-        exchange.finish({healthy ? Code::ok : Code::unavailable});
-    };
-    exchange.with_status([&exchange, report](const ValueView& status) {
-        if ((has_alarm(status, AlarmType::no_space) && !excludes(exchange, "NOSPACE")) ||
-            (has_alarm(status, AlarmType::corrupt) && !excludes(exchange, "CORRUPT")))
-            return report(false);
-        if (has_parameter(exchange, "serializable=true")) return report(true);
-        if (!service_fault(exchange, status).empty()) return report(false);
-        check_quorum(exchange, status, report);
-    });
+    exchange.with_quota(
+        [&exchange] { exchange.with_status(std::bind_front(check_health, std::ref(exchange))); });
 }
 
 // Any reply shows that the node's main thread runs.
@@ -113,7 +130,7 @@ void serve_liveness(Exchange& exchange, const Empty&) {
 void serve_readiness(Exchange& exchange, const Empty&) {
     exchange.with_status([&exchange](const ValueView& status) {
         const std::vector<ProbeCheck> local{
-            {"data_corruption", has_alarm(status, AlarmType::corrupt) ? "alarm CORRUPT" : ""},
+            {"data_corruption", is_corrupt(status) ? "alarm CORRUPT" : ""},
             {"serializable_read", service_fault(exchange, status)},
             {"non_learner", status["role"].text() == "learner" ? "the node is a learner" : ""}};
         if (omits_check(exchange, "linearizable_read")) return report_checks(exchange, local);
@@ -126,17 +143,16 @@ void serve_readiness(Exchange& exchange, const Empty&) {
 }
 
 void serve_metrics(Exchange& exchange, const Empty&) {
-    const auto& scrape = exchange.translator().options().scrape;
-    if (!scrape)
+    if (!exchange.translator().options().scrape)
         return exchange.finish(
             own_error(Code::not_found, "this port has no metrics: start the node with --metrics"));
-    const bool accepted = scrape([waiting = exchange.weak_from_this()](const std::string& text) {
-        const std::shared_ptr<Exchange> asker = waiting.lock();
-        if (!asker) return;
-        asker->send_bytes(text);
-        asker->finish();
-    });
-    if (!accepted) exchange.finish(too_many_requests());
+    // The metrics must also report a main thread that does not answer, so they do not wait for it
+    // for long.
+    const auto scrape_once = [&exchange, asked = std::make_shared<bool>()] {
+        if (!std::exchange(*asked, true)) scrape_metrics(exchange);
+    };
+    exchange.with_quota(scrape_once);
+    exchange.run_after(kQuotaPatience, scrape_once);
 }
 
 void serve_health_check(Exchange& exchange, const HealthCheckRequest& request) {

@@ -52,7 +52,6 @@ private:
     static constexpr std::size_t kBlobBytes = 32 << 10;
     static constexpr std::uint64_t kLeaseBytes = 32;  // The memory of one lease.
     static constexpr std::int64_t kTtlOfEndedLease = 1;
-    static constexpr Duration kBudgetPoll = std::chrono::milliseconds(20);
     static constexpr Duration kLeaderPoll = std::chrono::milliseconds(100);
     // The node keeps a revision for 30 seconds after a scan.
     static constexpr Duration kPinEvery = std::chrono::seconds(10);
@@ -145,16 +144,8 @@ private:
         const auto self = shared_from_this();
         stepped_at_ = exchange_.translator().now();
         exchange_.leave_lists();
-        exchange_.run_after({}, [self, step] {
-            self->exchange_.await_reader([self, step] { self->await_budget(step); });
-        });
-    }
-    void await_budget(Step step) {
-        const auto self = shared_from_this();
-        if (exchange_.translator().budget().full(Pool::events))
-            return exchange_.run_after(kBudgetPoll, [self, step] { self->await_budget(step); });
-        if (exchange_.enter_lists()) return (this->*step)();
-        exchange_.await_lists([self, step] { (*self.*step)(); });
+        exchange_.run_after(
+            {}, [self, step] { self->exchange_.await_room([self, step] { (*self.*step)(); }); });
     }
 
     // ---- reading the leases

@@ -10,7 +10,6 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr std::int64_t kNoWatch = -1;  // The id of a refusal, and of the whole stream's progress.
-constexpr std::uint64_t kProgressNotifyMs = 5'000;
 // Progress is asked for again after this time if a watch is still reading the past.
 constexpr Duration kProgressRetry = 20ms;
 // A watch that finds no memory for an event continues after this time.
@@ -81,6 +80,7 @@ private:
 
     void create(WatchCreateRequest request) {
         if (request.key.empty()) request.key.push_back('\0');
+        if (request.start_revision < 0) return refuse(compacted().message);
         if (!range_contains(request.key, request.range_end, request.key))
             return refuse("mvcc: watcher range is empty");
         if (request.watch_id != 0 && watchers_.contains(request.watch_id))
@@ -88,7 +88,6 @@ private:
         if (request.watch_id == 0)
             while (watchers_.contains(next_id_)) ++next_id_;
         const std::int64_t id = request.watch_id != 0 ? request.watch_id : next_id_++;
-        request.start_revision = std::max<std::int64_t>(request.start_revision, 0);
         const std::int64_t from = std::min<std::int64_t>(request.start_revision, kIndexEnd - 1);
         const bool fragments = request.fragment;
         watchers_.emplace(id, Watcher{std::move(request), EventBatch(exchange_, id, fragments)});
@@ -106,7 +105,9 @@ private:
         watcher.subscribed_from = from;
         watcher.begun = false;
         ++subscriptions_;
-        if (request.progress_notify) watch.add("progress_ms", kProgressNotifyMs);
+        if (request.progress_notify)
+            watch.add("progress_ms",
+                      native_number(exchange_.translator().options().progress_interval / 1ms));
         if (watcher.filters(FilterType::no_put))
             watch.add("only", "delete");
         else if (watcher.filters(FilterType::no_delete))

@@ -13,6 +13,7 @@ using namespace std::chrono_literals;
 constexpr Duration kNativeTimeoutDefault = 7s, kNativeTimeoutMax = 60s;
 // A request that a limit has refused is repeated after this time.
 constexpr Duration kThrottledRetry = 100ms;
+constexpr Duration kBudgetPoll = 20ms;
 
 // Events pause at the first number of unsent bytes, and continue at the second.
 struct FlowBounds {
@@ -73,6 +74,7 @@ void Exchange::deliver(std::string_view request) {
     const std::size_t bytes_max = translator_.options().request_bytes_max;
     if (request.size() > (call_.format == Format::json ? bytes_max / 3 * 4 : bytes_max))
         return finish(request_too_large());
+    request_bytes_ = request.size();
     try {
         // A method that takes one request ignores further ones.
         if (call_.method->shape == Shape::both_stream)
@@ -126,6 +128,20 @@ void Exchange::await_reader(std::function<void()> then) {
     if (responder_->unsent() <= kUsualFlow.resume_at) return then();
     on_read_ = std::move(then);
     supervise();
+}
+
+void Exchange::await_room(std::function<void()> then) {
+    leave_lists();
+    await_reader([this, then = std::move(then)] { await_budget(then); });
+}
+
+// The share may have filled again while the call waited for the lists.
+void Exchange::await_budget(std::function<void()> then) {
+    const bool full = translator_.budget().full(Pool::events);
+    if (!full && enter_lists()) return then();
+    leave_lists();
+    auto again = [this, then = std::move(then)] { await_budget(then); };
+    full ? run_after(kBudgetPoll, std::move(again)) : await_lists(std::move(again));
 }
 
 bool Exchange::enter_lists() {
@@ -185,6 +201,11 @@ void Exchange::ask(NativeRequest request, OnReply on_success, OnReply on_any_rep
 // news.
 void Exchange::fail(const ValueView& reply) {
     const RpcStatus status = status_of(reply);
+    // A client that has this error must find the alarm.
+    if (failed_with(reply, "QUOTA_EXCEEDED"))
+        return translator_.quota().on_refusal(request_bytes_, [self = weak_from_this(), status] {
+            if (const auto exchange = self.lock()) exchange->finish(status);
+        });
     if (admitted_ || call_.method->streams() || !failed_with(reply, "NO_LEADER") ||
         reply["executed"].text() == "unknown")
         return finish(status);
@@ -239,6 +260,12 @@ void Exchange::send_native(NativeRequest request, OnReply on_reply, OnReply on_a
 void Exchange::ask_as_node(NativeRequest request, OnReply on_reply) {
     request.add({native_timeout(1ms)});
     translator_.native().send({}, std::move(request), while_open(std::move(on_reply)));
+}
+
+void Exchange::with_quota(std::function<void()> then) {
+    translator_.quota().refresh([self = weak_from_this(), then = std::move(then)] {
+        if (const auto exchange = self.lock(); exchange && exchange->open()) then();
+    });
 }
 
 std::uint64_t Exchange::watch(NativeRequest request, OnReply on_message) {

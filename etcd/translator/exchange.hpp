@@ -106,10 +106,14 @@ public:
     void ask(NativeRequest request, OnReply on_success, OnReply on_any_reply = {});
     // Sends a native request, and passes on a failure too.
     void try_to(NativeRequest request, OnReply on_reply, OnReply on_any_reply = {});
+    // Finishes the exchange as ask() does after this failure.
+    void fail(const ValueView& reply);
     // These two methods ask in the name of the node, so they need no permission. The second one
     // also makes the header current.
     void ask_as_node(NativeRequest request, OnReply on_reply);
     void with_status(OnReply then) { translator_.view().with_status(while_open(std::move(then))); }
+    // Calls `then` once the translator's quota has the node's current state.
+    void with_quota(std::function<void()> then);
 
     // Returns true if the call may collect a large response, until it sends one or begins a watch.
     bool enter_lists();
@@ -123,6 +127,9 @@ public:
     // read most of what was sent. Only one function may wait at a time.
     void await_lists(std::function<void()> then);
     void await_reader(std::function<void()> then);
+    // Calls `then` once a stream may read its next page: the client has read most of what was sent,
+    // the responses of all streams are within their share, and the call has entered the lists.
+    void await_room(std::function<void()> then);
 
     // Begins a native watch, and returns its id. All watches of an exchange share one route.
     std::uint64_t watch(NativeRequest request, OnReply on_message);
@@ -143,7 +150,7 @@ private:
     NativeField native_timeout(Duration least) const;
     void persist(NativeRequest request, OnReply on_reply, OnReply on_any_reply, Moment until);
     void send_native(NativeRequest request, OnReply on_reply, OnReply on_any_reply);
-    void fail(const ValueView& reply);
+    void await_budget(std::function<void()> then);
     void close(Code code);
     OnReply while_open(OnReply on_reply);
 
@@ -153,7 +160,8 @@ private:
     const Moment begun_;
     std::optional<Moment> deadline_;
     bool started_ = false, requests_ended_ = false, supervised_ = false;
-    bool admitted_ = false;  // A native request of the call has succeeded.
+    bool admitted_ = false;          // A native request of the call has succeeded.
+    std::size_t request_bytes_ = 0;  // The size of the last request.
     ListQueue::Ticket ticket_;
     std::function<void()> on_admitted_, on_read_;
     std::vector<std::string> held_;  // These requests arrived before start().

@@ -48,13 +48,15 @@ void MemberStartup::on_status(const ValueView& status) {
     if (changing_ == 0 && has_caught_up(status) &&
         (waited >= kMemberPatience || translator_.view().check_caught_up())) {
         std::vector<Change> changes = missing_changes(status);
-        if (changes.empty()) {
+        if (changes.empty() && quota_applied_) {
             translator_.set_prepared(true);
             translator_.enter(Translator::Phase::running);
             return inform_("ready to serve client requests");
         }
-        if (translator_.now() >= retry_at_)
+        if (translator_.now() >= retry_at_) {
             for (Change& change : changes) request(std::move(change));
+            if (!quota_applied_) apply_quota();
+        }
     }
     if (waited >= kMemberPatience && (!lacks_key_versions(status) || !translator_.serves()))
         translator_.enter(Translator::Phase::running);
@@ -113,6 +115,20 @@ void MemberStartup::request(Change change) {
             retry_at_ = translator_.now() + kRetryChangeAfter;
             warn_(fmt::format("cannot {}: {}; trying again", description, reply["message"].text()));
         });
+}
+
+void MemberStartup::apply_quota() {
+    ++changing_;
+    translator_.quota().apply_flag(options_.quota_bytes,
+                                   [this](const BackendQuota::Outcome& outcome) {
+                                       --changing_;
+                                       if (translator_.phase() == Translator::Phase::stopping)
+                                           return;
+                                       quota_applied_ = outcome.done;
+                                       if (!outcome.done)
+                                           retry_at_ = translator_.now() + kRetryChangeAfter;
+                                       if (!outcome.warning.empty()) warn_(outcome.warning);
+                                   });
 }
 
 }  // namespace raftbus::etcd

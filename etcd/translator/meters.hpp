@@ -48,6 +48,8 @@ public:
     std::uint64_t sent_bytes() const { return sent_bytes_; }
 
     std::atomic<std::uint64_t> connections{0}, memory_bytes{0};
+    // The value of --quota-backend-bytes that is in force, or 0, and the size that it limits.
+    std::atomic<std::uint64_t> quota_bytes{0}, live_bytes{0};
     std::atomic<bool> ready{false};  // The port has started, and serves.
 
 private:

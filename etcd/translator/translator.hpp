@@ -10,6 +10,7 @@
 #include <set>
 #include <vector>
 
+#include "etcd/translator/backend_quota.hpp"
 #include "etcd/translator/count_cache.hpp"
 #include "etcd/translator/list_queue.hpp"
 #include "etcd/translator/meters.hpp"
@@ -31,6 +32,12 @@ struct TranslatorOptions {
     std::size_t request_bytes_max = 1536 << 10, txn_ops_max = 128;
     // The node's minimum election timeout. A longer one lengthens the waits for a leader.
     Duration election_timeout{};
+    // Returns the free space on the node's disk.
+    std::function<std::uint64_t()> free_bytes = [] { return 0; };
+    // An idle watch with progress_notify gets a report at this interval.
+    Duration progress_interval = std::chrono::seconds(5);
+    // The maximum number of concurrent calls on one gRPC connection.
+    std::uint32_t streams_max = 4'096;
 
     // Only `raftbus etcd` sets the remaining fields. The first tells whether peer URLs are https.
     std::optional<bool> peer_tls = {};
@@ -96,6 +103,7 @@ public:
     Budget& budget() { return budget_; }
     ListQueue& lists() { return lists_; }
     CountCache& counts() { return counts_; }
+    BackendQuota& quota() { return quota_; }
     Meters& meters() { return meters_; }
     const Meters& meters() const { return meters_; }
     const TranslatorOptions& options() const { return options_; }
@@ -117,6 +125,7 @@ private:
     NodeView view_;
     ListQueue lists_;
     CountCache counts_;
+    BackendQuota quota_{*this};
     Meters meters_;
     Moment now_;
     std::multimap<Moment, std::function<void()>> timers_;

@@ -13,7 +13,6 @@
 namespace raftbus::etcd {
 namespace {
 
-constexpr std::uint32_t kStreamsMax = 4'096;
 constexpr std::int32_t kStreamWindowBytes = 4 << 20, kConnectionWindowBytes = 16 << 20;
 constexpr std::size_t kPrefixBytes = 5;  // A message begins with a flag and a length of 32 bits.
 constexpr std::size_t kPathBytesMax = 256;
@@ -283,7 +282,8 @@ public:
         nghttp2_option_del(options);
         if (error != 0) throw std::bad_alloc();
         const nghttp2_settings_entry settings[] = {
-            {NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, kStreamsMax},
+            {NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS,
+             connection_.context.translator.options().streams_max},
             {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, kStreamWindowBytes}};
         nghttp2_submit_settings(connection_.http2, NGHTTP2_FLAG_NONE, settings,
                                 std::size(settings));

@@ -69,6 +69,12 @@ inline constexpr Flag kFlags[] = {
     // ---- limits
     {"max-request-bytes", "N", Use::honoured, "1572864", "maximum size of a request, up to 15 MiB"},
     {"max-txn-ops", "N", Use::honoured, "128", "maximum length of each list in a Txn"},
+    {"max-concurrent-streams", "N", Use::honoured, "",
+     "maximum number of calls on one gRPC connection (default: as memory allows)"},
+    {"quota-backend-bytes", "N", Use::honoured, "",
+     "maximum size of the live keys and values (default: no quota)"},
+    {"watch-progress-notify-interval", "TIME", Use::honoured, "",
+     "interval of progress reports to idle watches, from 100ms to 10m (default 5s)"},
     {"auto-compaction-mode", "MODE", Use::honoured, "periodic", "periodic or revision"},
     {"auto-compaction-retention", "AMOUNT", Use::honoured, "0",
      "history to keep: hours, a time such as 30m, or revisions; 0 keeps all"},
@@ -102,7 +108,8 @@ inline constexpr Flag kFlags[] = {
     {"bcrypt-cost", "N", Use::honoured, "10", "cost of hashing a password", "etcd-bcrypt-cost"},
     // ---- the server log
     {"log-level", "LEVEL", Use::honoured, "info", "debug, info, warn, error, panic or fatal"},
-    {"log-format", "FORMAT", Use::honoured, "", "json or console (default: as for raftbus node)"},
+    {"log-format", "FORMAT", Use::honoured, "",
+     "json or console (default: json, except on a terminal)"},
     {"log-outputs", "FILE", Use::honoured, "default", "a file for the log instead of stderr"},
     {"help", "", Use::honoured, "false", "show this help"},
     {"version", "", Use::honoured, "false", "show the version"},
@@ -157,7 +164,6 @@ inline constexpr Flag kFlags[] = {
     {"log-package-levels", "LEVELS"},
     {"log-rotation-config-json", "JSON"},
     {"logger", "NAME"},
-    {"max-concurrent-streams", "N"},
     {"max-learners", "N"},
     {"max-snapshots", "N"},
     {"max-wals", "N"},
@@ -170,7 +176,6 @@ inline constexpr Flag kFlags[] = {
     {"proxy-read-timeout", "MS"},
     {"proxy-refresh-interval", "MS"},
     {"proxy-write-timeout", "MS"},
-    {"quota-backend-bytes", "N"},
     {"raft-read-timeout", "TIME"},
     {"raft-write-timeout", "TIME"},
     {"self-signed-cert-validity", "YEARS"},
@@ -185,7 +190,6 @@ inline constexpr Flag kFlags[] = {
     {"v2-deprecation", "STAGE"},
     {"warning-apply-duration", "TIME"},
     {"warning-unary-request-duration", "TIME"},
-    {"watch-progress-notify-interval", "TIME"},
 };
 
 // Besides the typed flags, these flags must not be empty on the command line. etcd either refuses

@@ -36,6 +36,9 @@ struct EtcdMemberSettings {
     LinkOptions link;
 
     std::size_t request_bytes_max = 0, txn_ops_max = 0;
+    std::uint64_t connections_max = 0;
+    std::uint32_t streams_max = 0;
+    std::optional<Duration> progress_interval;
     etcd::Retention retention;
     etcd::Tokens::Expiry token_expiry = etcd::Tokens::Expiry::after_last_use;
     // It is set with --force-new-cluster, and takes the directory of the stopped node.

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <unistd.h>
 
 #include <filesystem>
 
@@ -10,6 +11,7 @@
 #include "etcd/services/cluster/cluster.hpp"
 #include "node/config/table.hpp"
 #include "node/drop_in/member_settings.hpp"
+#include "node/memory_budget.hpp"
 #include "os/tcp_probe.hpp"
 #include "toolkit/failure.hpp"
 
@@ -85,12 +87,15 @@ public:
         read_peer_urls();
         read_tokens();
         read_limits();
+        read_quota();
+        read_progress_interval();
         read_retention();
         read_timeouts();
         read_logging();
         if (flags_.on("force-new-cluster")) member_.recover = std::move(recover);
         NodeSettings settings = node_settings(options_with(environment));
         derive_network_timeouts(settings);
+        derive_limits_from_memory(settings);
         settings.ports.etcd.advertised = etcd::list_of(member_.self.client_urls);
         settings.ports.etcd.member = std::make_shared<EtcdMemberSettings>(std::move(member_));
         // No release before that version has this command, so a member need not be heard first.
@@ -116,6 +121,13 @@ private:
         defaults_.add("id", {"1", "the id"});  // EtcdMemberProcess finds the real one.
         defaults_.add("history", {"4GiB", "the history"});
         defaults_.add("key-bytes-max", {"32KiB", "the size of keys"});
+        // etcd does not limit these numbers. Their limits in bytes remain.
+        for (const char* option :
+             {"watches-max", "watches-per-client-max", "requests-max", "requests-per-client-max"})
+            defaults_.add(option, {"1000000000", "the limits"});
+        const bool logs_to_terminal = ::isatty(STDERR_FILENO) != 0 && !options_.given("log-file") &&
+                                      !variables.given("log-file");
+        if (!logs_to_terminal) defaults_.add("log-format", {"json", "the format of the log"});
         for (const OptionSpec& spec : node_option_specs()) {
             const auto begins = [&](std::string_view start) {
                 return spec.name.starts_with(start);
@@ -319,6 +331,48 @@ private:
         member_.txn_ops_max = limit_in("max-txn-ops", "txn-parts-max");
         set_option("value-bytes-max", "max-request-bytes",
                    std::to_string(member_.request_bytes_max));
+    }
+
+    // For etcd, a negative number selects no limit, or the default.
+    bool is_unset_or_negative(FlagName flag) const {
+        const std::string value = flags_[flag].value;
+        return value.empty() ||
+               (value.size() > 1 && value[0] == '-' && value[1] >= '0' && value[1] <= '9');
+    }
+
+    void read_quota() {
+        if (is_unset_or_negative("quota-backend-bytes")) return;
+        member_.self.quota_bytes =
+            std::min(bytes_of(flags_["quota-backend-bytes"]), etcd::BackendQuota::kBytesMax);
+    }
+
+    // etcd's configuration file has a number of nanoseconds.
+    void read_progress_interval() {
+        constexpr Duration kLeast = 100ms, kMost = 10min;
+        if (is_unset_or_negative("watch-progress-notify-interval")) return;
+        const Setting setting = flags_["watch-progress-notify-interval"];
+        const bool has_unit = setting.value.find_first_not_of("0123456789") != std::string::npos;
+        const Duration wanted =
+            has_unit ? duration_of(setting, 1s) : Duration(count_of(setting) / 1'000);
+        if (wanted == 0s && (has_unit || count_of(setting) == 0)) return;
+        member_.progress_interval = std::clamp(wanted, kLeast, kMost);
+        if (member_.progress_interval != wanted)
+            member_.warnings.push_back(fmt::format("{} is not from 100ms to 10m, so {} applies",
+                                                   setting.where,
+                                                   wanted < kLeast ? "100ms" : "10m"));
+    }
+
+    void derive_limits_from_memory(NodeSettings& settings) {
+        const MemoryBudget budget(settings.memory);
+        settings.gateway.watch_bytes_max = budget.member_watch_bytes();
+        member_.connections_max =
+            options_.given("connections-max")
+                ? settings.connections_max
+                : std::max(settings.connections_max, budget.member_connections());
+        member_.streams_max = budget.member_streams();
+        if (!flags_.given("max-concurrent-streams")) return;
+        if (const std::uint64_t wanted = count_of(flags_["max-concurrent-streams"]); wanted > 0)
+            member_.streams_max = std::min<std::uint64_t>(member_.streams_max, wanted);
     }
 
     void read_retention() {

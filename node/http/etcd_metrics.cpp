@@ -115,18 +115,22 @@ void add_etcd_calls(Exposition& out, const etcd::Meters& meters) {
         .sample(meters.sent_bytes());
 }
 
-// A node returns unused space by itself, and only its disk limits its size.
+// Alerts divide the size by the quota. Without --quota-backend-bytes, only the disk limits the
+// size.
 void add_etcd_disk(Exposition& out, const Observed& observed, std::uint64_t data_bytes) {
     out.family("etcd_disk_wal_fsync_duration_seconds", "Time to write and sync log entries.")
         .sample(observed.syncs.read());
+    const std::uint64_t quota = observed.etcd_port->quota_bytes;
     for (const char* name :
          {"etcd_mvcc_db_total_size_in_bytes", "etcd_mvcc_db_total_size_in_use_in_bytes"})
-        out.family(name, "Size of the data directory.").sample(data_bytes);
+        out.family(name, "Size of the data directory; with a quota, of the keys and values.")
+            .sample(quota > 0 ? observed.etcd_port->live_bytes.load() : data_bytes);
     std::error_code error;
     const std::filesystem::space_info space = std::filesystem::space(observed.data, error);
-    if (!error)
-        out.family("etcd_server_quota_backend_bytes", "That size plus the free space on its disk.")
-            .sample(data_bytes + space.available);
+    if (quota > 0 || !error)
+        out.family("etcd_server_quota_backend_bytes",
+                   "The quota, or that size plus the free space.")
+            .sample(quota > 0 ? quota : data_bytes + space.available);
 }
 
 }  // namespace

@@ -12,9 +12,28 @@ namespace {
 constexpr Duration kRecoveryPatience = std::chrono::seconds(3);
 constexpr Duration kRecoveryPoll = std::chrono::milliseconds(20);
 
+// Passes a STATUS reply to `then`, and makes the state of the quota current.
+void with_alarms(Exchange& exchange, Audience audience, OnReply then) {
+    exchange.with_quota([&exchange, audience, then = std::move(then)] {
+        with_guarded_status(exchange, audience, then);
+    });
+}
+
+// Tools compare these two sizes, and divide by them.
+struct DatabaseSize {
+    std::uint64_t used = 0, quota = 0;
+};
+DatabaseSize database_size(Translator& translator) {
+    if (const BackendQuota::State& quota = translator.quota().state(); quota.bytes_max > 0)
+        return {std::max<std::uint64_t>(quota.bytes, 1), quota.bytes_max};
+    const std::uint64_t used = translator.options().data_bytes();
+    return {used, used + translator.options().free_bytes()};
+}
+
 void report_status(Exchange& exchange) {
-    with_guarded_status(exchange, Audience::root, [&exchange](const ValueView& status) {
-        const auto bytes = static_cast<std::int64_t>(exchange.translator().options().data_bytes());
+    with_alarms(exchange, Audience::root, [&exchange](const ValueView& status) {
+        const DatabaseSize size = database_size(exchange.translator());
+        const auto bytes = static_cast<std::int64_t>(size.used);
         StatusResponse response{.header = exchange.header(),
                                 .version = {kEtcdVersion},
                                 .db_size = bytes,
@@ -23,13 +42,16 @@ void report_status(Exchange& exchange) {
                                 .raft_term = status["term"].number(),
                                 .raft_applied_index = status["applied"].number(),
                                 .db_size_in_use = bytes,
-                                .is_learner = status["role"].text() == "learner"};
+                                .is_learner = status["role"].text() == "learner",
+                                .storage_version = {kEtcdVersion},
+                                .db_size_quota = static_cast<std::int64_t>(size.quota),
+                                .downgrade_info = DowngradeInfo()};
         if (response.leader == 0) response.errors.push_back({no_leader().message});
         if (response.header.revision == 0)
             response.errors.push_back(
                 {"raftbus: the revision is unknown, because the member has not applied its log "
                  "since it started"});
-        for (const AlarmMember& alarm : alarms_in(status))
+        for (const AlarmMember& alarm : alarms_in(status, exchange.translator().quota()))
             response.errors.push_back(
                 {"memberID:" + std::to_string(alarm.member_id) +
                  " alarm:" + std::string(names_of(alarm.alarm).at(std::size_t(alarm.alarm)))});
@@ -51,6 +73,33 @@ void report_status_once_recovered(Exchange& exchange, Moment until) {
     });
 }
 
+// The response lists the alarm only if it has ended. A full disk and a damaged state persist.
+void disarm(Exchange& exchange, const AlarmMember& alarm) {
+    BackendQuota& quota = exchange.translator().quota();
+    if (alarm.alarm != AlarmType::no_space || !quota.state().alarm())
+        return exchange.reply(AlarmResponse{exchange.header()});
+    quota.disarm([waiting = exchange.weak_from_this(), &quota, alarm](const ValueView& reply) {
+        const std::shared_ptr<Exchange> asker = waiting.lock();
+        if (!asker) return;
+        if (!succeeded(reply)) return asker->finish(status_of(reply));
+        AlarmResponse response{asker->header()};
+        if (!quota.state().alarm()) response.alarms.push_back(alarm);
+        asker->reply(response);
+    });
+}
+
+void transfer_leadership(Exchange& exchange, std::uint64_t target) {
+    exchange.try_to({{"op", "ELECT"}, {"node", target}}, [&exchange,
+                                                          target](const ValueView& reply) {
+        if (failed_with(reply, "BAD_REQUEST"))
+            return exchange.finish(etcd_error(Code::failed_precondition, "bad leader transferee"));
+        if (!succeeded(reply)) return exchange.finish(status_of(reply));
+        if (reply["leader"].number() != target)
+            return exchange.finish(etcd_error(Code::unavailable, "leader changed"));
+        exchange.reply(HeaderResponse{exchange.header()});
+    });
+}
+
 }  // namespace
 
 void serve_status(Exchange& exchange, const Empty&) {
@@ -61,15 +110,15 @@ void serve_status(Exchange& exchange, const Empty&) {
 
 void serve_alarm(Exchange& exchange, const AlarmRequest& request) {
     const Audience audience = request.action == AlarmAction::get ? Audience::users : Audience::root;
-    with_guarded_status(exchange, audience, [&exchange, request](const ValueView& status) {
+    with_alarms(exchange, audience, [&exchange, request](const ValueView& status) {
         if (request.action == AlarmAction::activate)
             return exchange.finish(
                 own_error(Code::unimplemented,
                           "an alarm cannot be raised by hand: to limit writes, use raftbus quota"));
         if (request.action == AlarmAction::deactivate)
-            return exchange.reply(AlarmResponse{exchange.header()});
+            return disarm(exchange, {status["node"].number(), request.alarm});
         const AlarmType type = request.alarm;
-        std::vector<AlarmMember> alarms = alarms_in(status);
+        std::vector<AlarmMember> alarms = alarms_in(status, exchange.translator().quota());
         if (type != AlarmType::none)
             std::erase_if(alarms, [type](const AlarmMember& one) { return one.alarm != type; });
         exchange.reply(AlarmResponse{exchange.header(), std::move(alarms)});
@@ -83,14 +132,10 @@ void serve_defragment(Exchange& exchange, const Empty&) {
 }
 
 void serve_move_leader(Exchange& exchange, const MoveLeaderRequest& request) {
-    exchange.try_to({{"op", "ELECT"}, {"node", request.target_id}}, [&exchange, request](
-                                                                        const ValueView& reply) {
-        if (failed_with(reply, "BAD_REQUEST"))
-            return exchange.finish(etcd_error(Code::failed_precondition, "bad leader transferee"));
-        if (!succeeded(reply)) return exchange.finish(status_of(reply));
-        if (reply["leader"].number() != request.target_id)
-            return exchange.finish(etcd_error(Code::unavailable, "leader changed"));
-        exchange.reply(HeaderResponse{exchange.header()});
+    with_guarded_status(exchange, Audience::root, [&exchange, request](const ValueView& status) {
+        if (status["role"].text() != "leader")
+            return exchange.finish(etcd_error(Code::failed_precondition, "not leader"));
+        transfer_leadership(exchange, request.target_id);
     });
 }
 

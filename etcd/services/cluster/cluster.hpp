@@ -14,6 +14,7 @@ void serve_status(Exchange& exchange, const Empty& request);
 void serve_alarm(Exchange& exchange, const AlarmRequest& request);
 // Succeeds at once, because the store returns its space without being asked.
 void serve_defragment(Exchange& exchange, const Empty& request);
+// Only the leader serves this call.
 void serve_move_leader(Exchange& exchange, const MoveLeaderRequest& request);
 void serve_version(Exchange& exchange, const Empty& request);
 

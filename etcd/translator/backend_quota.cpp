@@ -1,0 +1,170 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "etcd/translator/backend_quota.hpp"
+
+#include <fmt/format.h>
+
+#include "etcd/translator/failures.hpp"
+#include "etcd/translator/translator.hpp"
+
+namespace raftbus::etcd {
+namespace {
+
+// The flag's quota has this `keys_max` plus State::refused_at.
+constexpr std::uint64_t kFlagMark = BackendQuota::kBytesMax + 1;
+// Probes wait for the state, and a long deletion can delay it.
+constexpr std::uint64_t kRefreshTimeoutMs = 200;
+constexpr Duration kCheckAlarmEvery = std::chrono::seconds(1);
+
+const ValueView& quota_on_all_keys(const ValueView& reply) {
+    for (const ValueView& quota : reply["quotas"].list())
+        if (quota["prefix"].text().empty()) return quota;
+    return ValueView::none();
+}
+
+bool is_of_flag(const ValueView& quota) {
+    return quota["keys_max"].number() >= kFlagMark;
+}
+
+BackendQuota::Outcome outcome_of(const ValueView& reply) {
+    if (succeeded(reply)) return {};
+    const std::string cause =
+        fmt::format("cannot apply --quota-backend-bytes: {}", reply["message"].text());
+    // The cluster has its maximum number of quotas, which is no reason to stay unhealthy.
+    if (failed_with(reply, "QUOTA_EXCEEDED")) return {.warning = cause};
+    return {.done = false, .warning = cause + "; trying again"};
+}
+
+}  // namespace
+
+// ---- the native quota
+
+void BackendQuota::read(NativeRequest request, OnReply then) {
+    request.add("op", "QUOTAS");
+    translator_.native().send(
+        {}, std::move(request), [this, then = std::move(then)](const ValueView& reply) {
+            if (const ValueView& quota = quota_on_all_keys(reply); is_of_flag(quota))
+                take({quota["bytes_max"].number(), quota["bytes"].number(),
+                      quota["keys_max"].number() - kFlagMark});
+            else if (succeeded(reply))
+                take({});
+            then(reply);
+        });
+}
+
+void BackendQuota::write(std::uint64_t bytes_max, std::uint64_t refused_at, OnReply then) {
+    CHECK(bytes_max <= kBytesMax && refused_at <= kBytesMax);
+    translator_.native().send(
+        {},
+        {{"op", "QUOTA"},
+         {"prefix", Binary{}},
+         {"keys_max", kFlagMark + refused_at},
+         {"bytes_max", bytes_max}},
+        [this, bytes_max, refused_at, then = std::move(then)](const ValueView& reply) {
+            if (succeeded(reply)) take({bytes_max, reply["bytes"].number(), refused_at});
+            then(reply);
+        });
+}
+
+void BackendQuota::take(const State& state) {
+    state_ = state;
+    translator_.meters().quota_bytes = state.bytes_max;
+    translator_.meters().live_bytes = state.bytes;
+    if (state.refused_at > 0) check_alarm_later();
+}
+
+void BackendQuota::refresh(Then then) {
+    if (!has_flag_ && state_.bytes_max == 0) return then();
+    read({{"consistency", "local"}, {"timeout_ms", kRefreshTimeoutMs}},
+         [then = std::move(then)](const ValueView&) { then(); });
+}
+
+// ---- the flag
+
+void BackendQuota::apply_flag(std::uint64_t bytes_max, OnOutcome then) {
+    has_flag_ = bytes_max > 0;
+    read(NativeRequest(), [this, bytes_max, then = std::move(then)](const ValueView& reply) {
+        const auto report = [then](const ValueView& last) { then(outcome_of(last)); };
+        const ValueView& quota = quota_on_all_keys(reply);
+        if (!succeeded(reply) || (!has_flag_ && !is_of_flag(quota))) return report(reply);
+        if (!has_flag_) {
+            take({});
+            translator_.native().send(
+                {}, {{"op", "QUOTA"}, {"prefix", Binary{}}, {"bytes_max", std::uint64_t{0}}},
+                report);
+        } else if (!quota.empty() && !is_of_flag(quota)) {
+            then({.warning = "--quota-backend-bytes has no effect, because raftbus quota has set "
+                             "another quota on all keys; remove that quota, and restart a member"});
+        } else if (state_.bytes_max == bytes_max) {
+            then({});
+        } else if (state_.bytes_max > 0) {
+            write(bytes_max, 0, report);
+        } else if (!quota.empty()) {
+            limit_first(bytes_max, then);
+        } else {
+            // A quota without a limit on bytes measures the store, and refuses no write.
+            write(0, 0, [this, bytes_max, then](const ValueView& measured) {
+                succeeded(measured) ? limit_first(bytes_max, then) : then(outcome_of(measured));
+            });
+        }
+    });
+}
+
+// Earlier releases ignore the flag, and an upgrade must not stop the writes of their clusters.
+void BackendQuota::limit_first(std::uint64_t bytes_max, const OnOutcome& then) {
+    if (state_.bytes <= bytes_max)
+        return write(bytes_max, 0, [then](const ValueView& reply) { then(outcome_of(reply)); });
+    then({.warning = fmt::format(
+              "--quota-backend-bytes {} is not enforced, because the keys and values already have "
+              "{} bytes; raise the quota or delete keys, and restart a member",
+              bytes_max, state_.bytes)});
+}
+
+// ---- the alarm
+
+void BackendQuota::on_refusal(std::uint64_t request_bytes, Then then) {
+    if (!has_flag_ && state_.bytes_max == 0) return then();
+    refused_bytes_ = std::max(refused_bytes_, request_bytes);
+    refused_.push_back(std::move(then));
+    if (refused_.size() == 1) raise_alarm();
+}
+
+// If the request fits, another quota has refused it, or the cause has ended already.
+void BackendQuota::raise_alarm() {
+    const auto release = [this](const ValueView&) {
+        refused_bytes_ = 0;
+        for (const Then& then : std::exchange(refused_, {})) then();
+    };
+    read(NativeRequest(), [this, release](const ValueView& reply) {
+        if (!succeeded(reply) || state_.bytes_max == 0 || state_.alarm() || state_.bytes == 0 ||
+            state_.bytes + refused_bytes_ <= state_.bytes_max)
+            return release(reply);
+        write(state_.bytes_max, state_.bytes, release);
+    });
+}
+
+// The refusal is forgotten once its alarm has ended, so that mere growth does not raise it again.
+void BackendQuota::check_alarm_later() {
+    if (std::exchange(check_due_, true)) return;
+    translator_.run_at(translator_.now() + kCheckAlarmEvery, [this] {
+        if (translator_.phase() == Translator::Phase::stopping) return;
+        const auto check_again = [this](const ValueView&) {
+            check_due_ = false;
+            if (state_.refused_at > 0) check_alarm_later();
+        };
+        read(NativeRequest(), [this, check_again](const ValueView& reply) {
+            if (!succeeded(reply) || state_.refused_at == 0 || state_.alarm())
+                return check_again(reply);
+            write(state_.bytes_max, 0, check_again);
+        });
+    });
+}
+
+// Each write follows a linearizable read, so that it does not restore an earlier limit.
+void BackendQuota::disarm(OnReply then) {
+    read(NativeRequest(), [this, then = std::move(then)](const ValueView& reply) {
+        if (!succeeded(reply) || state_.refused_at == 0) return then(reply);
+        write(state_.bytes_max, 0, then);
+    });
+}
+
+}  // namespace raftbus::etcd

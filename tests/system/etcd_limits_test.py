@@ -1,0 +1,174 @@
+# SPDX-License-Identifier: MPL-2.0
+"""The limits of `raftbus etcd`: those that its flags set, and those that only memory sets."""
+
+import concurrent.futures
+import json
+import math
+import os
+import pathlib
+import re
+import unittest
+
+from cluster import PATIENCE, eventually
+from etcd_members import WithMembers, fetch
+from etcd_port import JsonClient
+from grpc_client import MAX_CONCURRENT_STREAMS, GrpcClient, decode, encode
+
+WATCHES = int(os.environ.get("RAFTBUS_WATCHES", "10001"))
+WATCHES_PER_STREAM = 5_001
+NO_SPACE = "etcdserver: mvcc: database space exceeded"
+VALUE = "v" * 9_998  # With a key of two bytes, it counts as 10,000 bytes.
+
+
+def address_of(member):
+    return member.url.removeprefix("http://")
+
+
+def ask(member, path, **fields):
+    with JsonClient(address_of(member)) as client:
+        return client.ask(path, **fields)
+
+
+def error_of_put(member, key):
+    return ask(member, "kv/put", key=key, value=VALUE).get("error")
+
+
+def alarms_of(member):
+    return [one["alarm"] for one in ask(member, "maintenance/alarm").get("alarms", [])]
+
+
+def metric(member, name):
+    return float(re.search(rf"(?m)^{name} (\S+)$", fetch(f"{member.url}/metrics")[1])[1])
+
+
+class Quota(WithMembers):
+    def fill(self, member):
+        self.assertEqual([error_of_put(member, f"k{number}") for number in range(4)], [None] * 3 + [NO_SPACE])
+
+    def restart(self, member, *flags):
+        member.stop()
+        member.options = list(flags)
+        self.start(member)
+
+    def test_a_refused_write_raises_the_alarm_on_all_members_until_keys_are_deleted(self):
+        first, second, third = members = self.start(*(self.member("--quota-backend-bytes=35000") for _ in range(3)))
+        self.assertEqual([error_of_put(first, "k0") for _ in range(5)], [None] * 5)  # The history does not count.
+        self.fill(first)
+        self.assertIn("alarm:NOSPACE", first.ctl("alarm", "list"))
+        for member in members:
+            eventually(lambda: alarms_of(member) == ["NOSPACE"], f"{member.name} has the alarm")
+        self.assertEqual(fetch(f"{second.url}/health"), (503, '{"health":"false","reason":"ALARM NOSPACE"}'))
+        self.assertEqual(fetch(f"{second.url}/health?exclude=NOSPACE")[0], 200)
+        status = ask(third, "maintenance/status")
+        self.assertEqual((status["dbSize"], status["dbSizeQuota"]), (30_000, 35_000))
+        self.assertIn("alarm:NOSPACE", status["errors"][0])
+        self.assertEqual([metric(third, name) for name in ("etcd_mvcc_db_total_size_in_bytes",
+                                                           "etcd_server_quota_backend_bytes")], [30_000, 35_000])
+        puts = [{"request_put": {"key": "k3", "value": VALUE}}]
+        self.assertEqual(ask(third, "kv/txn", success=puts)["error"], NO_SPACE)
+        second.ctl("del", "k0")
+        for member in members:
+            eventually(lambda: alarms_of(member) == [], f"the alarm of {member.name} has ended")
+        self.assertIsNone(error_of_put(third, "k3"))
+
+    def test_the_alarm_can_be_disarmed_and_the_quota_follows_the_flag(self):
+        member = self.one("--quota-backend-bytes=35000")
+        self.fill(member)
+        self.assertIn("alarm:NOSPACE", member.ctl("alarm", "disarm"))
+        self.assertEqual(alarms_of(member), [])
+        self.assertEqual((error_of_put(member, "k3"), alarms_of(member)), (NO_SPACE, ["NOSPACE"]))
+        self.restart(member, "--quota-backend-bytes=45000")
+        self.assertEqual([error_of_put(member, key) for key in ("k3", "k4")], [None, NO_SPACE])
+        self.restart(member, "--quota-backend-bytes=-1")
+        self.assertEqual((error_of_put(member, "k4"), alarms_of(member)), (None, []))
+        self.assertNotIn("keys_max", member.tool("quota", "-o", "json"))
+
+    def test_a_store_that_has_outgrown_its_first_quota_only_warns(self):
+        member = self.one()
+        self.assertEqual([error_of_put(member, key) for key in ("k0", "k1")], [None, None])
+        for key in "k2", "k3":
+            self.restart(member, "--quota-backend-bytes=15000")
+            self.assertEqual((error_of_put(member, key), alarms_of(member)), (None, []))
+        member.logs("--quota-backend-bytes 15000 is not enforced, because the keys and values already have 20000 bytes")
+
+    def test_an_operators_quota_is_left_alone(self):
+        member = self.one()
+        member.tool("quota", "set", "", "--bytes", "35000")
+        self.restart(member, "--quota-backend-bytes=15000")
+        member.logs("--quota-backend-bytes has no effect")
+        self.restart(member)
+        self.fill(member)
+        self.assertEqual(alarms_of(member), [])
+
+
+class Flags(WithMembers):
+    def test_progress_follows_the_interval(self):
+        member = self.one("--experimental-watch-progress-notify-interval=1ms")
+        member.logs("so 100ms applies")
+        with JsonClient(address_of(member)) as client, concurrent.futures.ThreadPoolExecutor() as pool:
+            responses = client.stream("watch", {"create_request": {"key": "idle", "progress_notify": True}})
+            self.assertTrue(next(responses)["created"])
+            # At the default interval, these reports would take longer than the test waits.
+            reports = pool.submit(lambda: [next(responses) for _ in range(PATIENCE // 5 + 2)]).result(PATIENCE)
+        self.assertEqual({tuple(report) for report in reports}, {("header",)})
+
+    def test_a_connection_learns_its_limit_on_streams(self):
+        with GrpcClient(address_of(self.one("--max-concurrent-streams=3"))) as client:
+            self.assertEqual(client.settings[MAX_CONCURRENT_STREAMS], 3)
+
+    def test_values_that_are_no_numbers_are_refused(self):
+        for flag in "--quota-backend-bytes", "--max-concurrent-streams", "--watch-progress-notify-interval":
+            self.assertRegex(self.refusal_of(flag, "much"), f"{flag}.* is not a")
+
+    def test_the_log_is_json_except_on_a_terminal(self):
+        member = self.one()
+        member.logs("ready to serve")
+        member.stop()
+        lines = [json.loads(line) for line in member.log.read_text().splitlines()]
+        self.assertTrue(all({"level", "ts", "msg"} <= set(line) for line in lines), lines)
+        screen, terminal = os.openpty()
+        self.addCleanup(os.close, screen)
+        self.addCleanup(os.close, terminal)
+        member.log, file = pathlib.Path(os.ttyname(terminal)), member.log
+        member.start(f"{member.name}={member.peer_url}")
+        member.log = file
+        with open(screen, closefd=False, encoding="utf-8") as shown:
+            self.assertRegex(shown.readline(), r"^\d\d:\d\d:\d\d\.\d+ ")
+
+
+class Memory(WithMembers):
+    def test_a_member_takes_over_more_watches_than_a_node_allows(self):
+        # tests/soak.sh runs this test with 200,000 watches.
+        member = self.one("--memory=4GiB")
+        start = ask(member, "kv/put", key="before")["header"]["revision"]
+        keys = ["shared", *(f"/services/{number}" for number in range(WATCHES_PER_STREAM - 2)), "shared"]
+        requests = [{"create_request": {"key": key, "start_revision": start}} for key in keys]
+        streams = [self.enterContext(JsonClient(address_of(member))).stream("watch", *requests)
+                   for _ in range(math.ceil(WATCHES / WATCHES_PER_STREAM))]
+        for responses in streams:
+            self.assertEqual({next(responses).get("cancel_reason") for _ in keys}, {None})
+        watches = len(streams) * len(keys)
+        self.assertEqual(metric(member, "etcd_debugging_mvcc_watcher_total"), watches)
+        revisions = [ask(member, "kv/put", key=key)["header"]["revision"] for key in keys[-2:]]
+        for responses in streams:
+            events = [next(responses)["events"][0]["kv"]["mod_revision"] for _ in range(3)]
+            self.assertEqual(sorted(events), [revisions[0], revisions[1], revisions[1]])
+        status = pathlib.Path(f"/proc/{member.process.pid}/status").read_text()
+        peak = int(re.search(r"VmHWM:\s*(\d+) kB", status)[1]) << 10
+        self.assertLess(peak, 2 << 30)
+        if "RAFTBUS_WATCHES" in os.environ:
+            print(f"{watches} watches: the member's peak memory is {peak >> 20} MiB")
+
+    def test_a_connection_may_have_more_streams_than_on_a_node(self):
+        member = self.one("--memory=1GiB")
+        with GrpcClient(address_of(member)) as client:
+            self.assertEqual(client.settings[MAX_CONCURRENT_STREAMS], 65_536)
+            streams = [client.begin("/etcdserverpb.Watch/Watch", {1: encode({1: b"k"})}) for _ in range(4_200)]
+            for stream in streams:
+                client.await_data(stream)
+            self.assertEqual(decode(bytes(client.bodies[streams[-1]][5:]))[3], [True])
+        eventually(lambda: metric(member, "etcd_debugging_mvcc_watcher_total") == 0, "the watches have ended")
+
+
+if __name__ == "__main__":
+    unittest.main()
