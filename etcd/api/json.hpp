@@ -52,6 +52,8 @@ void write(std::string& out, const T& value) {
         out += json::quoted(std::string(names_of(value).at(static_cast<std::size_t>(value))));
     } else if constexpr (std::is_same_v<T, bool>) {
         out += value ? "true" : "false";
+    } else if constexpr (std::is_same_v<T, std::uint32_t>) {
+        out += std::to_string(value);  // Only numbers of 64 bits are quoted.
     } else if constexpr (std::is_integral_v<T>) {
         out += '"' + std::to_string(value) + '"';
     } else {

@@ -45,10 +45,11 @@ BasicKeyValue<String> key_value_of(std::string_view key, const ValueView& fields
             signed_in(fields["lease"])};
 }
 // Converts an item of a SCAN reply.
-inline KeyValue key_value_of(const ValueView& item) {
+template <class String = Bytes>
+BasicKeyValue<String> key_value_of(const ValueView& item) {
     enum Position : int { kKey, kValue, kRevision, kCreated, kVersion, kLease };
-    return {Bytes(item[kKey].text()),  signed_in(item[kCreated]),  signed_in(item[kRevision]),
-            signed_in(item[kVersion]), Bytes(item[kValue].text()), signed_in(item[kLease])};
+    return {String(item[kKey].text()), signed_in(item[kCreated]),   signed_in(item[kRevision]),
+            signed_in(item[kVersion]), String(item[kValue].text()), signed_in(item[kLease])};
 }
 template <class String = Bytes>
 std::optional<BasicKeyValue<String>> previous_in(std::string_view key, const ValueView& reply) {

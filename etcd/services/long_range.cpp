@@ -21,7 +21,7 @@ public:
         exchange_.leave_lists();
         const auto self = shared_from_this();
         read_range(exchange_, request_, std::bind_front(&LongRange::send, self),
-                   {.on_keys = [self](std::vector<KeyValue> keys) {
+                   {.on_keys = [self](std::vector<KeyView> keys) {
                        self->bytes_ += self->encode_keys(std::move(keys)).size();
                        if (self->bytes_ > kGrpcMessageBytesMax) self->refuse();
                    }});
@@ -44,7 +44,7 @@ private:
             self->exchange_.send_part(tail, self->bytes_);
             self->exchange_.finish();
         };
-        read_range(exchange_, request_, end, {.on_keys = [self](std::vector<KeyValue> keys) {
+        read_range(exchange_, request_, end, {.on_keys = [self](std::vector<KeyView> keys) {
                        self->exchange_.send_part(self->encode_keys(std::move(keys)), self->bytes_);
                    }});
     }
@@ -55,10 +55,10 @@ private:
         if (!is_json()) return protobuf::encode(RangeResponse{header_});
         return fmt::format(R"({{"header":{},"kvs":[)", json::encode(header_));
     }
-    std::string encode_keys(std::vector<KeyValue> keys) {
-        if (!is_json()) return protobuf::encode(RangeResponse{.kvs = std::move(keys)});
+    std::string encode_keys(std::vector<KeyView> keys) {
+        if (!is_json()) return protobuf::encode(RangeChunk{.kvs = std::move(keys)});
         std::string text;
-        for (const KeyValue& key : keys) {
+        for (const KeyView& key : keys) {
             if (std::exchange(has_keys_, true)) text += ',';
             json::write(text, key);
         }

@@ -5,12 +5,18 @@
 #include "etcd/services/long_range.hpp"
 #include "etcd/services/selection.hpp"
 #include "etcd/translator/failures.hpp"
+#include "etcd/translator/methods.hpp"
 
 namespace raftbus::etcd {
 namespace {
 
 // The other calls of the port wait while one page is converted.
 constexpr std::int64_t kPageKeysMax = 4'096;
+
+KeyValue copy_of(const KeyView& key) {
+    return {Bytes(key.key), key.create_revision, key.mod_revision,
+            key.version,    Bytes(key.value),    key.lease};
+}
 
 // The functions that wait for its native replies keep a read alive.
 class RangeRead : public std::enable_shared_from_this<RangeRead> {
@@ -64,8 +70,10 @@ private:
     }
 
     void on_key(const ValueView& reply) {
-        if (reply["found"].is_true()) selection_.add(key_value_of(request_.key, reply));
-        if (keep_keys(/*complete=*/true)) finish(0);
+        std::vector<KeyView> keys;
+        if (reply["found"].is_true())
+            keys.push_back(key_value_of<std::string_view>(request_.key, reply));
+        if (take_keys(std::move(keys), /*complete=*/true)) finish(0);
     }
 
     bool stops_at_limit() const { return request_.limit > 0 && selection_.follows_keys(); }
@@ -82,8 +90,11 @@ private:
 
     void on_page(const ValueView& page) {
         const std::span<const ValueView> items = page["items"].list();
-        for (const ValueView& item : items) selection_.add(key_value_of(item));
-        if (!keep_keys(!page["more"].is_true())) return;
+        std::vector<KeyView> keys;
+        keys.reserve(items.size());
+        for (const ValueView& item : items) keys.push_back(key_value_of<std::string_view>(item));
+        if (lacks_room_for_page()) return ask_page_with_room();
+        if (!take_keys(std::move(keys), !page["more"].is_true())) return;
         if (!page["more"].is_true()) return finish(0);
         const Bytes last(items.back()[0].text());
         if (selection_.reversed() && is_open_end(last)) return finish(0);  // No key is below it.
@@ -94,12 +105,39 @@ private:
         if (stops_at_limit() && selection_.count() >= request_.limit) return count_rest();
         if (memory_.bytes() > exchange_.translator().budget().share()) return end_early();
         if (!hooks_.on_keys) return ask_page();
+        if (is_streamed()) return ask_page_with_room();
         exchange_.await_reader([self = shared_from_this()] { self->ask_page(); });
+    }
+
+    // Each page becomes responses of a stream, which share their memory with events.
+    bool is_streamed() const { return hooks_.on_keys && exchange_.call().method->streams(); }
+
+    // A stream asks for its first page at once, so that a small range waits for no other call.
+    bool lacks_room_for_page() {
+        return is_streamed() && !awaited_room_ &&
+               exchange_.translator().native().current_reply().size() > Budget::kSmallBytes &&
+               exchange_.translator().budget().full(Pool::events);
+    }
+    void ask_page_with_room() {
+        awaited_room_ = true;
+        exchange_.await_room([self = shared_from_this()] { self->ask_page(); });
+    }
+
+    // Returns false if the read must not continue.
+    bool take_keys(std::vector<KeyView> keys, bool complete) {
+        if (!hooks_.on_keys) {
+            for (const KeyView& key : keys) selection_.add(copy_of(key));
+            return keep_keys(complete);
+        }
+        std::erase_if(keys, [this](const KeyView& key) { return !selection_.pass(key); });
+        if (request_.keys_only)
+            for (KeyView& key : keys) key.value = {};
+        hooks_.on_keys(std::move(keys));
+        return exchange_.open();
     }
 
     // Returns false if the read has given up its keys, to begin again when there is room for them.
     bool keep_keys(bool complete) {
-        if (hooks_.on_keys) hooks_.on_keys(selection_.finish().kvs);
         const bool fits = selection_.bytes() <= Budget::kSmallBytes ||
                           (complete && !exchange_.translator().budget().full(Pool::lists)) ||
                           exchange_.enter_lists();
@@ -162,9 +200,10 @@ private:
     const OnRange then_;
     const RangeHooks hooks_;
     Selection selection_{request_};
-    CountCache::Range rest_;  // The keys that are not read yet. Revision 0 means the newest.
-    bool answered_ = false;   // A reply has fixed the revision in rest_.
-    std::int64_t known_ = 0;  // The cached count of a range that contains the requested one.
+    CountCache::Range rest_;     // The keys that are not read yet. Revision 0 means the newest.
+    bool answered_ = false;      // A reply has fixed the revision in rest_.
+    bool awaited_room_ = false;  // The budget had room when the last page was requested.
+    std::int64_t known_ = 0;     // The cached count of a range that contains the requested one.
     Charge memory_;
 };
 

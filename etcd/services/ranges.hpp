@@ -14,8 +14,10 @@ using OnRange = std::function<void(RangeResponse response)>;
 
 // Each function that is set replaces what a read does otherwise.
 struct RangeHooks {
-    // Takes the keys page by page, and leaves none for the response. The request has no limit.
-    std::function<void(std::vector<KeyValue> keys)> on_keys = {};
+    // Takes the keys page by page, as fast as the client reads, and leaves none for the response.
+    // The views end with the function's call. The keys must arrive in the order of the response,
+    // and a request with a limit must have no filter.
+    std::function<void(std::vector<KeyView> keys)> on_keys = {};
     // The keys are too large for one response in memory. The request is that of the same keys at
     // the revision that was read, and the header has that revision.
     std::function<void(RangeRequest request, const ResponseHeader& header)> on_too_large = {};

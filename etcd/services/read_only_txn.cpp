@@ -9,7 +9,7 @@
 namespace raftbus::etcd {
 namespace {
 
-std::strong_ordering order_of(const KeyValue& key, const Compare& compare) {
+std::strong_ordering order_of(const KeyView& key, const Compare& compare) {
     switch (compare.target) {
         case CompareTarget::version:
             return key.version <=> compare.version;
@@ -25,7 +25,7 @@ std::strong_ordering order_of(const KeyValue& key, const Compare& compare) {
     return key.value <=> compare.value;
 }
 
-bool holds_for(const KeyValue& key, const Compare& compare) {
+bool holds_for(const KeyView& key, const Compare& compare) {
     const std::strong_ordering order = order_of(key, compare);
     // These results are in the order of CompareResult.
     const bool results[] = {std::is_eq(order), std::is_gt(order), std::is_lt(order),
@@ -123,8 +123,8 @@ private:
     // An absent key has no value, and all of its numbers are 0.
     void check(const Compare& compare, TxnResponse& response) {
         const bool of_value = compare.target == CompareTarget::value;
-        const auto check_keys = [&compare, &response](const std::vector<KeyValue>& keys) {
-            for (const KeyValue& key : keys)
+        const auto check_keys = [&compare, &response](const std::vector<KeyView>& keys) {
+            for (const KeyView& key : keys)
                 response.succeeded = response.succeeded && holds_for(key, compare);
         };
         const auto check_absence = [&compare, &response, of_value](const RangeResponse& found) {

@@ -32,15 +32,21 @@ bool within(std::int64_t revision, std::int64_t least, std::int64_t most) {
 
 }  // namespace
 
-bool Selection::follows_keys() const {
-    return request_.sort_target == SortTarget::key && request_.min_mod_revision == 0 &&
-           request_.max_mod_revision == 0 && request_.min_create_revision == 0 &&
-           request_.max_create_revision == 0;
+bool Selection::has_filters() const {
+    return request_.min_mod_revision != 0 || request_.max_mod_revision != 0 ||
+           request_.min_create_revision != 0 || request_.max_create_revision != 0;
 }
 
-bool Selection::passes_filters(const KeyValue& key) const {
-    return within(key.mod_revision, request_.min_mod_revision, request_.max_mod_revision) &&
-           within(key.create_revision, request_.min_create_revision, request_.max_create_revision);
+bool Selection::follows_keys() const {
+    return request_.sort_target == SortTarget::key && !has_filters();
+}
+
+// Counts a key, and returns true if it passes the filters.
+bool Selection::admit(std::int64_t create_revision, std::int64_t mod_revision) {
+    ++count_;
+    return !request_.count_only &&
+           within(mod_revision, request_.min_mod_revision, request_.max_mod_revision) &&
+           within(create_revision, request_.min_create_revision, request_.max_create_revision);
 }
 
 // Keys that are equal in the sort target stay in ascending order.
@@ -50,9 +56,12 @@ bool Selection::precedes(const KeyValue& a, const KeyValue& b) const {
     return std::is_lt(order) != (request_.sort_order == SortOrder::descend);
 }
 
+bool Selection::pass(const KeyView& key) {
+    return admit(key.create_revision, key.mod_revision);
+}
+
 void Selection::add(KeyValue key) {
-    ++count_;
-    if (request_.count_only || !passes_filters(key)) return;
+    if (!admit(key.create_revision, key.mod_revision)) return;
     bytes_ += bytes_of(key);
     keys_.push_back(std::move(key));
     if (request_.limit > 0 && std::ssize(keys_) / 2 > request_.limit) keep_best();

@@ -14,6 +14,7 @@ public:
     // The request must outlive the selection.
     explicit Selection(const RangeRequest& request) : request_(request) {}
 
+    bool has_filters() const;
     // True if the response has the first keys of the range, or with reversed() the last ones.
     bool follows_keys() const;
     bool reversed() const { return follows_keys() && request_.sort_order == SortOrder::descend; }
@@ -26,15 +27,17 @@ public:
         return !request_.keys_only || request_.sort_target == SortTarget::value;
     }
 
-    // Takes the next key of the range.
+    // One of these two methods takes the next key of the range. The second one does not keep the
+    // key, and returns true if the key belongs in the response.
     void add(KeyValue key);
+    bool pass(const KeyView& key);
     std::int64_t count() const { return count_; }
     std::uint64_t bytes() const { return bytes_; }
-    // Returns the response without its header, with the keys that were added since the last call.
+    // Returns the response without its header.
     RangeResponse finish();
 
 private:
-    bool passes_filters(const KeyValue& key) const;
+    bool admit(std::int64_t create_revision, std::int64_t mod_revision);
     bool precedes(const KeyValue& a, const KeyValue& b) const;
     void keep_best();
 

@@ -2,6 +2,7 @@
 #include "etcd/services/writes.hpp"
 
 #include "etcd/services/keys.hpp"
+#include "etcd/services/ranges.hpp"
 #include "etcd/translator/failures.hpp"
 
 namespace raftbus::etcd {
@@ -15,6 +16,38 @@ void write_deletion(FieldWriter step, const DeleteRangeRequest& erase) {
     step.add("op", "DELETE");
     add_keys(step, erase.key, erase.range_end);
     if (erase.prev_kv && !needs_scan(erase)) step.add("prev", true);
+}
+
+RpcStatus reword_after_deletion(const RpcStatus& status) {
+    if (status.code == Code::ok) return status;
+    return own_error(
+        Code::unknown,
+        "the keys were deleted, but their previous values cannot be read: " + status.message);
+}
+
+void reply_with_previous(Exchange& exchange, RangeRequest keys, const ValueView& deletion) {
+    const ResponseHeader header = exchange.header(deletion["revision"].number());
+    if (deletion["deleted"].number() == 0) return exchange.reply(DeleteRangeResponse{header});
+    exchange.reword = reword_after_deletion;
+    keys.revision = header.revision - 1;
+    keys.serializable = true;
+    read_range(exchange, std::move(keys), [&exchange, header](RangeResponse previous) {
+        exchange.reply(DeleteRangeResponse{header, previous.count, std::move(previous.kvs)});
+    });
+}
+
+// The previous values are too large for a transaction's reply, so they are read at the revision
+// before the deletion. An earlier read shows that they fit into memory, and makes the node keep
+// their history.
+void delete_large_range(Exchange& exchange, const DeleteRangeRequest& erase) {
+    const RangeRequest keys{.key = erase.key, .range_end = erase.range_end};
+    read_range(exchange, keys, [&exchange, erase, keys](const RangeResponse&) {
+        exchange.leave_lists();
+        NativeRequest request{{"with_version", true}};
+        write_deletion(request.fields(), erase);
+        exchange.ask(std::move(request),
+                     std::bind_front(reply_with_previous, std::ref(exchange), keys));
+    });
 }
 
 }  // namespace
@@ -90,7 +123,10 @@ void serve_delete_range(Exchange& exchange, const DeleteRangeRequest& erase) {
     } else {
         write_deletion(request.fields(), erase);
     }
-    exchange.ask(std::move(request), [&exchange, erase](const ValueView& reply) {
+    exchange.try_to(std::move(request), [&exchange, erase](const ValueView& reply) {
+        if (needs_scan(erase) && failed_because(reply, Incident::Reason::transaction_limit))
+            return delete_large_range(exchange, erase);
+        if (!succeeded(reply)) return exchange.fail(reply);
         std::span<const ValueView> results(&reply, 1);
         if (needs_scan(erase)) results = reply["results"].list();
         DeleteRangeResponse response = take_response(results, erase);

@@ -3,10 +3,12 @@
 
 #include "etcd/services/auth.hpp"
 #include "etcd/services/cluster/cluster.hpp"
+#include "etcd/services/cluster/hashes.hpp"
 #include "etcd/services/cluster/members.hpp"
 #include "etcd/services/health.hpp"
 #include "etcd/services/leases.hpp"
 #include "etcd/services/locks.hpp"
+#include "etcd/services/range_stream.hpp"
 #include "etcd/services/ranges.hpp"
 #include "etcd/services/snapshot.hpp"
 #include "etcd/services/transactions.hpp"
@@ -35,6 +37,7 @@ constexpr Method kMethods[] = {
     {"/etcdserverpb.KV/Txn", "/v3/kv/txn", one<serve_txn>},
     {"/etcdserverpb.KV/DeleteRange", "/v3/kv/deleterange", one<serve_delete_range>},
     {"/etcdserverpb.KV/Compact", "/v3/kv/compaction", one<serve_compact>},
+    {"/etcdserverpb.KV/RangeStream", "", one<serve_range_stream>, Shape::response_stream},
     {"/etcdserverpb.Watch/Watch", "/v3/watch", begin_watch_stream, Shape::both_stream},
     {"/etcdserverpb.Lease/LeaseGrant", "/v3/lease/grant", one<serve_grant>},
     {"/etcdserverpb.Lease/LeaseRevoke", "/v3/lease/revoke", one<serve_revoke>},
@@ -63,6 +66,8 @@ constexpr Method kMethods[] = {
     {"/etcdserverpb.Maintenance/Snapshot", "/v3/maintenance/snapshot", begin_snapshot,
      Shape::response_stream},
     {"/etcdserverpb.Maintenance/Defragment", "/v3/maintenance/defragment", one<serve_defragment>},
+    {"/etcdserverpb.Maintenance/Hash", "/v3/maintenance/hash", one<serve_hash>},
+    {"/etcdserverpb.Maintenance/HashKV", "/v3/maintenance/hashkv", one<serve_hash_kv>},
     {"/etcdserverpb.Maintenance/MoveLeader", "/v3/maintenance/transfer-leadership",
      one<serve_move_leader>},
     {"/etcdserverpb.Auth/Authenticate", "/v3/auth/authenticate", one<serve_authenticate>},
@@ -105,9 +110,6 @@ struct Alternative {
 };
 constexpr Alternative kAlternatives[] = {
     {"/etcdserverpb.Cluster/", "/v3/cluster/", "raftbus members"},
-    {"/etcdserverpb.Maintenance/Hash", "/v3/maintenance/hash",
-     "raftbus status, which compares digests"},
-    {"/etcdserverpb.KV/RangeStream", "/v3/kv/rangestream", "Range with a limit, or raftbus scan"},
 };
 
 const Method* find_method(std::string_view name, std::string_view Method::*column) {

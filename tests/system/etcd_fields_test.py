@@ -13,8 +13,9 @@ from etcd_port import EtcdCluster, JsonClient
 SOURCES = pathlib.Path("/usr/share/gocode/src/go.etcd.io/etcd")  # golang-etcd-server-dev has etcd 3.4.
 PROTOS = ("etcdserver/etcdserverpb/rpc.proto", "auth/authpb/auth.proto")
 MANUAL = pathlib.Path(__file__).resolve().parents[2] / "docs/reference/etcd.md"
-# etcd has added these methods and fields up to version 3.6.
-NEWER_METHODS = {"/v3/auth/status": "AuthStatusRequest", "/v3/maintenance/downgrade": "DowngradeRequest"}
+# etcd has added these methods and fields up to version 3.6. In 3.4, HashKV has the path of Hash.
+NEWER_METHODS = {"/v3/auth/status": "AuthStatusRequest", "/v3/maintenance/downgrade": "DowngradeRequest",
+                 "/v3/maintenance/hash": "HashRequest", "/v3/maintenance/hashkv": "HashKVRequest"}
 NEWER_FIELDS = {"MemberListRequest": {"linearizable": "bool"},
                 "AuthStatusRequest": {},
                 "AuthUserAddRequest": {"hashedPassword": "string"},

@@ -8,12 +8,18 @@ import unittest
 
 from cluster import PATIENCE, eventually
 from etcd_port import EtcdCluster, JsonClient, encoded, etcdctl
+from grpc_client import GrpcClient, decode
 from metrics_test import figure, with_http
 
 SHARE = 16 << 20  # Lists and events each have this share of the port's budget.
 KEYS = [f"big/{n:03}" for n in range(250)]
 VALUE = "x" * 100_000
 ALL = {"key": "big/", "range_end": "big0"}
+RANGE, RANGE_STREAM = "/etcdserverpb.KV/Range", "/etcdserverpb.KV/RangeStream"
+# These are the numbers of the fields of RangeRequest, and of RangeResponse.
+KEY, RANGE_END, LIMIT, REVISION, SORT_ORDER, SORT_TARGET, KEYS_ONLY, COUNT_ONLY, MIN_MOD = 1, 2, 3, 4, 5, 6, 8, 9, 10
+HEADER, KVS, MORE, COUNT = 1, 2, 3, 4
+ALL_FIELDS = {KEY: b"big/", RANGE_END: b"big0"}
 
 
 class LittleMemory(unittest.TestCase):
@@ -47,6 +53,61 @@ class LittleMemory(unittest.TestCase):
         self.assertEqual([(one["key"], one["value"]) for one in response["kvs"]], [(key, VALUE) for key in KEYS[::-1]])
         self.assertEqual(response["count"], len(KEYS))
         self.assertEqual(etcdctl(self.node.etcd, "get", "--prefix", "big/").split()[::2], KEYS)
+
+    def chunks_of(self, outcome):
+        messages, *status = outcome
+        self.assertEqual(status, [0, ""])
+        self.assertLess(max(map(len, messages)), 2 << 20)
+        chunks = [decode(decode(message)[1][0]) for message in messages]
+        self.assertEqual([set(chunk) for chunk in chunks[:-1]], [{KVS}] * (len(chunks) - 1))
+        return chunks
+
+    def test_the_chunks_of_a_range_stream_merge_into_the_response_of_range(self):
+        grpc = self.enterContext(GrpcClient(self.node.etcd))
+        old = [self.client.put(f"few/{name}", value) for name, value in zip("abc", "312")][1]
+        few = {KEY: b"few/", RANGE_END: b"few0"}
+        for request in ({**ALL_FIELDS, LIMIT: 60}, {**ALL_FIELDS, KEYS_ONLY: 1}, {**ALL_FIELDS, COUNT_ONLY: 1}, few,
+                        {**few, LIMIT: 3}, {**few, REVISION: old}, {**few, SORT_ORDER: 1}, {**few, SORT_TARGET: 4},
+                        {KEY: b"few/a"}, {KEY: b"few/a", KEYS_ONLY: 1}, {KEY: b"absent"}):
+            chunks = self.chunks_of(grpc.call(RANGE_STREAM, request))
+            whole = decode(grpc.call(RANGE, request)[0][0])
+            self.assertTrue([key for chunk in chunks for key in chunk.get(KVS, [])] == whole.get(KVS, []), request)
+            for field in HEADER, MORE, COUNT:
+                self.assertEqual(chunks[-1].get(field), whole.get(field), request)
+        for request, code, text in (({**few, SORT_ORDER: 2}, 12, "RangeStream does not support custom sort orders"),
+                                    ({**few, MIN_MOD: 1}, 12, "RangeStream does not support revision filters"),
+                                    ({}, 3, "etcdserver: key is not provided"),
+                                    ({**few, REVISION: 2**40}, 11, "future revision")):
+            messages, status, message = grpc.call(RANGE_STREAM, request)
+            self.assertEqual((messages, status), ([], code))
+            self.assertIn(text, message)
+
+    def test_a_range_stream_waits_for_its_reader_and_stays_at_its_revision(self):
+        grpc = self.enterContext(GrpcClient(self.node.etcd, window=1_000))
+        eventually(lambda: figure(self.node, "etcd_memory_bytes") < 1 << 20, "earlier calls have ended")
+        before = self.client.put("unrelated")
+        stream = grpc.begin(RANGE_STREAM, ALL_FIELDS)
+        grpc.await_data(stream)
+        self.client.put("big/late")
+        self.addCleanup(self.client.done, "kv/deleterange", key="big/late")
+        # This call reads the same keys, so the stream has had the time to read them too.
+        self.client.done("maintenance/hashkv")
+        self.assertLess(figure(self.node, "etcd_memory_bytes"), SHARE / 2)
+        chunks = self.chunks_of(grpc.finish(stream))
+        self.assertEqual([decode(key)[1][0].decode() for chunk in chunks for key in chunk.get(KVS, [])], KEYS)
+        self.assertEqual((decode(chunks[-1][HEADER][0])[3], chunks[-1][COUNT]), ([before], [len(KEYS)]))
+
+    def test_range_streams_that_are_not_read_stay_within_their_share(self):
+        grpc = self.enterContext(GrpcClient(self.node.etcd, window=1_000))
+        for _ in range(20):
+            grpc.begin(RANGE_STREAM, ALL_FIELDS)
+        eventually(lambda: figure(self.node, "etcd_memory_bytes") >= SHARE, "the streams fill their share")
+        self.client.done("maintenance/hashkv")
+        self.assertLess(figure(self.node, "etcd_memory_bytes"), 2 * SHARE)
+
+    def test_a_deletion_whose_previous_keys_do_not_fit_deletes_nothing(self):
+        self.assertEqual(self.client.ask("kv/deleterange", **ALL, prev_kv=True)["code"], 8)
+        self.assertEqual(self.client.done("kv/range", **ALL, count_only=True)["count"], len(KEYS))
 
     def test_lists_wait_for_each_other_and_for_a_client_that_does_not_read(self):
         def count_keys(_):

@@ -97,7 +97,46 @@ class Etcdctl(OnEtcdPort):
 
     def test_other_methods_name_the_command_that_does_their_job(self):
         self.assertIn("raftbus members", self.ctl("member", "remove", 2, fails=True))
-        self.assertIn("raftbus status", self.ctl("endpoint", "hashkv", fails=True))
+
+    def test_only_the_leader_moves_the_leadership(self):
+        follower = self.cluster.others(self.cluster.wait_until_ready())[0]
+        with JsonClient(self.cluster.node(follower).etcd) as client:
+            response = client.ask("maintenance/transfer-leadership", targetID=follower)
+        self.assertEqual((response.get("code"), response.get("error")), (9, "etcdserver: not leader"))
+
+    def test_members_have_equal_hashes_for_equal_keys(self):
+        def hash_at(revision):
+            self.cluster.wait_until_equal()
+            replies = json.loads(self.ctl("endpoint", "hashkv", "--rev", revision, "-w", "json"))
+            hashes = [one["HashKV"]["hash"] for one in replies]
+            self.assertEqual(hashes, hashes[:1] * 3)
+            return hashes[0]
+        client = self.enterContext(JsonClient(self.cluster.node(1).etcd))
+        first, second = client.put(self.prefix + "a", "1"), client.put(self.prefix + "b", "1")
+        undone = client.done("kv/deleterange", key=self.prefix + "b")["header"]["revision"]
+        last = client.put(self.prefix + "a", "2")
+        self.assertEqual(len({hash_at(first), hash_at(second), hash_at(last)}), 3)
+        self.assertEqual(hash_at(undone), hash_at(first))
+        response = client.raw("/v3/maintenance/hashkv", json.dumps({"revision": first}))[1]
+        self.assertEqual((response["hash"], response["hash_revision"]), (hash_at(first), str(first)))
+        self.assertGreaterEqual(int(response["header"]["revision"]), last)
+        newest = client.done("maintenance/hash")
+        self.assertEqual(newest["hash"], hash_at(newest["header"]["revision"]))
+        self.assertIn("future revision", client.ask("maintenance/hashkv", revision=2**40)["error"])
+
+    def test_the_status_has_the_fields_of_its_version(self):
+        status = self.enterContext(JsonClient(self.cluster.node(1).etcd)).done("maintenance/status")
+        self.assertEqual((status["storageVersion"], status["downgradeInfo"]), (status["version"], {}))
+        self.assertGreater(status["dbSizeQuota"], status["dbSize"])
+
+    def test_a_watch_from_a_negative_revision_is_refused_and_its_stream_continues(self):
+        client = self.enterContext(JsonClient(self.cluster.node(1).etcd))
+        responses = client.stream("watch", {"create_request": {"key": "k", "start_revision": -1}},
+                                  {"create_request": {"key": "k"}})
+        self.assertEqual(next(responses) | {"header": None},
+                         {"header": None, "watch_id": -1, "created": True, "canceled": True,
+                          "cancel_reason": "etcdserver: mvcc: required revision has been compacted"})
+        self.assertEqual(set(next(responses)), {"header", "created"})
 
     def test_a_request_may_have_one_and_a_half_megabytes(self):
         self.ctl("put", self.prefix, typed="x" * 1_500_000)
@@ -144,11 +183,14 @@ class Ranges(OnEtcdPort):
             for response in self.client.done("kv/range", **request), inside:
                 self.assertEqual((keys_in(response), response["count"]), ([self.prefix + one for one in expected], 3))
 
-    def test_a_deletion_returns_all_previous_keys_or_deletes_nothing(self):
-        keys = self.fill(5, "x" * 1_000_000)
-        self.assert_error(self.client.ask("kv/deleterange", **self.all_keys, prev_kv=True), 8, "raftbus: ")
-        response = self.client.done("kv/deleterange", **self.all_keys | {"key": keys[2]}, prev_kv=True)
-        self.assertEqual([one["key"] for one in response["prev_kvs"]], keys[2:])
+    def test_a_deletion_returns_all_previous_keys_however_large_they_are(self):
+        keys = self.fill(7, "x" * 1_000_000)
+        for first, expected in (keys[5], keys[5:]), (keys[0], keys[:5]):
+            response = self.client.done("kv/deleterange", **self.all_keys | {"key": first}, prev_kv=True)
+            self.assertEqual([(one["key"], len(one["value"])) for one in response["prev_kvs"]],
+                             [(key, 1_000_000) for key in expected])
+            self.assertEqual(response["deleted"], len(expected))
+        self.assertEqual(keys_in(self.client.done("kv/range", **self.all_keys)), [])
 
 
 class Transactions(OnEtcdPort):

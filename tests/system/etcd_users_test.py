@@ -189,7 +189,8 @@ class Permissions(Scene):
         for path, request, for_shop in (("cluster/member/list", {}, None),
                                         ("cluster/member/list", {"linearizable": True}, None),
                                         ("maintenance/alarm", {}, None), ("maintenance/alarm", {"action": 2}, DENIED),
-                                        ("maintenance/status", {}, DENIED), ("maintenance/defragment", {}, DENIED)):
+                                        ("maintenance/status", {}, DENIED), ("maintenance/defragment", {}, DENIED),
+                                        ("maintenance/hashkv", {}, DENIED), ("maintenance/hash", {}, DENIED)):
             errors = [client.raw(f"/v3/{path}", json.dumps(request))[1].get("error")
                       for client in (self.guest(), self.shop, self.root)]
             self.assertEqual(errors, [NO_USER, for_shop, None], path)
