@@ -22,7 +22,7 @@ namespace raftbus {
 using namespace std::chrono_literals;
 
 class LocalClients;
-class PeerTunnels;
+class PeerDialer;
 
 // A thread and the actors that it serves, the most urgent first by ActorName's order.
 struct WorkerSpec {
@@ -90,7 +90,8 @@ struct KeyOptions {
 // port tells a new member about the cluster, because that member knows only peer URLs.
 struct PeerUrlOptions {
     std::vector<std::string> more_binds;  // The peer port listens on these endpoints too.
-    PeerTunnels* tunnels = nullptr;       // It must outlive the node. Null: links connect directly.
+    PeerDialer* dialer = nullptr;         // It must be set, and outlive the node.
+    std::string_view tls_security = {};   // With TLS on all peer URLs, STATUS reports this word.
     std::string origin = {};              // The peer port answers kOriginQuestion with these bytes.
 };
 
@@ -135,7 +136,7 @@ struct NodeConfig {
 
     // As STATUS says it.
     std::string_view security() const {
-        if (peer_urls && peer_urls->tunnels != nullptr) return "tls";
+        if (peer_urls && !peer_urls->tls_security.empty()) return peer_urls->tls_security;
         if (peer_urls && insecure_bind) return "plain-peers";
         if (!keys) return insecure_bind ? "insecure" : "loopback";
         const bool plain =

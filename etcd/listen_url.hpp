@@ -12,6 +12,7 @@ enum class Offer : std::uint8_t { everything, grpc_and_pages, pages };
 struct ListenUrl {
     Url url;
     Offer offer = Offer::everything;
+    bool also_plain = false;  // The address of this TLS URL is also listed without TLS.
 };
 
 }  // namespace raftbus::etcd

@@ -58,16 +58,17 @@ Result<std::unique_ptr<Server>> Server::open(const ServerOptions& options, Local
         log.warn(
             "etcd port: the node's certificate has expired, so clients will refuse it; replace its "
             "files");
-    for (const auto& [url, offer] : options.listeners) {
+    for (const auto& [url, offer, also_plain] : options.listeners) {
         CHECK(!url.tls || server->tls_, "an https listener must not become plain");
-        const Status bound = server->sockets_.listen(url.address, !url.tls);
+        const net::TlsUse tls = also_plain ? net::TlsUse::optional : net::TlsUse::required;
+        const Status bound =
+            server->sockets_.listen({url.address, url.path}, url.tls ? tls : net::TlsUse::never);
         if (bound) continue;
         const char* const flag =
             offer == Offer::pages ? "--listen-metrics-urls" : "--listen-client-urls";
-        return Error{fmt::format(
-            "cannot listen for etcd clients on {}:{}: {}; choose another address with {}",
-            url.address.host, url.address.port, bound.error().message,
-            options.member ? flag : "--etcd")};
+        return Error{
+            fmt::format("cannot listen for etcd clients on {}: {}; choose another address with {}",
+                        url.location(), bound.error().message, options.member ? flag : "--etcd")};
     }
     return server;
 }

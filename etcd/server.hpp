@@ -45,6 +45,8 @@ public:
     // Sends the clients to other nodes, and waits a moment for the calls in progress. It is safe in
     // a signal handler.
     void drain() noexcept;
+    // Returns the port of the listener with this index, which matters if port 0 was asked for.
+    std::uint16_t port(std::size_t listener) const { return sockets_.port(listener); }
     Scrapes& scrapes() { return scrapes_; }
     const Meters& meters() const { return translator_.meters(); }
     // Returns null without TLS.

@@ -102,6 +102,21 @@ Result<Identity> make_authority(std::chrono::seconds lifetime) {
                          nullptr, nullptr);
 }
 
+Result<Identity> make_self_signed(const CertificateRequest& request) {
+    std::vector<Extension> extensions{{NID_basic_constraints, "critical,CA:FALSE"},
+                                      {NID_key_usage, "critical,digitalSignature"},
+                                      {NID_ext_key_usage, "serverAuth,clientAuth"}};
+    if (!request.hosts.empty())
+        extensions.push_back({NID_subject_alt_name, alternative_names(request.hosts)});
+    return make_identity(request.name, request.lifetime, std::move(extensions), nullptr, nullptr);
+}
+
+bool has_expired(const std::string& certificate) {
+    const Certificate parsed(
+        PEM_read_bio_X509(buffer_of(certificate).get(), nullptr, no_password, nullptr));
+    return parsed && X509_cmp_current_time(X509_get0_notAfter(parsed.get())) < 0;
+}
+
 bool names_hosts(const std::string& certificate) {
     const Certificate parsed(
         PEM_read_bio_X509(buffer_of(certificate).get(), nullptr, no_password, nullptr));

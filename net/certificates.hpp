@@ -26,6 +26,10 @@ struct CertificateRequest {
 
 Result<Identity> make_authority(std::chrono::seconds lifetime);
 Result<Identity> issue_certificate(const Identity& authority, const CertificateRequest& request);
+// Returns a certificate for both servers and clients that has signed itself.
+Result<Identity> make_self_signed(const CertificateRequest& request);
+// Returns false unless the text is a certificate whose validity has ended.
+bool has_expired(const std::string& certificate);
 // True if the text is a certificate that lists the hosts of a server.
 bool names_hosts(const std::string& certificate);
 

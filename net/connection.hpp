@@ -24,6 +24,8 @@ public:
 
     // Takes a non-blocking socket. `tls` is null for a port without TLS.
     Connection(int socket, SSL_CTX* tls, OpenSession open, Moment now, std::size_t listener = 0);
+    // Call it before the first read().
+    void make_tls_optional() { stream_.make_tls_optional(); }
     Connection(Connection&&) = delete;
 
     // These three methods return false if the connection is to be destroyed.

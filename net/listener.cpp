@@ -39,9 +39,20 @@ int listening_socket(addrinfo& address) {
 
 Listener::~Listener() {
     for (const int socket : sockets_) ::close(socket);
+    if (!path_.empty()) ::unlink(path_.c_str());
 }
 
-Status Listener::listen(const Endpoint& address) {
+Status Listener::listen(const SocketAddress& address) {
+    if (address.path.empty()) return listen_tcp(address.tcp);
+    if (Status removed = remove_stale_socket(address.path); !removed) return removed;
+    const Result<int> socket = listen_unix(address.path);
+    if (!socket) return socket.error();
+    sockets_.push_back(*socket);
+    path_ = address.path;
+    return Done{};
+}
+
+Status Listener::listen_tcp(const Endpoint& address) {
     std::string host = address.host == "*" ? "0.0.0.0" : address.host;
     if (host.starts_with('[')) host = host.substr(1, host.size() - 2);
     const addrinfo wanted{.ai_socktype = SOCK_STREAM};

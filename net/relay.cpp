@@ -22,6 +22,10 @@ constexpr Duration kRelayCheckEvery = std::chrono::seconds(1);
 constexpr Duration kRelayComplainEvery = std::chrono::seconds(10);
 constexpr std::chrono::seconds kRelayIdle(10), kRelayProbeEvery(5);
 
+Result<int> connect_to(const SocketAddress& address) {
+    return address.path.empty() ? connect_tcp(address.tcp) : connect_unix(address.path);
+}
+
 }  // namespace
 
 Relay::Relay(RelayOptions options)
@@ -29,7 +33,7 @@ Relay::Relay(RelayOptions options)
       server_tls_(options_.server, TlsRole::relay_server),
       client_tls_(options_.client, TlsRole::relay_client),
       epoll_(::epoll_create1(EPOLL_CLOEXEC)) {
-    CHECK(!options_.server.authority.empty() && !options_.client.authority.empty());
+    CHECK(options_.services.empty() || !options_.server.authority.empty());
     CHECK(options_.connections_max > 0);
     CHECK(options_.connect_timeout > Duration() && options_.handshake_timeout > Duration());
 }
@@ -70,6 +74,7 @@ Result<Relay::EntranceId> Relay::open_entrance(const std::string& path, Route ro
     if (!socket) return Error{"cannot create the socket " + path + ": " + socket.error().message};
     std::unique_lock lock(mutex_);
     const EntranceId id = ++last_entrance_;
+    hosts_.insert(route.host);
     entrances_[id] = {*socket, path, std::move(route)};
     lock.unlock();
     if (poll(EPOLL_CTL_ADD, *socket, Source::entrance, id, EPOLLIN)) return id;
@@ -166,7 +171,7 @@ void Relay::take_outgoing(EntranceId id) {
     const Route route = entrance->second.route;
     lock.unlock();
     const Result<int> socket = connections_.size() - handshakes_.size() < options_.connections_max
-                                   ? connect_tcp(route.address)
+                                   ? connect_to(route.address)
                                    : Error{"this node has too many TLS connections to peers"};
     if (!socket) {
         ::close(local);
@@ -207,6 +212,8 @@ bool Relay::attach_target(Splice& splice) {
         return refuse("it asks for another protocol, so it may be a client, or a member of etcd");
     if (wants_service && !is_of_known_host(stream))
         return refuse("its certificate is not valid for the host of another member");
+    if (options_.checks_hosts && !is_of_plausible_host(stream))
+        return refuse("its certificate is valid neither for its address nor for a member's host");
     if (connections_.size() - handshakes_.size() >= options_.connections_max)
         return refuse(std::to_string(options_.connections_max) + " connections are open");
     const Result<int> local = connect_unix(wants_service ? service->second : options_.target);
@@ -219,6 +226,14 @@ bool Relay::is_of_known_host(const Stream& stream) {
     return std::ranges::any_of(entrances_, [&](const auto& entrance) {
         return peer_is_valid_for(*stream.tls(), entrance.second.route.host);
     });
+}
+
+bool Relay::is_of_plausible_host(const Stream& stream) {
+    const std::scoped_lock lock(mutex_);
+    return stream.peer_proves_its_address() ||
+           std::ranges::any_of(hosts_, [&](const std::string& host) {
+               return peer_is_valid_for(*stream.tls(), host);
+           });
 }
 
 void Relay::watch(Connections::iterator connection) {

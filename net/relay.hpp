@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MPL-2.0
-// relay: carries connections between Unix sockets of different machines over mutual TLS, for
-// programs that have no TLS of their own.
+// relay: carries connections between Unix sockets of different machines over TLS, for programs
+// that have no TLS of their own.
 //
-// Owns: one thread, the TCP listeners, the Unix sockets that lead to other machines, and the
+// Owns: one thread, the listeners, the Unix sockets that lead to other machines, and the
 // reloading of certificates. Must not know: the protocol that it carries.
 #pragma once
 
@@ -22,11 +22,15 @@
 namespace raftbus::net {
 
 struct RelayOptions {
-    TlsFiles server, client;  // Both need an authority.
+    TlsFiles server, client;
+    // An incoming certificate must be valid for its source address, or for a host to which an
+    // entrance has led. This restricts authorities that sign certificates for anyone.
+    bool checks_hosts = false;
     // An incoming connection leads to this Unix socket, unless it asks for a service.
     std::string target;
     // The Unix sockets of the services, by their names in ALPN. A service admits only a certificate
     // that is valid for the host of an entrance, because the authority may also sign other ones.
+    // Services require that `server` has an authority.
     std::map<std::string, std::string, std::less<>> services;
     // This limit applies to the established connections, and separately to the incoming handshakes.
     // A further connection is refused, whereas a further handshake replaces the oldest one.
@@ -43,8 +47,8 @@ class Relay {
 public:
     // Where the connections of an entrance lead.
     struct Route {
-        Endpoint address;  // It is numeric.
-        std::string host;  // The other side's certificate must be valid for this host.
+        SocketAddress address;  // A TCP address is numeric.
+        std::string host;       // The other side's certificate must be valid for this host.
         std::string service = {};
     };
     using EntranceId = std::uint64_t;
@@ -54,7 +58,9 @@ public:
     ~Relay();
 
     // Call listen() for each address, and then start(). The first error gives only the reason.
-    Status listen(const Endpoint& address) { return listeners_.emplace_back().listen(address); }
+    Status listen(const SocketAddress& address) {
+        return listeners_.emplace_back().listen(address);
+    }
     Status start();
     const TlsContext& tls() const { return server_tls_; }
 
@@ -93,6 +99,7 @@ private:
     void advance(std::uint64_t number, Splice::Side side, std::uint32_t events);
     bool attach_target(Splice& splice);
     bool is_of_known_host(const Stream& stream);
+    bool is_of_plausible_host(const Stream& stream);
     void watch(Connections::iterator connection);
     void close(Connections::iterator connection);
     void note_trouble(EntranceId id, std::string trouble);
@@ -114,9 +121,10 @@ private:
     std::uint64_t last_connection_ = 0;
     Moment now_, check_at_, complain_at_;
 
-    std::mutex mutex_;  // It guards the next two members.
+    std::mutex mutex_;  // It guards the next three members.
     std::map<EntranceId, Entrance> entrances_;
     EntranceId last_entrance_ = 0;
+    std::set<std::string> hosts_;  // The hosts of all entrances, including the closed ones.
 
     std::jthread thread_;
 };

@@ -39,8 +39,8 @@ Server::~Server() {
     if (epoll_ >= 0) ::close(epoll_);
 }
 
-Status Server::listen(const Endpoint& address, bool plain) {
-    addresses_.emplace_back().plain = plain;
+Status Server::listen(const SocketAddress& address, TlsUse tls) {
+    addresses_.emplace_back().tls = tls;
     return addresses_.back().listener.listen(address);
 }
 
@@ -151,9 +151,11 @@ void Server::admit(int socket, std::size_t address) {
         return service_.open_session(stream, greeting,
                                      [this, number] { with_output_.insert(number); });
     };
+    const TlsUse use = addresses_[address].tls;
     SSL_CTX* const tls =
-        options_.tls != nullptr && !addresses_[address].plain ? options_.tls->get() : nullptr;
+        options_.tls != nullptr && use != TlsUse::never ? options_.tls->get() : nullptr;
     clients_[number] = {std::make_unique<Connection>(socket, tls, open, now_, address), EPOLLIN};
+    if (use == TlsUse::optional) clients_[number].connection->make_tls_optional();
     poll(EPOLL_CTL_ADD, socket, number, EPOLLIN);
 }
 

@@ -62,6 +62,9 @@ struct ServerOptions {
     std::string limit_name = "--connections-max";  // Complaints name this source of the limit.
 };
 
+// Whether the clients of one address use TLS, provided that the server has a certificate.
+enum class TlsUse : std::uint8_t { required, optional, never };
+
 class Server {
 public:
     // `service` must outlive the server.
@@ -70,13 +73,16 @@ public:
     // Sends the output that is ready, and closes all connections.
     ~Server();
 
-    // Call listen() for each address, and then start(). The addresses are numbered from 0, and a
-    // `plain` one has no TLS even if the server has. The error gives only the reason.
-    Status listen(const Endpoint& address, bool plain = false);
+    // Call listen() for each address, and then start(). The addresses are numbered from 0. The
+    // error gives only the reason.
+    Status listen(const SocketAddress& address, TlsUse tls);
+    Status listen(const Endpoint& address) { return listen({address}, TlsUse::required); }
     void start();
 
-    // Returns the port of the first address.
-    std::uint16_t port() const { return addresses_.front().listener.port(); }
+    // Returns the port of the address with this number.
+    std::uint16_t port(std::size_t address = 0) const {
+        return addresses_.at(address).listener.port();
+    }
     // Passes the text to the service, unless there was a recent complaint. Only for the server's
     // thread.
     void complain(const std::string& text);
@@ -88,7 +94,7 @@ private:
     };
     struct Address {
         Listener listener;
-        bool plain = false;
+        TlsUse tls = TlsUse::required;
     };
     using Clients = std::map<std::uint64_t, Client>;  // The keys grow with each connection.
 

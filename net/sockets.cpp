@@ -5,6 +5,7 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/un.h>
 #include <unistd.h>
 
@@ -86,6 +87,22 @@ Result<int> listen_unix(const std::string& path) {
         return ::bind(socket, address, sizeof(sockaddr_un)) == 0 &&
                ::listen(socket, SOMAXCONN) == 0;
     });
+}
+
+Status remove_stale_socket(const std::string& path) {
+    struct stat about {};
+    if (::lstat(path.c_str(), &about) != 0) return Done{};
+    if (!S_ISSOCK(about.st_mode)) return Error{"a file that is not a socket has this name"};
+    bool is_stale = false;
+    const Result<int> probe = unix_socket(path, [&](int socket, const sockaddr* address) {
+        is_stale = ::connect(socket, address, sizeof(sockaddr_un)) != 0 && errno == ECONNREFUSED;
+        return true;
+    });
+    if (!probe) return probe.error();
+    ::close(*probe);
+    if (!is_stale) return Error{"another process or user has this socket"};
+    if (::unlink(path.c_str()) != 0) return Error{std::strerror(errno)};
+    return Done{};
 }
 
 }  // namespace raftbus::net

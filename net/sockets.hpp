@@ -10,6 +10,12 @@
 
 namespace raftbus::net {
 
+// A TCP address, or a Unix socket.
+struct SocketAddress {
+    Endpoint tcp;
+    std::string path = {};  // If it is set, `tcp` does not count.
+};
+
 // Disables Nagle's algorithm, and lets the kernel end a TCP connection after three unanswered
 // probes.
 void tune_connection(int socket, std::chrono::seconds idle, std::chrono::seconds between_probes);
@@ -24,5 +30,8 @@ std::string connect_error(int socket);
 Result<int> connect_unix(const std::string& path);
 // The file must not exist.
 Result<int> listen_unix(const std::string& path);
+// Removes the socket that an earlier process has left at the path. Fails if another kind of file
+// is there, or if a process still listens.
+Status remove_stale_socket(const std::string& path);
 
 }  // namespace raftbus::net

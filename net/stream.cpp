@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include <array>
+#include <utility>
 
 #include "net/tls_context.hpp"
 
@@ -68,6 +69,10 @@ bool Stream::has_read_ahead() const {
     return tls_ != nullptr && SSL_has_pending(tls_) == 1;
 }
 
+bool Stream::peer_proves_its_address() const {
+    return tls_ != nullptr && peer_is_valid_for(*tls_, address_);
+}
+
 std::string Stream::peer() const {
     return subject_.empty() ? address_ : address_ + " (" + subject_ + ")";
 }
@@ -93,7 +98,20 @@ std::ptrdiff_t Stream::after_tls_call(int result) {
     return -1;
 }
 
+// Returns the same as receive(), but consumes nothing.
+std::ptrdiff_t Stream::decide_on_tls() {
+    constexpr char kHandshakeRecord = 0x16;
+    char first = 0;
+    const ssize_t size = ::recv(socket_, &first, 1, MSG_PEEK);
+    if (size <= 0) return size == 0 ? -1 : after_system_error();
+    tls_undecided_ = false;
+    if (first != kHandshakeRecord) SSL_free(std::exchange(tls_, nullptr));
+    return size;
+}
+
 std::ptrdiff_t Stream::receive(std::span<char> buffer) {
+    if (tls_undecided_)
+        if (const std::ptrdiff_t size = decide_on_tls(); size <= 0) return size;
     if (tls_) {
         ERR_clear_error();
         const int size = SSL_read(tls_, buffer.data(), static_cast<int>(buffer.size()));

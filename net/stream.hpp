@@ -25,6 +25,8 @@ public:
 
     // Makes this side the TLS client, which offers `protocol` unless that is empty.
     void act_as_client(const std::string& host, const std::string& protocol);
+    // Lets the client's first byte decide whether the stream uses TLS.
+    void make_tls_optional() { tls_undecided_ = tls_ != nullptr; }
     // Returns 1 once the handshake is complete, and otherwise the same as receive(). Without this
     // call, the first transfers perform the handshake.
     std::ptrdiff_t shake_hands();
@@ -43,6 +45,8 @@ public:
     const std::string& handshake_error() const { return handshake_error_; }
     // With TLS, returns the peer's address and the subject of its certificate, for the log.
     std::string peer() const;
+    // Returns true if the peer's certificate is valid for the address that it connects from.
+    bool peer_proves_its_address() const;
     // Returns the protocol that the handshake has selected, or the empty string.
     std::string_view protocol() const;
     // True if TLS has read bytes ahead, which a poll of the socket does not report.
@@ -54,10 +58,12 @@ public:
 
 private:
     std::ptrdiff_t after_tls_call(int result);
+    std::ptrdiff_t decide_on_tls();
 
     const int socket_;
-    SSL* const tls_;
+    SSL* tls_;
     const std::size_t listener_;
+    bool tls_undecided_ = false;  // TLS is optional, and the client has sent nothing yet.
     bool awaits_writable_ = false;
     bool has_received_ = false;   // The stream has received bytes of the application.
     bool is_plain_http_ = false;  // The peer has sent an HTTP request instead of a handshake.

@@ -136,20 +136,13 @@ std::int64_t expiry_of_authorities(SSL_CTX* context) {
 }
 
 // OpenSSL discards a certificate that it refuses, so the subject is noted during the check.
-int check_peer(int verified, X509_STORE_CTX* check) {
-    const auto* connection = static_cast<const SSL*>(
-        X509_STORE_CTX_get_ex_data(check, SSL_get_ex_data_X509_STORE_CTX_idx()));
+void note_subject(const SSL* connection, X509_STORE_CTX* check) {
     if (auto* subject = static_cast<std::string*>(SSL_get_app_data(connection))) {
         std::array<char, 256> text{};
         X509_NAME_oneline(X509_get_subject_name(X509_STORE_CTX_get0_cert(check)), text.data(),
                           text.size());
         *subject = text.data();
     }
-    const auto* policy =
-        static_cast<const TlsPolicy*>(SSL_CTX_get_app_data(SSL_get_SSL_CTX(connection)));
-    if (verified == 0 || is_allowed(X509_STORE_CTX_get0_cert(check), *policy)) return verified;
-    X509_STORE_CTX_set_error(check, X509_V_ERR_CERT_REJECTED);
-    return 0;
 }
 
 Error unusable(const std::string& path, const std::string& expected) {
@@ -157,6 +150,31 @@ Error unusable(const std::string& path, const std::string& expected) {
 }
 
 }  // namespace
+
+// OpenSSL calls this function for each certificate of the chain, and last for the peer's own.
+int TlsContext::check_peer(int verified, X509_STORE_CTX* check) {
+    const auto* connection = static_cast<const SSL*>(
+        X509_STORE_CTX_get_ex_data(check, SSL_get_ex_data_X509_STORE_CTX_idx()));
+    note_subject(connection, check);
+    if (verified == 0 || X509_STORE_CTX_get_error_depth(check) > 0) return verified;
+    auto* const self = static_cast<TlsContext*>(SSL_CTX_get_app_data(SSL_get_SSL_CTX(connection)));
+    const int objection = self->objection_to_peer(check);
+    X509_STORE_CTX_set_error(check, objection);
+    return objection == X509_V_OK ? 1 : 0;
+}
+
+// Returns OpenSSL's code for the reason to refuse a verified peer, or X509_V_OK.
+int TlsContext::objection_to_peer(X509_STORE_CTX* check) {
+    X509* const certificate = X509_STORE_CTX_get0_cert(check);
+    if (!is_allowed(certificate, files_.policy)) return X509_V_ERR_CERT_REJECTED;
+    if (files_.revocations.empty()) return X509_V_OK;
+    if (!revoked_.refresh()) return X509_V_ERR_UNABLE_TO_GET_CRL;
+    bool revoked = revoked_.revokes(certificate);
+    const STACK_OF(X509)* presented = X509_STORE_CTX_get0_untrusted(check);
+    for (int i = 0; i < sk_X509_num(presented); ++i)
+        revoked = revoked || revoked_.revokes(sk_X509_value(presented, i));
+    return revoked ? X509_V_ERR_CERT_REVOKED : X509_V_OK;
+}
 
 Result<bool> TlsContext::reload() {
     std::string content, missing;
@@ -175,10 +193,11 @@ Result<bool> TlsContext::reload() {
     const std::shared_ptr<SSL_CTX> fresh(SSL_CTX_new(method), SSL_CTX_free);
     if (!fresh) return Error{"TLS cannot be initialized: " + tls_error_text()};
     if (const Status loaded = load_files(fresh.get()); !loaded) return loaded.error();
+    if (const Status loaded = load_authorities(fresh.get()); !loaded) return loaded.error();
     if (const Status configured = configure(fresh.get()); !configured) return configured.error();
     context_ = fresh;
     expires_ = expiry_of_chain(fresh.get());
-    authority_expires_ = expiry_of_authorities(fresh.get());
+    authority_expires_ = files_.authority.empty() ? 0 : expiry_of_authorities(fresh.get());
     return true;
 }
 
@@ -188,7 +207,8 @@ Status TlsContext::load_files(SSL_CTX* context) const {
     if (SSL_CTX_use_certificate_chain_file(context, files_.certificate.c_str()) != 1)
         return unusable(files_.certificate, "this node's certificate in PEM format");
     X509* const own = SSL_CTX_get0_certificate(context);
-    if (role_ == TlsRole::relay_client && X509_check_purpose(own, X509_PURPOSE_SSL_CLIENT, 0) != 1)
+    if (role_ == TlsRole::relay_client && !files_.authority.empty() &&
+        X509_check_purpose(own, X509_PURPOSE_SSL_CLIENT, 0) != 1)
         return Error{files_.certificate +
                      " cannot authenticate this node to its peers: issue it with the extended key "
                      "usage clientAuth"};
@@ -201,10 +221,25 @@ Status TlsContext::load_files(SSL_CTX* context) const {
     if (SSL_CTX_use_PrivateKey_file(context, files_.key.c_str(), SSL_FILETYPE_PEM) != 1 ||
         SSL_CTX_check_private_key(context) != 1)
         return unusable(files_.key, "the unencrypted private key of " + files_.certificate);
-    if (files_.authority.empty()) return Done{};
-    if (SSL_CTX_load_verify_file(context, files_.authority.c_str()) != 1)
+    return Done{};
+}
+
+Status TlsContext::load_authorities(SSL_CTX* context) {
+    CHECK(files_.verifies() || files_.revocations.empty());
+    if (!files_.verifies()) {
+        // A client would otherwise report its ignored verdict as the cause of other failures.
+        SSL_CTX_set_cert_verify_callback(
+            context, [](X509_STORE_CTX*, void*) { return 1; }, nullptr);
+        return Done{};
+    }
+    if (files_.authority.empty())
+        SSL_CTX_set_default_verify_paths(context);
+    else if (SSL_CTX_load_verify_file(context, files_.authority.c_str()) != 1)
         return unusable(files_.authority, "the authorities of client certificates in PEM format");
-    SSL_CTX_set_app_data(context, const_cast<TlsPolicy*>(&files_.policy));
+    // After the start, a faulty list refuses handshakes, but does not hold back new certificates.
+    if (!context_ && !files_.revocations.empty())
+        if (Status read = revoked_.refresh(); !read) return read;
+    SSL_CTX_set_app_data(context, this);
     SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, check_peer);
     X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context), X509_V_FLAG_PARTIAL_CHAIN);
     return Done{};

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "messages/result.hpp"
+#include "net/revocation_list.hpp"
 
 namespace raftbus::net {
 
@@ -35,12 +36,19 @@ struct TlsFiles {
     TlsPolicy policy = {};
     // The next step for an operator whose certificate is not a server's.
     std::string advice_on_purpose = "create one with raftbus keys certificate --host";
+    // Without an `authority`, the system's authorities verify the other side.
+    bool trusts_system = false;
+    // The other side must present no certificate that this revocation list names.
+    std::string revocations = {};
+
+    // Returns false if the other side may present any certificate, and a client none.
+    bool verifies() const { return !authority.empty() || trusts_system; }
 };
 
 class TlsContext {
 public:
     explicit TlsContext(TlsFiles files, TlsRole role = TlsRole::http_server)
-        : files_(std::move(files)), role_(role) {}
+        : files_(std::move(files)), role_(role), revoked_(files_.revocations) {}
 
     // Loads the files if their content has changed since the last call, and returns true if it has.
     // After an error, the earlier certificates stay in use.
@@ -53,11 +61,15 @@ public:
     std::int64_t authority_expires() const { return authority_expires_; }
 
 private:
+    static int check_peer(int verified, X509_STORE_CTX* check);
+    int objection_to_peer(X509_STORE_CTX* check);
     Status load_files(SSL_CTX* context) const;
+    Status load_authorities(SSL_CTX* context);
     Status configure(SSL_CTX* context) const;
 
     const TlsFiles files_;
     const TlsRole role_;
+    RevocationList revoked_;              // It is used only if the files name one.
     std::optional<std::string> content_;  // What the files held at the last call.
     std::shared_ptr<SSL_CTX> context_;
     std::atomic<std::int64_t> expires_{0}, authority_expires_{0};

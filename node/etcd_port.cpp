@@ -52,7 +52,7 @@ void describe_member(const EtcdMemberSettings& member, etcd::ServerOptions& serv
     server.translator.txn_ops_max = member.txn_ops_max;
     server.translator.streams_max = member.streams_max;
     if (member.progress_interval) server.translator.progress_interval = *member.progress_interval;
-    server.translator.peer_tls = member.peer_tls.has_value();
+    server.translator.peer_schemes = member.peer_schemes();
 }
 
 }  // namespace
@@ -105,10 +105,14 @@ EtcdPort::EtcdPort(const NodeSettings& settings, const Options& options, bool ne
         server.listeners = {{{server.tls.has_value(), *port.address}}};
     clients_ = std::make_unique<LocalClients>();
     server_ = or_refuse(etcd::Server::open(server, *clients_, log));
-    for (const auto& [url, offer] : server.listeners)
-        log.info("serving {} on {}:{}{}",
-                 offer == etcd::Offer::pages ? "metrics and probes" : "etcd's API",
-                 url.address.host, url.address.port, url.tls ? " with TLS" : "");
+    for (std::size_t i = 0; i < server.listeners.size(); ++i) {
+        auto [url, offer, also_plain] = server.listeners[i];
+        url.address.port = server_->port(i);
+        const char* const with_tls = also_plain ? " with and without TLS" : " with TLS";
+        log.info("serving {} on {}{}",
+                 offer == etcd::Offer::pages ? "metrics and probes" : "etcd's API", url.location(),
+                 url.tls ? with_tls : "");
+    }
 }
 
 EtcdPort::~EtcdPort() = default;

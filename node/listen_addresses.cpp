@@ -25,11 +25,12 @@ std::vector<ListenAddress> addresses_outside_bus(const PortSettings& ports) {
 
 std::vector<ListenAddress> addresses_of_member(const EtcdMemberSettings& member) {
     std::vector<ListenAddress> all;
-    for (const Endpoint& address : member.peer_listeners)
-        all.push_back({address.text(), kPeerUrlsRole});
+    const auto add = [&all](const etcd::Url& url, PortRole role) {
+        if (!url.is_unix()) all.push_back({url.address.text(), role});
+    };
+    for (const etcd::Url& url : member.peer_listeners) add(url, kPeerUrlsRole);
     for (const etcd::ListenUrl& listener : member.client_listeners)
-        all.push_back(
-            {listener.url.address.text(), {"etcd clients", "--listen-client-urls", Terms::etcd}});
+        add(listener.url, {"etcd clients", "--listen-client-urls", Terms::etcd});
     return all;
 }
 

@@ -199,7 +199,9 @@ Result<std::string> bind_endpoint(zmq::socket_t& socket, const std::string& endp
     } catch (const zmq::error_t& error) {
         return bind_failure(endpoint, role, error.num());
     }
-    if (!file.empty()) permissions(file, std::filesystem::perms(0660), unknown);
+    // The socket of a peer URL keeps the mode that the umask gives it.
+    if (!file.empty() && role.terms != Terms::etcd)
+        permissions(file, std::filesystem::perms(0660), unknown);
     return socket.get(zmq::sockopt::last_endpoint);
 }
 

@@ -39,11 +39,11 @@ Result<ClusterDescription> inquire_at_endpoint(const std::string& endpoint, Dura
     return Error{error.what()};
 }
 
-Result<ClusterDescription> inquire_at_address(const std::string& host, const std::string& address,
-                                              PeerTunnels* tunnels, Duration patience) {
-    if (tunnels == nullptr) return inquire_at_endpoint(address, patience);
-    const auto tunnel = tunnels->open({}, host, address);
+Result<ClusterDescription> inquire_on(const PeerRoute& route, PeerDialer& dialer,
+                                      Duration patience) {
+    const auto tunnel = dialer.open({}, route);
     if (!tunnel) return tunnel.error();
+    if (!*tunnel) return inquire_at_endpoint(route.address.text(), patience);
     Result<ClusterDescription> answer =
         inquire_at_endpoint((*tunnel)->endpoint(), patience, tunnel->get());
     if (!answer && !(*tunnel)->trouble().empty()) return Error{(*tunnel)->trouble()};
@@ -52,14 +52,31 @@ Result<ClusterDescription> inquire_at_address(const std::string& host, const std
 
 }  // namespace
 
-Result<ClusterDescription> inquire_at(const Endpoint& peer, PeerTunnels* tunnels,
-                                      Duration patience) {
-    const Resolved resolved =
-        peer.kind == HostKind::name ? resolve_host(peer.host) : Resolved{{peer.host}, {}};
-    Result<ClusterDescription> answer = Error{"its name cannot be resolved: " + resolved.fault};
-    for (const std::string& address : resolved.addresses) {
-        answer =
-            inquire_at_address(peer.host, Endpoint{address, peer.port}.text(), tunnels, patience);
+Result<std::vector<PeerRoute>> routes_to(const Endpoint& peer, const PeerDialer& dialer,
+                                         Duration patience) {
+    const Member member{.peer = peer.text()};
+    std::vector<PeerRoute> routes;
+    std::string fault;
+    for (const auto& [host, port, kind] : dialer.endpoints_of(member)) {
+        for (const PeerTransport transport : dialer.transports_to(member, host, port)) {
+            const Resolved resolved = kind == HostKind::name && !transport.unix_socket
+                                          ? resolve_within(host, patience)
+                                          : Resolved{{host}, {}};
+            if (resolved.addresses.empty()) fault = resolved.fault;
+            for (const std::string& address : resolved.addresses)
+                routes.push_back({host, {address, port}, transport});
+        }
+    }
+    if (routes.empty()) return Error{"its name cannot be resolved: " + fault};
+    return routes;
+}
+
+Result<ClusterDescription> inquire_at(const Endpoint& peer, PeerDialer& dialer, Duration patience) {
+    const Result<std::vector<PeerRoute>> routes = routes_to(peer, dialer, patience);
+    if (!routes) return routes.error();
+    Result<ClusterDescription> answer = Error{};
+    for (const PeerRoute& route : *routes) {
+        answer = inquire_on(route, dialer, patience);
         if (answer) break;
     }
     return answer;

@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "bus/peers/tunnels.hpp"
+#include "bus/peers/dialer.hpp"
 #include "messages/endpoint.hpp"
 #include "messages/raft/membership.hpp"
 
@@ -15,9 +15,12 @@ struct ClusterDescription {
     Configuration configuration;  // It is in force at the node that was asked.
 };
 
-// Blocks for up to `patience` at each address of the host. `tunnels` is null for a plain peer port.
-// The error gives only the reason.
-Result<ClusterDescription> inquire_at(const Endpoint& peer, PeerTunnels* tunnels,
-                                      Duration patience);
+// Returns every route to the peer with this endpoint, at each of its URLs. Blocks for up to
+// `patience` for each name. The list is not empty, and the error gives only the reason.
+Result<std::vector<PeerRoute>> routes_to(const Endpoint& peer, const PeerDialer& dialer,
+                                         Duration patience);
+
+// Blocks for up to `patience` on each route to the peer. The error gives only the reason.
+Result<ClusterDescription> inquire_at(const Endpoint& peer, PeerDialer& dialer, Duration patience);
 
 }  // namespace raftbus

@@ -18,7 +18,7 @@
 
 #include "bus/config.hpp"
 #include "bus/frames.hpp"
-#include "bus/peers/tunnels.hpp"
+#include "bus/peers/dialer.hpp"
 #include "os/event_source.hpp"
 
 namespace raftbus {
@@ -38,6 +38,7 @@ public:
     struct Target {
         std::string address;                 // tcp://ADDRESS:PORT
         std::unique_ptr<PeerTunnel> tunnel;  // It leads to that address. Null: connect directly.
+        PeerTransport transport = {};
     };
 
     // `number`: names the monitor; unique among the links of this node. Throws zmq::error_t.
@@ -52,6 +53,7 @@ public:
     // An attempt to connect has failed since the socket was made.
     bool in_vain() const { return in_vain_; }
     const std::string& address() const { return target_.address; }
+    PeerTransport transport() const { return target_.transport; }
     // Takes effect with the next rebuild().
     void set_target(Target target) { target_ = std::move(target); }
     const auth::ClientKey& key() const { return key_; }

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "bus/peers/endpoint.hpp"
 #include "bus/workers/worker.hpp"
 #include "messages/peers/preamble.hpp"
 #include "os/clock.hpp"
@@ -21,7 +22,12 @@ constexpr int kTimeoutsForNext = 5;  // A peer's new address is tried for this m
 
 PeerLinks::PeerLinks(NodeShared& shared, const KnownKeys& keys, Complaints& complaints,
                      Resolver& resolver, LinkEvents& events)
-    : shared_(shared), keys_(keys), complaints_(complaints), resolver_(resolver), events_(events) {
+    : shared_(shared),
+      keys_(keys),
+      complaints_(complaints),
+      resolver_(resolver),
+      events_(events),
+      dialer_(shared.config.peer_urls ? shared.config.peer_urls->dialer : nullptr) {
     const Moment now = steady_now();
     for (const Member& member : shared.config.members)
         if (member.node == shared.config.id) endpoint_ = member.peer;
@@ -55,7 +61,16 @@ void PeerLinks::want(const Member& member, Moment now) {
     for (const Member& listed : shared_.config.listed)
         if (const auto there = parse_reachable(listed.peer); there && listed.node == member.node)
             wanted.places.add(*there);
+    follow_urls(wanted, member);
     ask(wanted, now);
+}
+
+// A connection that works stays open even if its URL has changed.
+void PeerLinks::follow_urls(Wanted& wanted, const Member& member) {
+    wanted.member = member;
+    wanted.transport = 0;
+    if (dialer_ == nullptr) return;
+    for (const Endpoint& endpoint : dialer_->endpoints_of(member)) wanted.places.add(endpoint);
 }
 
 void PeerLinks::follow(const std::vector<Member>& members, LogIndex configured,
@@ -69,6 +84,8 @@ void PeerLinks::follow(const std::vector<Member>& members, LogIndex configured,
         const auto member = std::ranges::find(members, it->first, &Member::node);
         if (member != members.end()) {
             if (member->peer != wanted.member.peer) move(wanted, *member, now, watched);
+            if (member->labels.peer_urls != wanted.member.labels.peer_urls)
+                follow_urls(wanted, *member);
             for (const auto& link : {wanted.link.get(), wanted.next.get()})
                 if (link) link->set_preamble(preamble_for(it->first));
             ++it;
@@ -94,6 +111,7 @@ void PeerLinks::move(Wanted& wanted, const Member& member, Moment now, Poller& w
     if (!endpoint) return complain(member, endpoint.error().message, now);
     drop(wanted.next, watched);
     wanted.places.configure(*endpoint);
+    follow_urls(wanted, member);
     wanted.next_since = now;
     wanted.asked.reset();
     ask(wanted, now);
@@ -120,10 +138,25 @@ void PeerLinks::mistaken(NodeId peer, Moment now) {
 
 // ---- names
 
+bool PeerLinks::names_only_sockets(const Member& member, const std::string& host) const {
+    if (dialer_ == nullptr) return false;
+    std::vector<Endpoint> endpoints = dialer_->endpoints_of(member);
+    std::erase_if(endpoints, [&](const Endpoint& endpoint) { return endpoint.host != host; });
+    return !endpoints.empty() && std::ranges::all_of(endpoints, [&](const Endpoint& endpoint) {
+        return std::ranges::all_of(dialer_->transports_to(member, host, endpoint.port),
+                                   &PeerTransport::unix_socket);
+    });
+}
+
 void PeerLinks::ask(Wanted& wanted, Moment now) {
     if (wanted.asked && now - *wanted.asked < kAskAgain) return;
     wanted.asked = now;
-    for (const std::string& host : wanted.places.names()) resolver_.ask(host);
+    for (const std::string& host : wanted.places.names()) {
+        if (names_only_sockets(wanted.member, host))
+            wanted.places.resolved(host, {host});
+        else
+            resolver_.ask(host);
+    }
 }
 
 void PeerLinks::take_names(Moment now) {
@@ -141,13 +174,39 @@ void PeerLinks::take_names(Moment now) {
 
 // ---- links
 
+std::vector<PeerTransport> PeerLinks::transports_to_current(const Wanted& wanted) const {
+    if (dialer_ == nullptr) return {PeerTransport{}};
+    const std::string address = wanted.places.current();
+    return dialer_->transports_to(wanted.member, wanted.places.host_of(address),
+                                  port_of(address).value_or(0));
+}
+
+PeerTransport PeerLinks::current_transport(const Wanted& wanted) const {
+    const std::vector<PeerTransport> transports = transports_to_current(wanted);
+    return transports[wanted.transport % transports.size()];
+}
+
+bool PeerLinks::uses_current(const Wanted& wanted) const {
+    return wanted.link->address() == wanted.places.current() &&
+           wanted.link->transport() == current_transport(wanted);
+}
+
+// Selects the next transport to the current place, or else the next place.
+void PeerLinks::pass_on(Wanted& wanted, Moment now) const {
+    if (++wanted.transport < transports_to_current(wanted).size()) return;
+    wanted.transport = 0;
+    wanted.places.pass_on(now);
+}
+
 // Returns nullopt if the link needs a tunnel, and none can be opened.
 std::optional<PeerLink::Target> PeerLinks::target_of(const Wanted& wanted, Moment now) {
     const std::string address = wanted.places.current();
-    const std::optional<PeerUrlOptions>& urls = shared_.config.peer_urls;
-    if (!urls || urls->tunnels == nullptr) return PeerLink::Target{address, nullptr};
-    auto tunnel = urls->tunnels->open(wanted.member.node, wanted.places.host_of(address), address);
-    if (tunnel) return PeerLink::Target{address, std::move(*tunnel)};
+    const Result<Endpoint> endpoint = parse_endpoint(address);
+    if (dialer_ == nullptr) return PeerLink::Target{address, nullptr};
+    if (!endpoint) return std::nullopt;
+    const PeerRoute route{wanted.places.host_of(address), *endpoint, current_transport(wanted)};
+    auto tunnel = dialer_->open(wanted.member.node, route);
+    if (tunnel) return PeerLink::Target{address, std::move(*tunnel), route.transport};
     complain(wanted.member, tunnel.error().message, now);
     return std::nullopt;
 }
@@ -222,11 +281,10 @@ void PeerLinks::check(Moment now, Poller& watched) {
         drop(wanted.next, watched);
         ask(wanted, now);
         if (dead || mistaken || now - wanted.tried_since >= patience(wanted)) {
-            if (wanted.link->address() == wanted.places.current()) wanted.places.pass_on(now);
+            if (uses_current(wanted)) pass_on(wanted, now);
             ++wanted.passed_on;
         }
-        if (dead || wanted.link->address() != wanted.places.current())
-            rebuild(wanted, now, watched);
+        if (dead || !uses_current(wanted)) rebuild(wanted, now, watched);
     }
 }
 

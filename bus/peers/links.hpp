@@ -68,6 +68,7 @@ private:
     struct Wanted {
         Member member;
         PeerPlaces places;
+        std::size_t transport = 0;       // This many transports to the current place have failed.
         Moment tried_since;              // since when the current place is tried
         int passed_on = 0;               // places that have failed since the last connection
         std::optional<Moment> asked;     // when its names were last resolved
@@ -81,8 +82,14 @@ private:
     std::string preamble_for(NodeId peer) const;
     void want(const Member& member, Moment now);
     void move(Wanted& wanted, const Member& member, Moment now, Poller& watched);
+    void follow_urls(Wanted& wanted, const Member& member);
+    bool names_only_sockets(const Member& member, const std::string& host) const;
     void ask(Wanted& wanted, Moment now);
     void take_names(Moment now);
+    std::vector<PeerTransport> transports_to_current(const Wanted& wanted) const;
+    PeerTransport current_transport(const Wanted& wanted) const;
+    bool uses_current(const Wanted& wanted) const;
+    void pass_on(Wanted& wanted, Moment now) const;
     std::optional<PeerLink::Target> target_of(const Wanted& wanted, Moment now);
     std::unique_ptr<PeerLink> made(const Wanted& wanted, Moment now);
     // Makes the link if it is missing and an address is known. True: it was made.
@@ -100,6 +107,7 @@ private:
     Complaints& complaints_;
     Resolver& resolver_;
     LinkEvents& events_;
+    PeerDialer* const dialer_;  // It is null unless the peers have URLs.
     LogIndex configured_;
     std::uint64_t formed_ = 0;  // the id of this node's cluster; 0: not formed
     std::uint64_t links_made_ = 0;

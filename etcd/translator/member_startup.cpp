@@ -89,19 +89,30 @@ std::vector<MemberStartup::Change> MemberStartup::missing_changes(const ValueVie
     return changes;
 }
 
-// The flag has only the initial peer URLs, so it must not undo a MemberUpdate.
+// The flag has only the initial peer URLs, so it must not undo a MemberUpdate. The listeners,
+// however, decide whether the URLs have TLS, because the other members connect accordingly.
+std::string MemberStartup::own_peer_urls(const ValueView& self) const {
+    const PeerSchemes& schemes = translator_.options().peer_schemes.value();
+    const bool is_new =
+        self["peer_urls"].empty() && self["peer"].text() == options_.peer_urls[0].peer_endpoint();
+    std::vector<Url> urls = is_new ? options_.peer_urls : peer_urls_of(self, schemes);
+    for (Url& url : urls) url.tls = schemes.tls_only || (url.tls && schemes.has_certificate);
+    return list_of(urls);
+}
+
 std::optional<MemberStartup::Change> MemberStartup::announcement(const ValueView& self) const {
-    const std::string client_urls = list_of(options_.client_urls);
-    if (self.empty() ||
-        (self["name"].text() == options_.name && self["client_urls"].text() == client_urls))
+    if (self.empty()) return std::nullopt;
+    const std::string client_urls = list_of(options_.client_urls), peer_urls = own_peer_urls(self);
+    const bool keeps_peer_urls = peer_urls.empty() || peer_urls == self["peer_urls"].text();
+    if (keeps_peer_urls && self["name"].text() == options_.name &&
+        self["client_urls"].text() == client_urls)
         return std::nullopt;
     Change change{{{"op", "UPDATE"},
                    {"node", self["node"].number()},
                    {"name", options_.name},
                    {"client_urls", client_urls}},
                   "publish this member's name and URLs"};
-    if (self["peer_urls"].empty() && self["peer"].text() == options_.peer_urls[0].address.text())
-        change.request.add("peer_urls", list_of(options_.peer_urls));
+    if (!keeps_peer_urls) change.request.add("peer_urls", peer_urls);
     return change;
 }
 

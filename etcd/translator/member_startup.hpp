@@ -36,6 +36,7 @@ private:
     void on_status(const ValueView& status);
     bool has_caught_up(const ValueView& status);
     std::vector<Change> missing_changes(const ValueView& status) const;
+    std::string own_peer_urls(const ValueView& self) const;
     std::optional<Change> announcement(const ValueView& self) const;
     void request(Change change);
     void apply_quota();

@@ -10,6 +10,7 @@
 #include <set>
 #include <vector>
 
+#include "etcd/api/url.hpp"
 #include "etcd/translator/backend_quota.hpp"
 #include "etcd/translator/count_cache.hpp"
 #include "etcd/translator/list_queue.hpp"
@@ -39,8 +40,8 @@ struct TranslatorOptions {
     // The maximum number of concurrent calls on one gRPC connection.
     std::uint32_t streams_max = 4'096;
 
-    // Only `raftbus etcd` sets the remaining fields. The first tells whether peer URLs are https.
-    std::optional<bool> peer_tls = {};
+    // Only `raftbus etcd` sets the remaining fields.
+    std::optional<PeerSchemes> peer_schemes = {};
     // Passes the text of /metrics to its argument in a later turn, or returns false if it is busy.
     std::function<bool(std::function<void(const std::string&)>)> scrape = {};
 };

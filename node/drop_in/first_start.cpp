@@ -19,8 +19,6 @@
 namespace raftbus::cli::drop_in {
 namespace {
 
-using UrlsByName = std::map<std::string, std::vector<etcd::Url>>;
-
 // A member with several peer URLs appears once for each of them.
 UrlsByName parse_initial_cluster(const Setting& setting) {
     const std::string next = "use a list such as a=http://10.0.0.1:2380,b=http://10.0.0.2:2380";
@@ -34,7 +32,7 @@ UrlsByName parse_initial_cluster(const Setting& setting) {
     UrlsByName members;
     std::set<std::string> used;
     for (const auto& [name, list] : lists) {
-        const auto urls = etcd::parse_urls(list, etcd::UrlUse::publish);
+        const auto urls = etcd::parse_urls(list, etcd::UrlUse::advertise);
         if (!urls) refuse(setting, urls.error().message, next);
         for (const etcd::Url& url : *urls)
             if (!used.insert(url.address.text()).second)
@@ -48,13 +46,13 @@ UrlsByName parse_initial_cluster(const Setting& setting) {
 void check_peer_urls(const UrlsByName& members, const EtcdMemberSettings& settings) {
     for (const auto& [name, urls] : members) {
         for (const etcd::Url& url : urls) {
-            if (members.size() > 1 && url.address.kind == HostKind::any)
-                refuse(settings.initial.members, url.text() + " has a wildcard address",
+            if (members.size() > 1 && !url.is_reachable())
+                refuse(settings.initial.members, url.text() + " has a wildcard address or port 0",
                        "use an address at which the other members can reach " + name);
-            if (members.size() > 1 && url.tls != settings.peer_tls.has_value())
+            if (members.size() > 1 && url.tls && !settings.peer_tls)
                 refuse(settings.initial.members,
-                       url.text() + " has another scheme than --listen-peer-urls",
-                       "use either http or https for all peer URLs of the cluster");
+                       url.text() + " has TLS, but this member has no peer certificate",
+                       "set --peer-cert-file and --peer-key-file, or --peer-auto-tls");
         }
     }
 }
@@ -85,7 +83,7 @@ Result<Identity> identity_in(const ClusterDescription& cluster, const etcd::Url&
     if (cluster.name.starts_with(kConvertedClusterPrefix) && !cluster.configuration.formed)
         return Error{"it has not finished the switch from etcd"};
     const std::vector<Member> members = cluster.configuration.everybody();
-    const auto self = std::ranges::find(members, own_url.address.text(), &Member::peer);
+    const auto self = std::ranges::find(members, own_url.peer_endpoint(), &Member::peer);
     if (self == members.end()) return Error{"it has no member with the peer URL " + own_url.text()};
     // The member has forgotten its votes and acknowledgements, which others may have counted.
     if (self->disk != 0 && self->disk != own_disk)
@@ -107,7 +105,7 @@ Identity identity_of_founder(const EtcdMemberSettings& settings) {
     Identity identity;
     for (const auto& [name, urls] : initial_members(settings)) {
         const NodeId node(static_cast<std::uint32_t>(identity.members.size() + 1));
-        identity.members.push_back({.node = node, .peer = urls.front().address.text()});
+        identity.members.push_back({.node = node, .peer = urls.front().peer_endpoint()});
         if (name == settings.self.name) identity.node = node;
     }
     if (identity.members.size() > kFoundersMax)
@@ -129,6 +127,12 @@ std::string obstacle_to_founding(const PeerAnswer& answer, bool within_grace) {
 }
 
 }  // namespace
+
+UrlsByName initial_members_if_valid(const EtcdMemberSettings& settings) try {
+    return parse_initial_cluster(settings.initial.members);
+} catch (const Failure&) {
+    return {};
+}
 
 Identity founding_identity(const EtcdMemberSettings& settings, const PeerAccess& access,
                            std::uint64_t own_disk, spdlog::logger& log) {
@@ -164,7 +168,7 @@ Identity founding_identity(const EtcdMemberSettings& settings, const PeerAccess&
     }
 }
 
-Identity joining_identity(const EtcdMemberSettings& settings, PeerTunnels* tunnels,
+Identity joining_identity(const EtcdMemberSettings& settings, PeerDialer& dialer,
                           std::uint64_t own_disk, spdlog::logger& log) {
     constexpr Duration kJoinWithin = 10s, kAskAgainAfter = 200ms;
     UrlsByName others = initial_members(settings);
@@ -179,7 +183,7 @@ Identity joining_identity(const EtcdMemberSettings& settings, PeerTunnels* tunne
         std::vector<std::string> obstacles;
         for (const auto& [name, urls] : others) {
             const auto cluster =
-                inquire_at(urls.front().address, tunnels, settings.link.address_timeout);
+                inquire_at(urls.front().address, dialer, settings.link.address_timeout);
             const Result<Identity> identity =
                 cluster ? identity_in(*cluster, settings.self.peer_urls.front(), own_disk)
                         : cluster.error();

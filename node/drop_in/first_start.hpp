@@ -5,12 +5,17 @@
 
 #include <spdlog/logger.h>
 
-#include "bus/peers/tunnels.hpp"
+#include "bus/peers/dialer.hpp"
 #include "node/drop_in/member_settings.hpp"
 #include "node/drop_in/peer_survey.hpp"
 #include "storage/log/identity.hpp"
 
 namespace raftbus::cli::drop_in {
+
+using UrlsByName = std::map<std::string, std::vector<etcd::Url>>;
+
+// Returns no member if --initial-cluster is faulty, which is an error only at the first start.
+UrlsByName initial_members_if_valid(const EtcdMemberSettings& settings);
 
 // In both functions, `own_disk` is the id of the directory if an earlier first start has left one
 // that never took part in a cluster, and otherwise 0.
@@ -21,8 +26,8 @@ Identity founding_identity(const EtcdMemberSettings& settings, const PeerAccess&
                            std::uint64_t own_disk, spdlog::logger& log);
 
 // Asks the other members for the cluster, to which MemberAdd has added this member's peer URL. It
-// keeps asking for some seconds. `tunnels` is null without peer TLS.
-Identity joining_identity(const EtcdMemberSettings& settings, PeerTunnels* tunnels,
+// keeps asking for some seconds.
+Identity joining_identity(const EtcdMemberSettings& settings, PeerDialer& dialer,
                           std::uint64_t own_disk, spdlog::logger& log);
 
 }  // namespace raftbus::cli::drop_in

@@ -37,8 +37,6 @@ struct Flag {
 };
 
 inline constexpr std::string_view kAdviceOnDiscovery = "list the members in --initial-cluster";
-inline constexpr std::string_view kAdviceOnRevocation =
-    "replace the authority, or restrict the names with an --…-allowed-… flag";
 
 inline constexpr Flag kFlags[] = {
     // ---- the member
@@ -86,6 +84,8 @@ inline constexpr Flag kFlags[] = {
     {"client-cert-auth", "", Use::honoured, "false", "a certificate's common name is the user"},
     {"client-cert-allowed-hostname", "HOSTS", Use::honoured, "",
      "a client's certificate must be valid for one of these hosts"},
+    {"client-crl-file", "FILE", Use::honoured, "", "revocation list for the clients' certificates"},
+    {"auto-tls", "", Use::honoured, "false", "use a self-signed certificate for clients"},
     {"peer-cert-file", "FILE", Use::honoured, "", "certificate for https peer URLs"},
     {"peer-key-file", "FILE", Use::honoured, "", "its private key"},
     {"peer-client-cert-file", "FILE", Use::honoured, "",
@@ -93,11 +93,18 @@ inline constexpr Flag kFlags[] = {
     {"peer-client-key-file", "FILE", Use::honoured, "", "its private key"},
     {"peer-trusted-ca-file", "FILE", Use::honoured, "",
      "peers need a certificate of this authority"},
-    {"peer-client-cert-auth", "", Use::honoured, "false", "https peer URLs always imply this flag"},
+    {"peer-client-cert-auth", "", Use::honoured, "false",
+     "without --peer-trusted-ca-file, peers need a certificate of the system's authorities"},
     {"peer-cert-allowed-cn", "NAMES", Use::honoured, "",
      "a peer's certificate must have one of these common names"},
     {"peer-cert-allowed-hostname", "HOSTS", Use::honoured, "",
      "a peer's certificate must be valid for one of these hosts"},
+    {"peer-skip-client-san-verification", "", Use::honoured, "false",
+     "a certificate of the system's authorities need not name the peer's host"},
+    {"peer-crl-file", "FILE", Use::honoured, "", "revocation list for the peers' certificates"},
+    {"peer-auto-tls", "", Use::honoured, "false",
+     "use a self-signed certificate for peers, and verify no peer"},
+    {"self-signed-cert-validity", "YEARS", Use::honoured, "1", "lifetime of such certificates"},
     {"cipher-suites", "NAMES", Use::honoured, "", "the only cipher suites for TLS 1.2"},
     {"tls-min-version", "VERSION", Use::honoured, "TLS1.2", "TLS1.2 or TLS1.3"},
     {"tls-max-version", "VERSION", Use::honoured, "TLS1.3", "TLS1.2 or TLS1.3"},
@@ -114,10 +121,6 @@ inline constexpr Flag kFlags[] = {
     {"help", "", Use::honoured, "false", "show this help"},
     {"version", "", Use::honoured, "false", "show the version"},
 
-    {"auto-tls", "", Use::refused, "false", "create a certificate, and set --cert-file"},
-    {"peer-auto-tls", "", Use::refused, "false", "create certificates, and set --peer-cert-file"},
-    {"client-crl-file", "FILE", Use::refused, "", kAdviceOnRevocation},
-    {"peer-crl-file", "FILE", Use::refused, "", kAdviceOnRevocation},
     {"host-whitelist", "HOSTS", Use::refused, "*", "use TLS, or --enable-grpc-gateway=false"},
     {"discovery", "URL", Use::refused, "", kAdviceOnDiscovery},
     {"discovery-srv", "DOMAIN", Use::refused, "", kAdviceOnDiscovery},
@@ -169,7 +172,6 @@ inline constexpr Flag kFlags[] = {
     {"max-wals", "N"},
     {"memory-mlock", ""},
     {"metrics", "LEVEL"},
-    {"peer-skip-client-san-verification", ""},
     {"pre-vote", ""},
     {"proxy-dial-timeout", "MS"},
     {"proxy-failure-wait", "MS"},
@@ -178,7 +180,6 @@ inline constexpr Flag kFlags[] = {
     {"proxy-write-timeout", "MS"},
     {"raft-read-timeout", "TIME"},
     {"raft-write-timeout", "TIME"},
-    {"self-signed-cert-validity", "YEARS"},
     {"snapshot-catchup-entries", "N"},
     {"snapshot-count", "N"},
     {"socket-reuse-address", ""},

@@ -9,9 +9,12 @@
 
 #include "bus/peers/endpoint.hpp"
 #include "messages/peers/converted_cluster.hpp"
+#include "net/sockets.hpp"
+#include "node/drop_in/automatic_certificate.hpp"
 #include "node/drop_in/first_start.hpp"
 #include "node/drop_in/switch_from_etcd.hpp"
 #include "node/drop_in/tls_tunnels.hpp"
+#include "node/drop_in/url_dialer.hpp"
 #include "node/join.hpp"
 #include "node/takeover/former_voters.hpp"
 #include "storage/log/recovery.hpp"
@@ -55,8 +58,16 @@ void refuse_recovery_without_data(Disk& disk, const Identity& identity) {
                       "(docs/start/migrate/etcd.md)");
 }
 
-std::string bind_text(const Endpoint& address) {
-    return address.port == 0 ? fmt::format("tcp://{}:*", address.host) : address.text();
+std::string bind_text(const etcd::Url& url) {
+    if (url.is_unix()) return ipc_endpoint(url.path);
+    return url.address.port == 0 ? fmt::format("tcp://{}:*", url.address.host) : url.address.text();
+}
+
+// Returns the security mode of a member whose peer URLs all have TLS.
+std::string_view tls_security_of(const EtcdMemberSettings& member) {
+    const bool is_local = std::ranges::all_of(
+        member.peer_listeners, [](const etcd::Url& url) { return is_loopback(bind_text(url)); });
+    return member.peer_tls.value().server.verifies() || is_local ? "tls" : "unverified-peers";
 }
 
 }  // namespace
@@ -67,7 +78,9 @@ EtcdMemberProcess::EtcdMemberProcess(NodeSettings& settings, spdlog::logger& log
       sockets_(checked_directory(member_->directory)) {
     for (const std::string& note : member_->notes) log.info("{}", note);
     for (const std::string& warning : member_->warnings) log.warn("{}", warning);
-    if (member_->peer_tls) tunnels_ = std::make_unique<TlsTunnels>(*member_, sockets_, log);
+    for (const AutomaticCertificate& wanted : member_->automatic_certificates)
+        provide_certificate(wanted, log);
+    open_peer_listeners();
     settings.id = prepare_directory(settings);
     origin_ = stored_origin(settings.data);
     settings.client = "ipc://" + sockets_.path_of(settings.id, SocketDirectory::kClient);
@@ -77,12 +90,30 @@ EtcdMemberProcess::EtcdMemberProcess(NodeSettings& settings, spdlog::logger& log
     sockets_.link_to(settings.id);
 }
 
-EtcdMemberProcess::~EtcdMemberProcess() = default;
+// ZeroMQ leaves the files of its Unix sockets behind.
+EtcdMemberProcess::~EtcdMemberProcess() {
+    for (const etcd::Url& url : member_->peer_listeners)
+        if (url.is_unix() && !url.tls) std::ignore = net::remove_stale_socket(url.path);
+}
+
+// ZeroMQ binds the plain URLs later, and would take a Unix socket away from another process.
+void EtcdMemberProcess::open_peer_listeners() {
+    for (const etcd::Url& url : member_->peer_listeners) {
+        if (!url.is_unix() || url.tls) continue;
+        if (const Status removed = net::remove_stale_socket(url.path); !removed)
+            throw Failure(Exit::refused,
+                          fmt::format("cannot listen for peers on {}: {}", url.text(),
+                                      removed.error().message),
+                          "choose another address with --listen-peer-urls");
+    }
+    if (member_->peer_tls) tunnels_ = std::make_unique<TlsTunnels>(*member_, sockets_, log_);
+    dialer_ = std::make_unique<UrlDialer>(*member_, tunnels_.get());
+}
 
 PeerAccess EtcdMemberProcess::peer_access(const NodeSettings& settings) const {
     NodeConfig config;
     configure(config);
-    PeerAccess access{{config.peer_bind}, tunnels_.get(), settings.raft.election_timeout_min};
+    PeerAccess access{{config.peer_bind}, *dialer_, settings.raft.election_timeout_min};
     std::ranges::copy(config.peer_urls->more_binds, std::back_inserter(access.binds));
     return access;
 }
@@ -135,7 +166,7 @@ NodeId EtcdMemberProcess::prepare_identity(const NodeSettings& settings) const {
             "correct --data-dir, or remove that setting to create an empty member");
     const std::uint64_t own_disk = known ? known->disk : 0;
     Identity identity = member_->initial.exists
-                            ? joining_identity(*member_, tunnels_.get(), own_disk, log_)
+                            ? joining_identity(*member_, *dialer_, own_disk, log_)
                             : founding_identity(*member_, peer_access(settings), own_disk, log_);
     if (unused) {
         // A leader may have bound the member to this directory already.
@@ -148,13 +179,14 @@ NodeId EtcdMemberProcess::prepare_identity(const NodeSettings& settings) const {
 }
 
 void EtcdMemberProcess::configure(NodeConfig& config) const {
-    config.peer_urls = PeerUrlOptions{.tunnels = tunnels_.get(), .origin = origin_};
-    if (tunnels_) {
-        config.peer_bind = "ipc://" + sockets_.path_of(TlsTunnels::kPeerSocket);
-        return;
-    }
+    config.peer_urls = PeerUrlOptions{.dialer = dialer_.get(), .origin = origin_};
+    if (member_->peer_schemes().tls_only)
+        config.peer_urls->tls_security = tls_security_of(*member_);
     std::vector<std::string>& binds = config.peer_urls->more_binds;
-    std::ranges::transform(member_->peer_listeners, std::back_inserter(binds), bind_text);
+    for (const etcd::Url& url : member_->peer_listeners)
+        if (!url.tls) binds.push_back(bind_text(url));
+    if (binds.size() < member_->peer_listeners.size())
+        binds.push_back("ipc://" + sockets_.path_of(TlsTunnels::kPeerSocket));
     config.insecure_bind = !std::ranges::all_of(binds, is_loopback);
     config.peer_bind = binds.front();
     binds.erase(binds.begin());

@@ -18,6 +18,7 @@ class TlsContext;
 namespace raftbus::cli::drop_in {
 
 class TlsTunnels;
+class UrlDialer;
 struct PeerAccess;
 
 class EtcdMemberProcess {
@@ -36,6 +37,7 @@ public:
     static std::uint64_t files_max(const NodeSettings& settings, std::uint64_t members);
 
 private:
+    void open_peer_listeners();
     PeerAccess peer_access(const NodeSettings& settings) const;
     NodeId prepare_directory(const NodeSettings& settings) const;
     NodeId prepare_identity(const NodeSettings& settings) const;
@@ -44,7 +46,8 @@ private:
     spdlog::logger& log_;
     const SocketDirectory sockets_;
     std::unique_ptr<TlsTunnels> tunnels_;  // It is null without peer TLS.
-    std::string origin_;                   // It is an encoded MemberOrigin.
+    std::unique_ptr<UrlDialer> dialer_;
+    std::string origin_;  // It is an encoded MemberOrigin.
 };
 
 }  // namespace raftbus::cli::drop_in

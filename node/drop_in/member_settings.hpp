@@ -7,6 +7,7 @@
 #include "etcd/listen_url.hpp"
 #include "etcd/translator/auto_compaction.hpp"
 #include "etcd/translator/member_startup.hpp"
+#include "net/certificates.hpp"
 #include "net/tls_context.hpp"
 #include "toolkit/options.hpp"
 
@@ -21,6 +22,13 @@ struct InitialCluster {
 
 struct PeerTls {
     net::TlsFiles server, client;
+    bool checks_hosts = false;  // See net::RelayOptions.
+};
+
+// A certificate that the member creates for itself, unless its files exist and have not expired.
+struct AutomaticCertificate {
+    std::string certificate, key;  // The paths of the files.
+    net::CertificateRequest request;
 };
 
 struct EtcdMemberSettings {
@@ -31,8 +39,10 @@ struct EtcdMemberSettings {
     std::vector<etcd::ListenUrl> client_listeners;  // They include those for metrics.
     std::optional<net::TlsFiles> client_tls;
     bool client_cert_auth = false;
-    std::vector<Endpoint> peer_listeners;  // The list is not empty.
-    std::optional<PeerTls> peer_tls;       // With it, all peer URLs are https, and otherwise none.
+    std::vector<etcd::Url> peer_listeners;  // The list is not empty.
+    // The listeners with TLS need it. The member also uses it to connect to such peers.
+    std::optional<PeerTls> peer_tls;
+    std::vector<AutomaticCertificate> automatic_certificates;
     LinkOptions link;
 
     std::size_t request_bytes_max = 0, txn_ops_max = 0;
@@ -45,6 +55,11 @@ struct EtcdMemberSettings {
     std::function<void(const std::string& data)> recover;
 
     std::vector<std::string> notes, warnings;  // The node logs them at its start.
+
+    etcd::PeerSchemes peer_schemes() const {
+        return {peer_tls.has_value(), std::ranges::all_of(peer_listeners, &etcd::Url::tls),
+                std::ranges::all_of(peer_listeners, &etcd::Url::is_unix)};
+    }
 };
 
 }  // namespace raftbus::cli

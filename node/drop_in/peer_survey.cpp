@@ -4,6 +4,7 @@
 #include <netdb.h>
 #include <poll.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -11,9 +12,9 @@
 #include "bus/frames.hpp"
 #include "bus/peers/endpoint.hpp"
 #include "bus/peers/port.hpp"
+#include "net/sockets.hpp"
 #include "node/sd_notify.hpp"
 #include "os/clock.hpp"
-#include "os/resolver.hpp"
 #include "os/thread.hpp"
 #include "storage/disk/posix_calls.hpp"
 #include "toolkit/interrupt.hpp"
@@ -38,15 +39,15 @@ bool receive_in_slice(zmq::socket_t& socket, Frames& frames) {
 // One attempt to get the answer of one peer. Each of its steps takes at most `patience`.
 class PeerInquiry {
 public:
-    PeerInquiry(PeerTunnels* tunnels, Duration patience, bool was_silent, std::stop_token stop)
-        : tunnels_(tunnels), patience_(patience), was_silent_(was_silent), stop_(std::move(stop)) {}
+    PeerInquiry(PeerDialer& dialer, Duration patience, bool was_silent, std::stop_token stop)
+        : dialer_(dialer), patience_(patience), was_silent_(was_silent), stop_(std::move(stop)) {}
 
     PeerAnswer ask(const Endpoint& peer) const {
-        const Resolved resolved = peer.kind == HostKind::name ? resolve_within(peer.host, patience_)
-                                                              : Resolved{{peer.host}, {}};
-        PeerAnswer best{Presence::unreachable, "its name cannot be resolved: " + resolved.fault};
-        for (const std::string& address : resolved.addresses) {
-            PeerAnswer answer = ask_at(peer.host, {address, peer.port});
+        const Result<std::vector<PeerRoute>> routes = routes_to(peer, dialer_, patience_);
+        if (!routes) return {Presence::unreachable, routes.error().message};
+        PeerAnswer best{Presence::unreachable, "no attempt to connect was possible"};
+        for (const PeerRoute& route : *routes) {
+            PeerAnswer answer = ask_on(route);
             if (answer.presence >= best.presence) best = std::move(answer);
             if (best.presence == Presence::answering) break;
         }
@@ -57,21 +58,20 @@ private:
     bool goes_on(Moment end) const { return steady_now() < end && !stop_.stop_requested(); }
 
     // A TLS port would log a bare connection, so the tunnel is tried first.
-    PeerAnswer ask_at(const std::string& host, const Endpoint& address) const {
-        std::unique_ptr<PeerTunnel> tunnel;
-        if (tunnels_ != nullptr) {
-            auto opened = tunnels_->open({}, host, address.text());
-            if (!opened) return {Presence::unknown, opened.error().message};
-            tunnel = std::move(*opened);
-        } else if (const int error = connect_error_at(address)) {
-            return {Presence::unreachable, posix::error_text(error)};
-        }
-        PeerAnswer answer = converse(tunnel ? tunnel->endpoint() : address.text(), tunnel.get());
+    PeerAnswer ask_on(const PeerRoute& route) const {
+        if (!route.transport.tls)
+            if (const Status open = probe(route); !open)
+                return {Presence::unreachable, open.error().message};
+        const auto opened = dialer_.open({}, route);
+        if (!opened) return {Presence::unknown, opened.error().message};
+        const PeerTunnel* const tunnel = opened->get();
+        PeerAnswer answer =
+            converse(tunnel != nullptr ? tunnel->endpoint() : route.address.text(), tunnel);
         if (answer.presence == Presence::answering) return answer;
         // etcd ends a connection on which it has waited in vain.
         if (answer.presence == Presence::unreachable && !was_silent_) return answer;
-        if (const int error = connect_error_at(address))
-            return {Presence::unreachable, posix::error_text(error)};
+        if (const Status open = probe(route); !open)
+            return {Presence::unreachable, open.error().message};
         return {Presence::silent, answer.trouble};
     }
 
@@ -119,6 +119,18 @@ private:
         return answer;
     }
 
+    // Succeeds if something accepts a connection on the route.
+    Status probe(const PeerRoute& route) const {
+        if (route.transport.unix_socket) {
+            const Result<int> socket = net::connect_unix(route.socket_name());
+            if (!socket) return socket.error();
+            ::close(*socket);
+        } else if (const int error = connect_error_at(route.address)) {
+            return Error{posix::error_text(error)};
+        }
+        return Done{};
+    }
+
     // Returns the errno of a TCP connection to the numeric address, or 0.
     int connect_error_at(const Endpoint& address) const {
         std::string host = address.host;
@@ -142,7 +154,7 @@ private:
         return error == EINPROGRESS ? ETIMEDOUT : error;
     }
 
-    PeerTunnels* const tunnels_;
+    PeerDialer& dialer_;
     const Duration patience_;
     const bool was_silent_;
     const std::stop_token stop_;
@@ -217,7 +229,7 @@ void PeerSurvey::keep_asking(const std::stop_token& stop, const std::string& pee
     for (std::optional<Moment> answered_at; !stop.stop_requested();) {
         const bool was_silent = factor > kPatienceFactor;
         PeerAnswer answer =
-            PeerInquiry(access_.tunnels, factor * access_.election_timeout, was_silent, stop)
+            PeerInquiry(access_.dialer, factor * access_.election_timeout, was_silent, stop)
                 .ask(endpoint);
         const bool answered = answer.presence == Presence::answering;
         factor = answer.presence == Presence::silent ? std::min(2 * factor, kPatienceFactorMax)

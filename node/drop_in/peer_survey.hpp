@@ -16,6 +16,7 @@
 #include <zmq.hpp>
 
 #include "bus/peers/inquiry.hpp"
+#include "node/drop_in/url_dialer.hpp"
 #include "node/takeover/state_report.hpp"
 
 namespace raftbus::cli::drop_in {
@@ -23,8 +24,8 @@ namespace raftbus::cli::drop_in {
 // How a member listens for its peers, and reaches them.
 struct PeerAccess {
     std::vector<std::string> binds;  // The endpoints of the node's peer port.
-    PeerTunnels* tunnels = nullptr;  // It is null without peer TLS.
-    Duration election_timeout{};     // All timeouts follow from it.
+    UrlDialer& dialer;
+    Duration election_timeout{};  // All timeouts follow from it.
 };
 
 // Holds the peer port, and answers with the latest origin from a thread of its own.

@@ -71,7 +71,8 @@ public:
         for (const std::string& warning : member_.warnings) print("warning", warning);
         if (member_.client_tls) check_certificate(net::TlsRole::http_server, *member_.client_tls);
         if (member_.peer_tls) {
-            const auto& [server, client] = *member_.peer_tls;
+            const net::TlsFiles &server = member_.peer_tls->server,
+                                &client = member_.peer_tls->client;
             check_certificate(net::TlsRole::relay_server, server);
             if (client.certificate != server.certificate)
                 check_certificate(net::TlsRole::relay_client, client);
@@ -108,6 +109,9 @@ private:
     void check_certificate(net::TlsRole role, const net::TlsFiles& files) {
         constexpr std::int64_t kMicrosecondsPerSecond = 1'000'000;
         const std::string_view use = role == net::TlsRole::http_server ? "clients" : "peers";
+        if (std::ranges::count(member_.automatic_certificates, files.certificate,
+                               &AutomaticCertificate::certificate) > 0)
+            return print("certificate", fmt::format("an automatic one for {}", use));
         net::TlsContext context(files, role);
         if (const Result<bool> loaded = context.reload(); !loaded)
             return object({Exit::refused, loaded.error().message});
@@ -184,10 +188,11 @@ private:
                   fmt::format("{:x} {}, {}, becomes member {:x}{}", one.id, one.text(),
                               one.learner ? "learner" : "voter", report.node_of(one.id).value,
                               one.id == report.member ? " (this member)" : ""));
-            if (report.members.size() > 1 &&
-                one.url.starts_with("https:") != member_.peer_tls.has_value())
-                object({Exit::refused, one.text() + " has another scheme than --listen-peer-urls",
-                        "use either http or https for all peer URLs of the cluster"});
+            const bool has_tls = one.url.starts_with("https:") || one.url.starts_with("unixs:");
+            if (report.members.size() > 1 && has_tls && !member_.peer_tls)
+                object({Exit::refused,
+                        one.text() + " has TLS, but this member has no peer certificate",
+                        "pass the member's --peer-… flags"});
         }
     }
 

@@ -51,7 +51,7 @@ public:
         : own_(own),
           own_peer_(own.find(own.member) != nullptr
                         ? own.find(own.member)->peer
-                        : settings.self.peer_urls.front().address.text()),
+                        : settings.self.peer_urls.front().peer_endpoint()),
           survey_(access),
           wait_(log) {
         ask_members_of(own);
@@ -193,6 +193,9 @@ void switch_from_etcd(const EtcdDirectory& directory, const NodeSettings& settin
     MemberOrigin origin{.from_etcd = true};
     OriginResponder responder(access, origin);
     const StateReport& own = take_over.convert();
+    for (const ReportedMember& member : own.members)
+        if (const auto urls = etcd::parse_urls(member.url, etcd::UrlUse::connect))
+            access.dialer.expect(*urls);
     origin.own = own;
     responder.publish(origin);
     auto [identity, chosen] = find_destination(own, *settings.ports.etcd.member, access, log);

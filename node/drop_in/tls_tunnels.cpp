@@ -19,17 +19,23 @@ std::size_t relayed_connections_max() {
     return std::clamp<std::size_t>(open_files_limit() / 32, 32, 512);
 }
 
+bool has_own_authority(const EtcdMemberSettings& settings) {
+    return !settings.peer_tls.value().server.authority.empty();
+}
+
 net::RelayOptions relay_options(const EtcdMemberSettings& settings, const SocketDirectory& sockets,
                                 spdlog::logger& log) {
     const PeerTls& tls = settings.peer_tls.value();
     net::RelayOptions options{.server = tls.server,
                               .client = tls.client,
+                              .checks_hosts = tls.checks_hosts,
                               .target = sockets.path_of(TlsTunnels::kPeerSocket),
                               .connections_max = relayed_connections_max(),
                               .connect_timeout = settings.link.connect_timeout,
                               .handshake_timeout = settings.link.handshake_timeout};
-    for (const std::string_view kind : kToolSockets)
-        options.services[service_of(kind)] = sockets.path_of(kind);
+    if (has_own_authority(settings))
+        for (const std::string_view kind : kToolSockets)
+            options.services[service_of(kind)] = sockets.path_of(kind);
     options.on_reload = [&log](const Result<bool>& reloaded) {
         if (reloaded)
             log.info("peer port: loaded new certificates");
@@ -65,15 +71,17 @@ private:
 
 TlsTunnels::TlsTunnels(const EtcdMemberSettings& settings, const SocketDirectory& sockets,
                        spdlog::logger& log)
-    : sockets_(sockets), relay_(relay_options(settings, sockets, log)) {
-    for (const Endpoint& address : settings.peer_listeners) {
-        const std::string url = etcd::Url{true, address}.text();
-        if (const Status bound = relay_.listen(address); !bound)
+    : sockets_(sockets),
+      serves_tools_(has_own_authority(settings)),
+      relay_(relay_options(settings, sockets, log)) {
+    for (const etcd::Url& url : settings.peer_listeners) {
+        if (!url.tls) continue;
+        if (const Status bound = relay_.listen({url.address, url.path}); !bound)
             throw Failure(
                 Exit::refused,
-                fmt::format("cannot listen for peers on {}: {}", url, bound.error().message),
+                fmt::format("cannot listen for peers on {}: {}", url.text(), bound.error().message),
                 "choose another address with --listen-peer-urls");
-        log.info("serving peers on {}", url);
+        log.info("serving peers on {}", url.text());
     }
     or_refuse(relay_.start());
 }
@@ -83,17 +91,16 @@ std::uint64_t TlsTunnels::files_max() {
     return 3 * relayed_connections_max();
 }
 
-Result<std::unique_ptr<PeerTunnel>> TlsTunnels::open(NodeId peer, const std::string& host,
-                                                     const std::string& address) {
-    const Result<Endpoint> numeric = parse_endpoint(address);
-    if (!numeric) return numeric.error();
-    const net::Relay::Route route{*numeric, host};
+Result<std::unique_ptr<PeerTunnel>> TlsTunnels::open(NodeId peer, const PeerRoute& to_peer) {
+    const net::Relay::Route route{
+        {to_peer.address, to_peer.transport.unix_socket ? to_peer.socket_name() : ""},
+        to_peer.host};
     const std::scoped_lock lock(mutex_);
     const std::string path = sockets_.path_of(fmt::format("link-{}", ++last_tunnel_));
     const auto entrance = relay_.open_entrance(path, route);
     if (!entrance) return entrance.error();
     ++tools_[peer].tunnels;
-    if (peer) offer_to_tools(peer, route);
+    if (peer && serves_tools_) offer_to_tools(peer, route);
     return std::unique_ptr<PeerTunnel>(std::make_unique<Tunnel>(*this, peer, *entrance, path));
 }
 

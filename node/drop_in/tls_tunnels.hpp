@@ -1,35 +1,35 @@
 // SPDX-License-Identifier: MPL-2.0
 // tls_tunnels: TLS on the peer URLs. A relay carries the links between the nodes' ZeroMQ sockets,
-// which listen only in the socket directory.
+// which listen for it in the socket directory.
 //
 // While a peer has a tunnel, the socket directory also has that peer's client and trace sockets, so
-// that the tools see the whole cluster from any member.
+// that the tools see the whole cluster from any member. These sockets need no password, so they
+// are relayed only with an authority of the cluster's own.
 #pragma once
 
 #include <spdlog/logger.h>
 
 #include <mutex>
 
-#include "bus/peers/tunnels.hpp"
+#include "bus/peers/dialer.hpp"
 #include "net/relay.hpp"
 #include "node/drop_in/member_settings.hpp"
 #include "node/drop_in/socket_directory.hpp"
 
 namespace raftbus::cli::drop_in {
 
-class TlsTunnels final : public PeerTunnels {
+class TlsTunnels {
 public:
     // The name of the socket that the node's peer port must listen on.
     static constexpr std::string_view kPeerSocket = "peers";
 
-    // Loads the certificates, and listens on the peer URLs. The last two arguments must outlive
-    // this object, which must outlive its tunnels. Throws Failure{refused}.
+    // Loads the certificates, and listens on the peer URLs with TLS. The last two arguments must
+    // outlive this object, which must outlive its tunnels. Throws Failure{refused}.
     TlsTunnels(const EtcdMemberSettings& settings, const SocketDirectory& sockets,
                spdlog::logger& log);
 
     // A tunnel to node 0 has no sockets for the tools.
-    Result<std::unique_ptr<PeerTunnel>> open(NodeId peer, const std::string& host,
-                                             const std::string& address) override;
+    Result<std::unique_ptr<PeerTunnel>> open(NodeId peer, const PeerRoute& to_peer);
     const net::TlsContext& tls() const { return relay_.tls(); }
     // Returns the maximum number of files that the relay opens, besides those of the members.
     static std::uint64_t files_max();
@@ -46,6 +46,7 @@ private:
     void release(NodeId peer);
 
     const SocketDirectory& sockets_;
+    const bool serves_tools_;
     net::Relay relay_;
     std::mutex mutex_;  // It guards the remaining members.
     std::map<NodeId, ToolEntrances> tools_;

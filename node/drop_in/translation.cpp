@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <filesystem>
+#include <set>
 
 #include "bus/peers/endpoint.hpp"
 #include "etcd/services/cluster/cluster.hpp"
@@ -51,11 +52,39 @@ std::vector<Url> urls_in(const Setting& setting, UrlUse use) {
 std::vector<Url> bound_urls(const std::vector<Url>& urls) {
     std::vector<Url> bound;
     for (Url url : urls) {
-        if (url.address.kind == HostKind::any)
+        if (!url.is_unix() && url.address.kind == HostKind::any)
             url.address.host = bind_error("[::]", 0) == 0 ? "[::]" : "0.0.0.0";
         if (std::ranges::count(bound, url) == 0) bound.push_back(url);
     }
     return bound;
+}
+
+bool is_local(const Url& url) {
+    return url.is_unix() || is_loopback(url.address.text());
+}
+
+// As in etcd, an address that is listed with and without TLS serves both kinds of client.
+void add_listener(std::vector<etcd::ListenUrl>& listeners, const Url& url, Offer offer) {
+    const Url counterpart{!url.tls, url.address, url.path};
+    const auto other = std::ranges::find(listeners, counterpart, &etcd::ListenUrl::url);
+    const bool has_fixed_address = url.is_unix() || url.address.port != 0;
+    if (other == listeners.end() || other->offer != offer || !has_fixed_address) {
+        listeners.push_back({url, offer});
+        return;
+    }
+    other->url.tls = true;
+    other->also_plain = true;
+}
+
+// Returns the hosts as a certificate lists them.
+std::vector<std::string> hosts_of(const std::vector<Url>& urls) {
+    std::set<std::string> hosts;
+    for (const Url& url : urls) {
+        const std::string& host = url.address.host;
+        if (host.empty() || url.address.kind == HostKind::any) continue;
+        hosts.insert(host.starts_with('[') ? host.substr(1, host.find_first_of("%]") - 1) : host);
+    }
+    return {hosts.begin(), hosts.end()};
 }
 
 // A list without a name would turn the restriction off.
@@ -184,13 +213,13 @@ private:
         const auto listen = [&](FlagName flag, Offer offer) {
             const std::vector<Url> urls = urls_in(flags_[flag], UrlUse::listen);
             for (const Url& url : urls) {
-                if (url.tls && !flags_.given("cert-file"))
-                    refuse(flags_[flag], "has an https URL, but no certificate is given",
-                           "set --cert-file and --key-file");
+                if (url.tls && !flags_.given("cert-file") && !flags_.on("auto-tls"))
+                    refuse(flags_[flag], "has a URL with TLS, but no certificate is given",
+                           "set --cert-file and --key-file, or --auto-tls");
                 if (offer != Offer::pages && !url.tls) warn_of_plain_clients(url);
             }
             for (const Url& url : bound_urls(urls))
-                member_.client_listeners.push_back({url, offer});
+                add_listener(member_.client_listeners, url, offer);
         };
         listen("listen-client-urls", usual);
         listen("listen-client-http-urls", usual);
@@ -204,7 +233,7 @@ private:
         if (flags_.given("trusted-ca-file"))
             member_.warnings.push_back(url.text() +
                                        " has no TLS, so its clients need no certificate");
-        else if (!is_loopback(url.address.text()))
+        else if (!is_local(url))
             member_.warnings.push_back(url.text() +
                                        " serves clients beyond loopback without encryption; use an "
                                        "https URL with --cert-file and --key-file");
@@ -218,12 +247,41 @@ private:
                 refuse(flags_[name], reason, next);
     }
 
-    net::TlsFiles tls_files(FlagName certificate, FlagName key, FlagName authority) const {
+    // Returns true if the switch is on, and the user has named no file that overrides it.
+    bool is_automatic(FlagName automatic, FlagName certificate, FlagName key) {
+        if (!flags_.on(automatic)) return false;
+        if (!flags_.given(certificate) && !flags_.given(key)) return true;
+        member_.warnings.push_back(fmt::format("--{} has no effect, because --{} is set",
+                                               automatic.text, certificate.text));
+        return false;
+    }
+
+    // The files have etcd's paths, so that a member keeps its certificate through the switch.
+    net::TlsFiles automatic_files(std::string_view side, const std::vector<Url>& urls) {
+        constexpr std::uint64_t kYearsMax = 1'000;
+        constexpr std::chrono::days kYear(365);
+        const Setting validity = flags_["self-signed-cert-validity"];
+        const std::uint64_t years = count_of(validity);
+        if (years == 0 || years > kYearsMax)
+            refuse(validity, fmt::format("must be from 1 to {} years", kYearsMax));
+        const auto directory = std::filesystem::path(member_.directory) / "fixtures" / side;
+        const AutomaticCertificate wanted{
+            directory / "cert.pem",
+            directory / "key.pem",
+            {"raftbus", hosts_of(urls), kYear * static_cast<int>(years)}};
+        member_.automatic_certificates.push_back(wanted);
+        return with_policy({wanted.certificate, wanted.key});
+    }
+
+    net::TlsFiles given_files(FlagName certificate, FlagName key) const {
         if (!flags_.given(certificate) || !flags_.given(key))
             throw Failure(Exit::refused,
                           fmt::format("TLS needs both --{} and --{}", certificate.text, key.text),
                           "set both flags");
-        net::TlsFiles files{flags_[certificate].value, flags_[key].value, flags_[authority].value};
+        return with_policy({flags_[certificate].value, flags_[key].value});
+    }
+
+    net::TlsFiles with_policy(net::TlsFiles files) const {
         files.policy = {tls_version_in(flags_["tls-min-version"]),
                         tls_version_in(flags_["tls-max-version"]),
                         split_list(flags_["cipher-suites"].value)};
@@ -240,55 +298,106 @@ private:
         };
         const std::string next = "use https in --listen-client-urls, or remove the flag";
         if (std::ranges::none_of(member_.client_listeners, protects_keys))
-            refuse_any({"client-cert-auth", "trusted-ca-file", "client-cert-allowed-hostname"},
+            refuse_any({"client-cert-auth", "trusted-ca-file", "client-cert-allowed-hostname",
+                        "client-crl-file"},
                        "cannot protect the clients, because no client URL has TLS", next);
         if (std::ranges::none_of(member_.client_listeners, has_tls))
-            return refuse_any({"cert-file", "key-file"},
+            return refuse_any({"cert-file", "key-file", "auto-tls"},
                               "cannot protect the clients, because no client URL has TLS", next);
         if (!flags_.given("trusted-ca-file"))
-            refuse_any({"client-cert-auth", "client-cert-allowed-hostname"},
+            refuse_any({"client-cert-auth", "client-cert-allowed-hostname", "client-crl-file"},
                        "needs an authority to check certificates with", "set --trusted-ca-file");
-        member_.client_tls = tls_files("cert-file", "key-file", "trusted-ca-file");
+        std::vector<Url> urls = member_.self.client_urls;
+        for (const etcd::ListenUrl& listener : member_.client_listeners)
+            urls.push_back(listener.url);
+        member_.client_tls = is_automatic("auto-tls", "cert-file", "key-file")
+                                 ? automatic_files("client", urls)
+                                 : given_files("cert-file", "key-file");
+        member_.client_tls->authority = flags_["trusted-ca-file"].value;
+        member_.client_tls->revocations = flags_["client-crl-file"].value;
         member_.client_tls->policy.hosts = allowed_names_in(flags_["client-cert-allowed-hostname"]);
         member_.client_cert_auth = flags_.on("client-cert-auth");
     }
 
     void read_peer_urls() {
         const std::vector<Url> listen = urls_in(flags_["listen-peer-urls"], UrlUse::listen);
-        const bool tls = listen.front().tls;
-        member_.self.peer_urls = urls_in(flags_["initial-advertise-peer-urls"], UrlUse::publish);
-        if (std::ranges::count(listen, !tls, &Url::tls) > 0)
-            refuse(flags_["listen-peer-urls"], "mixes http and https",
-                   "use one scheme for all peer URLs of the cluster");
-        for (const Url& url : bound_urls(listen)) member_.peer_listeners.push_back(url.address);
-        for (const Url& url : listen) {
-            if (!tls && !is_loopback(url.address.text()))
-                member_.warnings.push_back(
-                    url.text() +
-                    " serves peers without TLS, so anyone who can reach it can read and change the "
-                    "data; use an https URL with the --peer-… flags");
+        member_.self.peer_urls = urls_in(flags_["initial-advertise-peer-urls"], UrlUse::advertise);
+        member_.peer_listeners = bound_urls(listen);
+        if (is_automatic("peer-auto-tls", "peer-cert-file", "peer-key-file")) {
+            read_automatic_peer_tls(listen);
+        } else if (flags_.given("peer-cert-file") || flags_.given("peer-key-file")) {
+            read_peer_tls();
+        } else {
+            const std::string next = "set --peer-cert-file and --peer-key-file";
+            if (std::ranges::any_of(listen, &Url::tls))
+                refuse(flags_["listen-peer-urls"],
+                       "has a URL with TLS, but no certificate is given",
+                       next + ", or --peer-auto-tls");
+            refuse_peer_checks("cannot protect the peers without a certificate", next);
         }
-        if (tls) return read_peer_tls();
-        refuse_any({"peer-cert-file", "peer-key-file", "peer-client-cert-file",
-                    "peer-client-key-file", "peer-trusted-ca-file", "peer-client-cert-auth",
-                    "peer-cert-allowed-cn", "peer-cert-allowed-hostname"},
-                   "cannot protect the peers, because the peer URLs have no TLS",
-                   "use https in all peer URLs, or remove the flag");
+        for (const Url& url : listen) warn_of_open_peer_url(url);
+    }
+
+    void refuse_peer_checks(const std::string& reason, const std::string& next) const {
+        refuse_any({"peer-client-cert-file", "peer-client-key-file", "peer-trusted-ca-file",
+                    "peer-client-cert-auth", "peer-cert-allowed-cn", "peer-cert-allowed-hostname",
+                    "peer-crl-file"},
+                   reason, next);
+    }
+
+    void read_automatic_peer_tls(std::vector<Url> urls) {
+        refuse_peer_checks("has no effect with --peer-auto-tls, which verifies no peer",
+                           "remove the flag, or set --peer-cert-file and --peer-key-file");
+        std::ranges::copy(member_.self.peer_urls, std::back_inserter(urls));
+        const net::TlsFiles files = automatic_files("peer", urls);
+        member_.peer_tls = {files, files};
     }
 
     void read_peer_tls() {
-        constexpr FlagName kAuthority = "peer-trusted-ca-file";
-        if (!flags_.given(kAuthority))
-            refuse(flags_["listen-peer-urls"], "needs an authority to authenticate the peers with",
-                   "set --peer-trusted-ca-file, --peer-cert-file and --peer-key-file");
-        PeerTls tls{tls_files("peer-cert-file", "peer-key-file", kAuthority), {}};
-        tls.server.policy.common_names = allowed_names_in(flags_["peer-cert-allowed-cn"]);
-        tls.server.policy.hosts = allowed_names_in(flags_["peer-cert-allowed-hostname"]);
+        PeerTls tls{given_files("peer-cert-file", "peer-key-file"), {}};
         tls.client = flags_.given("peer-client-cert-file") || flags_.given("peer-client-key-file")
-                         ? tls_files("peer-client-cert-file", "peer-client-key-file", kAuthority)
+                         ? given_files("peer-client-cert-file", "peer-client-key-file")
                          : tls.server;
-        tls.client.policy = tls.server.policy;
+        for (net::TlsFiles* const files : {&tls.server, &tls.client}) {
+            files->authority = flags_["peer-trusted-ca-file"].value;
+            files->revocations = flags_["peer-crl-file"].value;
+            files->policy.common_names = allowed_names_in(flags_["peer-cert-allowed-cn"]);
+            files->policy.hosts = allowed_names_in(flags_["peer-cert-allowed-hostname"]);
+        }
+        if (!flags_.given("peer-trusted-ca-file")) trust_system_for_peers(tls);
         member_.peer_tls = std::move(tls);
+    }
+
+    // As in etcd, a member then verifies the peers that it connects to, but asks for a certificate
+    // only with --peer-client-cert-auth.
+    void trust_system_for_peers(PeerTls& tls) {
+        tls.client.trusts_system = true;
+        tls.server.trusts_system = flags_.on("peer-client-cert-auth");
+        tls.checks_hosts =
+            tls.server.trusts_system && !flags_.on("peer-skip-client-san-verification");
+        if (!tls.server.trusts_system)
+            refuse_any({"peer-cert-allowed-cn", "peer-cert-allowed-hostname", "peer-crl-file"},
+                       "needs an authority to check certificates with",
+                       "set --peer-trusted-ca-file");
+        else if (tls.server.policy.common_names.empty() && tls.server.policy.hosts.empty())
+            member_.warnings.emplace_back(
+                "a certificate of any authority that this system trusts can act as a member; set "
+                "--peer-trusted-ca-file or --peer-cert-allowed-hostname");
+    }
+
+    void warn_of_open_peer_url(const Url& url) {
+        const auto warn = [&](std::string_view lack, std::string_view next) {
+            member_.warnings.push_back(fmt::format(
+                "{} serves peers without {}, so anyone who can reach it can read and change the "
+                "data; {}",
+                url.text(), lack, next));
+        };
+        if (!url.tls && member_.peer_tls)
+            warn("TLS", "the --peer-… flags protect only URLs with https or unixs");
+        else if (!url.tls && !is_local(url))
+            warn("TLS", "use an https URL with the --peer-… flags");
+        else if (!is_local(url) && !member_.peer_tls.value().server.verifies())
+            warn("authentication", "use certificates of an authority, and --peer-trusted-ca-file");
     }
 
     // Clients do not look into a token, so the member's own signed tokens take the place of JWTs.

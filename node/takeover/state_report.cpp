@@ -16,13 +16,13 @@ namespace {
 
 ReportedMember reported_member(const etcd::database::MemberRecord& member) {
     const auto urls = etcd::parse_urls(fmt::format("{}", fmt::join(member.peer_urls, ",")),
-                                       etcd::UrlUse::publish);
+                                       etcd::UrlUse::advertise);
     if (!urls)
         throw Failure(Exit::refused,
                       fmt::format("etcd's member {:x} cannot be converted: {}", member.id,
                                   urls.error().message),
                       "start etcd, and correct the URL with etcdctl member update");
-    return {member.id, member.name, urls->front().text(), urls->front().address.text(),
+    return {member.id, member.name, urls->front().text(), urls->front().peer_endpoint(),
             member.learner};
 }
 

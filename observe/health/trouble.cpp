@@ -40,6 +40,7 @@ std::vector<HealthCheck> health_checks(const Value& status) {
             {"", unreachable},
             {"", security == "transition" ? "still accepts unauthenticated connections" : ""},
             {"", security == "insecure" ? "no authentication (--insecure-bind)" : ""},
+            {"", security == "unverified-peers" ? "no authentication of peers (no authority)" : ""},
             {"", security == "plain-peers" ? "no authentication of peers (http peer URLs)" : ""}};
 }
 

@@ -73,7 +73,7 @@ class Members(WithMembers):
                                          ("add", {}, "given member URLs are invalid"),
                                          ("add", {"peerURLs": ["http://0.0.0.0:1"]}, "given member URLs are invalid"),
                                          ("add", {"peerURLs": ["http://" + "a" * 5000]}, "member URLs are invalid"),
-                                         ("add", {"peerURLs": ["https://127.0.0.1:1"]}, "must begin with http://"),
+                                         ("add", {"peerURLs": ["https://127.0.0.1:1"]}, "--peer-cert-file"),
                                          ("remove", {"ID": 1}, "not enough started members"),
                                          ("remove", {"ID": 2**32 + 1}, "member not found"),
                                          ("update", {"ID": 7, "peerURLs": [member.spare_url]}, "member not found"),
@@ -181,15 +181,7 @@ class ClientTls(WithMembers):
 
 class PeerTls(WithMembers):
     def admits(self, member, files, protocol=None):
-        """True if the peer port passes the connection on to a ZeroMQ socket, which greets first."""
-        context = self.context(files)
-        if protocol:
-            context.set_alpn_protocols([protocol])
-        with contextlib.suppress(ssl.SSLError, ConnectionError), \
-                socket.create_connection(("127.0.0.1", member.peer_port), PATIENCE) as plain, \
-                context.wrap_socket(plain, server_hostname="127.0.0.1") as link:
-            return link.recv(1) == b"\xff"
-        return False
+        return member.admits_peer(self.context(files), protocol)
 
     def test_the_port_admits_only_the_allowed_certificates(self):
         member = self.start(self.tls_peer("--peer-cert-allowed-cn", "peer,spare"))[0]

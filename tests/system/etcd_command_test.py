@@ -108,7 +108,7 @@ class Sources(WithMembers):
         for text, refusal in (("name: [a\n", "line 5"), ("name: a\n\tb: c\n", "line 5"),
                               ("name: &a [*a]\n", "expected a single value"), ("#" * 70_000, "exceeds 64 KiB"),
                               ("peer-transport-security:\n  cert-fiel: x\n", "is not a supported setting of TLS"),
-                              ("peer-transport-security:\n  auto-tls: true\n", "is not supported"),
+                              ("client-transport-security:\n  auto-tls: true\n", "no client URL has TLS"),
                               ("client-transport-security:\n  client-cert-auth: ''\n", "has an empty value"),
                               ("force-new-cluster: perhaps\n", "is neither true nor false")):
             self.assertIn(refusal, self.with_file(text).refusal())
@@ -129,7 +129,9 @@ class Sources(WithMembers):
             self.assertIn(refusal, self.refusal_of(*flags))
 
     def test_no_flag_for_security_or_recovery_is_ignored(self):
-        for flag, refusal in (("--auto-tls", "is not supported"), ("--peer-crl-file=x", "is not supported"),
+        for flag, refusal in (("--auto-tls", "cannot protect the clients"), ("--host-whitelist=x", "is not supported"),
+                              ("--peer-crl-file=x", "cannot protect the peers"),
+                              ("--client-crl-file=x", "cannot protect the clients"),
                               ("--auth-token=other", "unknown type"), ("--discovery-srv=x", "--initial-cluster"),
                               ("--client-cert-auth=", "has an empty value"),
                               ("--peer-cert-allowed-hostname=", "has an empty value"),
@@ -138,7 +140,7 @@ class Sources(WithMembers):
                               ("--peer-client-cert-auth", "cannot protect the peers"),
                               ("--peer-cert-allowed-cn=x", "cannot protect the peers"),
                               ("--listen-client-urls=https://127.0.0.1:0", "no certificate is given"),
-                              ("--listen-peer-urls=https://127.0.0.1:0", "needs an authority"),
+                              ("--listen-peer-urls=https://127.0.0.1:0", "no certificate is given"),
                               ("--force-new-cluster", "has no data")):
             self.assertIn(refusal, self.refusal_of(flag))
 

@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: MPL-2.0
 """Processes of `raftbus etcd`, their certificates, and a test case that owns both."""
 
+import contextlib
 import json
 import os
 import pathlib
 import shutil
+import socket
 import ssl
 import subprocess
 import tempfile
@@ -88,6 +90,15 @@ class Member(Node):
                               capture_output=True, text=True, timeout=2 * PATIENCE, check=False)
         assert done.returncode == 0, f"{words} exits with {done.returncode}: {done.stdout}{done.stderr}"
         return done.stdout
+
+    def admits_peer(self, context, protocol=None):
+        """True if the peer port passes the connection on to a ZeroMQ socket, which greets first."""
+        context.set_alpn_protocols([protocol] if protocol else [])
+        with contextlib.suppress(ssl.SSLError, ConnectionError), \
+                socket.create_connection(("127.0.0.1", self.peer_port), PATIENCE) as plain, \
+                context.wrap_socket(plain, server_hostname="127.0.0.1") as link:
+            return link.recv(1) == b"\xff"
+        return False
 
     def listening_ports(self):
         sockets = {os.path.realpath(path).rpartition("/")[2]

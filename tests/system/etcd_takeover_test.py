@@ -271,7 +271,8 @@ class MovingIn(Switching):
         tls = ["--listen-client-urls", "https://127.0.0.1:1", "--cert-file", certificate, "--key-file"]
         for flags, expected, text in (([*tls, key], 0, "tls.pem for clients, valid until"),
                                       ([*tls, "absent.pem"], 2, "absent.pem"),
-                                      (["--auto-tls", "--discovery-srv=x"], 2, "(?s)--auto-tls.*--discovery-srv"),
+                                      (["--proxy=on", "--enable-v2v3=x"], 2, "(?s)--proxy.*--enable-v2v3"),
+                                      ([*tls[:2], "--auto-tls"], 0, "an automatic one for clients"),
                                       (["--data-dir", self.members.directory / "absent"], 2, "has no data of etcd")):
             code, report = self.members.rehearse(self.first, *flags)
             self.assertEqual(code, expected, report)

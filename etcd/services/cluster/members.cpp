@@ -47,9 +47,9 @@ bool stays_learner(const ValueView& member) {
 // etcd's clients do not connect to a member without a name.
 Member member_of(Exchange& exchange, const ValueView& native) {
     Member member{.id = native["node"].number(), .is_learner = stays_learner(native)};
-    if (const std::optional<bool> tls = exchange.translator().options().peer_tls) {
+    if (const std::optional<PeerSchemes>& schemes = exchange.translator().options().peer_schemes) {
         member.name = {std::string(native["name"].text())};
-        member.peer_urls = texts_of(peer_urls_of(native, *tls));
+        member.peer_urls = texts_of(list_of(peer_urls_of(native, *schemes)));
         member.client_urls = texts_of(native["client_urls"].text());
         return member;
     }
@@ -102,7 +102,7 @@ void list_committed_members(Exchange& exchange, const std::optional<SeenMembers>
 }
 
 void before_change(Exchange& exchange, OnReply then) {
-    if (!exchange.translator().options().peer_tls)
+    if (!exchange.translator().options().peer_schemes)
         return exchange.finish(unimplemented(exchange.call().method->grpc_name));
     with_current_members(exchange, std::move(then));
 }
@@ -128,19 +128,18 @@ std::optional<NativeRequest> fields_for(Exchange& exchange, const ValueView& sta
     constexpr std::size_t kListBytesMax = 1'024;
     const auto urls = parse_urls(list.size() > kListBytesMax ? "" : list, UrlUse::connect);
     if (!urls) return refuse(etcd_error(Code::invalid_argument, "given member URLs are invalid"));
-    const bool tls = *exchange.translator().options().peer_tls;
-    if (std::ranges::count(*urls, !tls, &Url::tls) > 0)
+    const PeerSchemes& schemes = *exchange.translator().options().peer_schemes;
+    if (!schemes.has_certificate && std::ranges::any_of(*urls, &Url::tls))
         return refuse(own_error(Code::invalid_argument,
-                                std::string("all peer URLs of this cluster must begin with ") +
-                                    (tls ? "https://" : "http://") +
-                                    "; to change that, restart all members with the other scheme"));
+                                "this member cannot reach a peer URL with TLS; first restart each "
+                                "member with --peer-cert-file or --peer-auto-tls"));
     for (const ValueView& member : status["members"].list())
-        for (const Text& used : texts_of(peer_urls_of(member, tls)))
+        for (const Url& used : peer_urls_of(member, schemes))
             if (member["node"].number() != id &&
-                std::ranges::count(*urls, used.value, &Url::text) > 0)
+                std::ranges::count(*urls, used.address, &Url::address) > 0)
                 return refuse(etcd_error(Code::failed_precondition, "Peer URLs already exists"));
     return NativeRequest{
-        {"node", id}, {"peer", urls->front().address.text()}, {"peer_urls", list_of(*urls)}};
+        {"node", id}, {"peer", urls->front().peer_endpoint()}, {"peer_urls", list_of(*urls)}};
 }
 
 std::uint64_t unused_id(const ValueView& status) {
@@ -179,12 +178,13 @@ const ValueView& member_in(const ValueView& reply, std::uint64_t id) {
     return ValueView::none();
 }
 
-std::string peer_urls_of(const ValueView& member, bool tls) {
-    const Result<Endpoint> endpoint = parse_endpoint(member["peer"].text());
-    if (!endpoint) return std::string(member["peer"].text());
-    const Url used{tls, *endpoint};
-    const auto stored = parse_urls(member["peer_urls"].text(), UrlUse::connect);
-    return stored && stored->front() == used ? list_of(*stored) : used.text();
+std::vector<Url> peer_urls_of(const ValueView& member, const PeerSchemes& schemes) {
+    const std::string_view peer = member["peer"].text();
+    const auto stored = parse_urls(member["peer_urls"].text(), UrlUse::advertise);
+    if (stored && std::ranges::count(*stored, peer, &Url::peer_endpoint) > 0) return *stored;
+    const Result<Endpoint> endpoint = parse_endpoint(peer);
+    if (!endpoint) return {};
+    return {schemes.url_at(*endpoint)};
 }
 
 void serve_member_list(Exchange& exchange, const MemberListRequest& request) {

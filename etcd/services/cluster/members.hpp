@@ -33,8 +33,8 @@ struct MemberRequest {
 // Returns the member from a native reply that lists the members, or an empty value.
 const ValueView& member_in(const ValueView& reply, std::uint64_t id);
 // Returns the member's stored peer URLs if they still describe its endpoint, and otherwise the URL
-// of that endpoint.
-std::string peer_urls_of(const ValueView& member, bool tls);
+// of that endpoint. The list is empty if the endpoint is invalid.
+std::vector<Url> peer_urls_of(const ValueView& member, const PeerSchemes& schemes);
 
 void serve_member_list(Exchange& exchange, const MemberListRequest& request);
 void serve_member_add(Exchange& exchange, const MemberAddRequest& request);

@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: MPL-2.0
+// url_dialer: decides from the URLs of a peer how to connect to it.
+//
+// A member that has a certificate never connects without TLS to a URL with TLS. It does try TLS at
+// a plain URL, because that peer may have restarted with TLS, and can publish its new URL only once
+// it is connected.
+#pragma once
+
+#include <map>
+
+#include "bus/peers/dialer.hpp"
+#include "node/drop_in/member_settings.hpp"
+
+namespace raftbus::cli::drop_in {
+
+class TlsTunnels;
+
+class UrlDialer final : public PeerDialer {
+public:
+    // `tunnels` is null if and only if the member has no certificate. It must outlive this object.
+    UrlDialer(const EtcdMemberSettings& settings, TlsTunnels* tunnels);
+
+    // Notes the URLs of a member, which count until that member has published its own. No other
+    // thread may use this object during the call.
+    void expect(const std::vector<etcd::Url>& urls);
+
+    std::vector<Endpoint> endpoints_of(const Member& peer) const override;
+    std::vector<PeerTransport> transports_to(const Member& peer, const std::string& host,
+                                             std::uint16_t port) const override;
+    Result<std::unique_ptr<PeerTunnel>> open(NodeId peer, const PeerRoute& route) override;
+
+private:
+    std::vector<etcd::Url> urls_of(const Member& peer) const;
+
+    const etcd::PeerSchemes schemes_;
+    TlsTunnels* const tunnels_;
+    std::map<std::string, std::vector<etcd::Url>> expected_;  // The keys are peer endpoints.
+};
+
+// Returns the ZeroMQ endpoint of the Unix socket at this path.
+std::string ipc_endpoint(const std::string& path);
+
+}  // namespace raftbus::cli::drop_in
