@@ -224,7 +224,7 @@ void Cluster::post(SimNode& from, const Envelope& envelope, const AnyMessage& me
                    Moment sent) {
     demand(rules_.on_said(from.id(), message, envelope.to, sent));
     demand(reply_rules_.on_said(from.id(), message));
-    read_rules_.on_sent(from.id(), message);
+    demand(read_rules_.on_sent(envelope, message, rules_.commit()));
     // First election stops, then the gateway.
     if (message.get_if<Stopped>() && envelope.from.actor == ActorName::election)
         return tell_actors(from.id(), Stop{}, {ActorName::gateway});
