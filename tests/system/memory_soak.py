@@ -236,5 +236,12 @@ class AllLimits(Loads):
         many = (self.large_writes_on_many_connections, self.idle_connections)
         # The node refuses some of the connections, so the other loads run once without that competition.
         # Each later round begins with full caches and a fragmented heap.
-        for loads in (few, few + many, few + many) * 4:
-            self.assertLess(self.survive(*loads), LIMIT_MIB * 0.95)
+        cycles = [min(self.memory_after(loads) for loads in (few, few + many, few + many)) for _ in range(4)]
+        self.assertLess(cycles[-1], 1.1 * cycles[1], f"the memory between the loads keeps rising: {cycles} MiB")
+
+    def memory_after(self, loads):
+        """Returns the MiB that the fullest node still has allocated when the loads have ended."""
+        self.assertLess(self.survive(*loads), LIMIT_MIB * 0.95)
+        kept = max(memory_mib(node, "VmData") for node in self.cluster.nodes.values())
+        print(f"({kept} MiB afterwards)", flush=True)
+        return kept
