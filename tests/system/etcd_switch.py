@@ -2,6 +2,7 @@
 """The members of a cluster that either a real etcd or `raftbus etcd` runs, with the same flags and directories."""
 
 import hashlib
+import itertools
 import json
 import os
 import pathlib
@@ -175,8 +176,14 @@ class Members:
 
     def change_members(self, *words):
         """etcd refuses a change while a member is catching up."""
-        words = ["etcdctl", "--endpoints", self.all[0].client, *self.client_flags, "member", *words]
-        eventually(lambda: not subprocess.run([*map(str, words)], capture_output=True, check=False).returncode, words)
+        # With passwords, older versions of etcd promote a learner only at the leader.
+        members = itertools.cycle(self.all if words[0] == "promote" else self.all[:1])
+
+        def attempt():
+            command = ["etcdctl", "--endpoints", next(members).client, *self.client_flags, "member", *words]
+            return subprocess.run([*map(str, command)], capture_output=True, check=False).returncode == 0
+
+        eventually(attempt, f"etcd accepts member {words[0]}", 60)
 
     def list_members(self):
         self.initial_cluster = ",".join(f"{member.name}={member.peer}" for member in self.all)
