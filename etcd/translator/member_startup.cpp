@@ -14,7 +14,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr Duration kMemberPatience = 3s, kRetryChangeAfter = 2s;
+constexpr Duration kMemberPatienceMin = 3s, kRetryChangeAfter = 2s;
 // The interval is a tenth of the time since the start, so that a single node is ready at once.
 constexpr Duration kMemberPollMin = 2ms, kMemberPollMax = 200ms;
 
@@ -45,8 +45,10 @@ void MemberStartup::poll(Duration delay) {
 void MemberStartup::on_status(const ValueView& status) {
     if (translator_.phase() == Translator::Phase::stopping) return;
     const Duration waited = translator_.now() - begun_;
+    const Duration patience =
+        std::max(kMemberPatienceMin, 3 * translator_.options().election_timeout);
     if (changing_ == 0 && has_caught_up(status) &&
-        (waited >= kMemberPatience || translator_.view().check_caught_up())) {
+        (waited >= patience || translator_.view().check_caught_up())) {
         std::vector<Change> changes = missing_changes(status);
         if (changes.empty() && quota_applied_) {
             translator_.set_prepared(true);
@@ -58,7 +60,7 @@ void MemberStartup::on_status(const ValueView& status) {
             if (!quota_applied_) apply_quota();
         }
     }
-    if (waited >= kMemberPatience && (!lacks_key_versions(status) || !translator_.serves()))
+    if (waited >= patience && (!lacks_key_versions(status) || !translator_.serves()))
         translator_.enter(Translator::Phase::running);
     poll(std::clamp(waited / 10, kMemberPollMin, kMemberPollMax));
 }

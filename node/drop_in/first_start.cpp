@@ -170,7 +170,7 @@ Identity founding_identity(const EtcdMemberSettings& settings, const PeerAccess&
 
 Identity joining_identity(const EtcdMemberSettings& settings, PeerDialer& dialer,
                           std::uint64_t own_disk, spdlog::logger& log) {
-    constexpr Duration kJoinWithin = 10s, kAskAgainAfter = 200ms;
+    constexpr Duration kJoinWithinMin = 10s, kAskAgainAfter = 200ms;
     UrlsByName others = initial_members(settings);
     others.erase(settings.self.name);
     if (others.empty())
@@ -178,7 +178,7 @@ Identity joining_identity(const EtcdMemberSettings& settings, PeerDialer& dialer
                       "--initial-cluster-state is existing, but the data directory is empty and "
                       "--initial-cluster lists no other member",
                       "list the members as etcdctl member add prints them, or use the state new");
-    const Moment end = steady_now() + kJoinWithin;
+    const Moment end = steady_now() + std::max(kJoinWithinMin, 2 * settings.link.address_timeout);
     for (;; std::this_thread::sleep_for(kAskAgainAfter)) {
         std::vector<std::string> obstacles;
         for (const auto& [name, urls] : others) {
