@@ -58,6 +58,14 @@ void check_key_version(const KeyVersion& key, std::uint64_t revision) {
         throw Malformed(fmt::format("a key of revision {} has impossible revisions", revision));
 }
 
+// etcd records a storage version from 3.6 on. It is empty during the upgrade from 3.5.
+void check_storage_version(std::string_view name, std::string_view value) {
+    constexpr std::string_view kKnown[] = {"", "3.5.0", "3.6.0", "3.7.0"};
+    constexpr std::size_t kShownBytesMax = 32;
+    if (name == kStorageVersionKey && std::ranges::count(kKnown, value) == 0)
+        throw UnknownStorageVersion(std::string(value.substr(0, kShownBytesMax)));
+}
+
 }  // namespace
 
 // This is KeyValue of the API, decoded without copies.
@@ -117,6 +125,7 @@ bool verify_hash(const File& file, const OnProgress& on_progress) {
 }
 
 DatabaseReader::DatabaseReader(const File& file) : bolt_(file) {
+    bolt_.each(kMetaBucket, check_storage_version);
     for (const std::string_view bucket : {kKeyBucket, kMetaBucket})
         if (!bolt_.has(bucket)) throw Malformed(fmt::format("it has no bucket \"{}\"", bucket));
     bolt_.keep_end_of(kKeyBucket);

@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <stdexcept>
 #include <string_view>
 #include <vector>
 
@@ -46,9 +47,15 @@ using OnProgress = std::function<void(std::uint64_t done, std::uint64_t all)>;
 // Verifies the hash at the end of a snapshot. Returns false if the file has no hash.
 bool verify_hash(const File& file, const OnProgress& on_progress);
 
+// A later release of etcd has written the database. The message is the storage version.
+class UnknownStorageVersion : public std::runtime_error {
+public:
+    using std::runtime_error::runtime_error;
+};
+
 class DatabaseReader {
 public:
-    // The file must outlive the reader.
+    // The file must outlive the reader. Throws Malformed or UnknownStorageVersion.
     explicit DatabaseReader(const File& file);
 
     const Summary& summary() const { return summary_; }

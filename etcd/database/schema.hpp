@@ -19,6 +19,7 @@ inline constexpr std::string_view kKeyBucket = "key", kLeaseBucket = "lease", kM
 inline constexpr std::string_view kConsistentIndexKey = "consistent_index",
                                   kFinishedCompactionKey = "finishedCompactRev",
                                   kScheduledCompactionKey = "scheduledCompactRev",
+                                  kStorageVersionKey = "storageVersion",
                                   kAuthEnabledKey = "authEnabled",
                                   kClusterVersionKey = "clusterVersion";
 

@@ -71,6 +71,7 @@ constexpr std::uint32_t kHarmlessFields[] = {
     1300,  // cluster_version_set
     1301,  // cluster_member_attr_set
     1302,  // downgrade_info_set
+    9900,  // downgrade_version_test
 };
 
 // A restore begins the log anew, with one entry for each member. The next entries are unique.

@@ -19,6 +19,7 @@
 #include "messages/check.hpp"
 #include "storage/disk/posix_calls.hpp"
 #include "storage/disk/run_sorter.hpp"
+#include "toolkit/display.hpp"
 #include "toolkit/failure.hpp"
 #include "toolkit/files.hpp"
 
@@ -85,6 +86,13 @@ auto refusing_damage(const std::string& name, const Read& read) {
     } catch (const etcd::Malformed& error) {
         throw EtcdDamaged(Exit::refused, fmt::format("{} is damaged: {}", name, error.what()),
                           std::string(kUseEtcdSnapshot));
+    } catch (const etcd::database::UnknownStorageVersion& version) {
+        throw Failure(Exit::refused,
+                      fmt::format("{} has the storage version {}, but this release reads only the "
+                                  "data of etcd 3.4 to 3.7",
+                                  name, in_quotes(version.what())),
+                      "install a newer release of raftbus, or first downgrade etcd with etcdctl "
+                      "downgrade");
     }
 }
 
