@@ -178,6 +178,11 @@ RpcStatus retryable_login_failure(const RpcStatus& status) {
     return own_error(Code::unavailable, "the login cannot be checked now (" + status.message + ")");
 }
 
+// A client that requires a leader wants its watch to end without one, but for no other reason.
+RpcStatus retryable_unless_leaderless(const RpcStatus& status) {
+    return status.message == no_leader().message ? status : retryable_login_failure(status);
+}
+
 // Returns false, and ends the call, if a name is empty. No user and no role has such a name.
 bool has_name(Exchange& exchange, const Text& name, const char* kind) {
     if (name.value.empty()) exchange.finish(invalid(std::string(kind) + " name is empty"));
@@ -214,7 +219,8 @@ auth::Accounts accounts_in(const ValueView& reply) {
 }
 
 void serve_authenticate(Exchange& exchange, const AuthenticateRequest& request) {
-    if (!exchange.call().needs_leader) exchange.reword = retryable_login_failure;
+    exchange.reword =
+        exchange.call().needs_leader ? retryable_unless_leaderless : retryable_login_failure;
     once_current(exchange, [&exchange, request] {
         // Without a name, the reply would have all accounts.
         const std::string name = request.name.value.empty() ? "\n" : request.name.value;

@@ -7,6 +7,7 @@ import subprocess
 import unittest
 
 from cluster import NEWEST, PROGRAM, Cluster, eventually
+from etcd_port import EtcdCluster, JsonClient, encoded, etcdctl
 from watch_test import receive_events
 
 OPTIONS = ["--history", "1h", "--flush-bytes", "256KiB", "--segment-bytes", "256KiB", "--log-keep-bytes", "0"]
@@ -43,9 +44,9 @@ def raftbus(*words):
 
 
 class DamagedHistory(unittest.TestCase):
-    def start(self, nodes=1, size=LARGE, options=()):
+    def start(self, nodes=1, size=LARGE, options=(), kind=Cluster):
         """Writes five generations, and stops the nodes once the first ones have left the log."""
-        self.cluster = cluster = self.enterContext(Cluster(nodes, [*OPTIONS, *options]))
+        self.cluster = cluster = self.enterContext(kind(nodes, [*OPTIONS, *options]))
         cluster.wait_until_ready()
         eventually(lambda: cluster.ask(1, "STATUS")["cluster_version"] == NEWEST, "the cluster has agreed")
         self.generations = []
@@ -191,6 +192,33 @@ class DamagedHistory(unittest.TestCase):
                 eventually(lambda: self.read(self.old, number) == self.old.values, "the history is back")
                 self.assertNotIn("history_cut", self.cluster.status(number))
                 self.cluster.kill_all()
+
+    def test_a_watch_of_etcdctl_with_a_password_outlives_the_replacement(self):
+        self.start(nodes=3, kind=EtcdCluster)
+        self.damage(self.old)
+        self.restart()
+        node, login = self.cluster.node(1), ("--user", "root:top")
+        for command in "user add root:top", "user grant-role root root", "auth enable":
+            etcdctl(node.etcd, *command.split())
+        events = node.log.with_name("events")
+        with events.open("w") as file:
+            watch = subprocess.Popen(["etcdctl", "--endpoints", node.etcd, *login, "watch", "k"],
+                                     stdout=file, stderr=file)
+        self.addCleanup(watch.wait)
+        self.addCleanup(watch.kill)
+
+        def is_delivered(value):
+            self.assertIsNone(watch.poll(), events.read_text())
+            etcdctl(self.cluster.node(2).etcd, *login, "put", "k", value)
+            return value in events.read_text()
+
+        eventually(lambda: is_delivered("before the damage"), "the watch has begun")
+        with JsonClient(node.etcd) as client:
+            token = client.raw("/v3/auth/authenticate", json.dumps({"name": "root", "password": "top"}))[1]["token"]
+            request = json.dumps(encoded({"key": KEYS[30], "revision": self.old.revision}))
+            self.assertIn("compacted", client.raw("/v3/kv/range", request, {"Authorization": token})[1]["message"])
+        eventually(lambda: "is intact again" in node.log.read_text(), node.log_tail)
+        eventually(lambda: is_delivered("after the snapshot"), "the watch has resumed")
 
     def test_nodes_that_all_have_the_damage_keep_their_keys(self):
         self.start(nodes=3)
