@@ -96,7 +96,7 @@ void log_to_file(const std::string& path) {
     if (isatty(STDERR_FILENO)) fmt::print(stderr, "logging to {}, including all errors\n", path);
     if (!open_log_file(0))
         throw Failure(Exit::refused, with_reason("cannot write the log to " + path),
-                      "set --log-file to a path in a directory that this user can write to");
+                      "choose a path in a directory that this user can write to");
 }
 
 void reopen_log_file() {

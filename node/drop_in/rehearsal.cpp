@@ -77,6 +77,7 @@ public:
             if (client.certificate != server.certificate)
                 check_certificate(net::TlsRole::relay_client, client);
         }
+        check_outputs();
         try {
             check_directory();
         } catch (const Failure& failure) {
@@ -127,6 +128,32 @@ private:
         }
     }
 
+    // The node creates missing directories, except for that of its log.
+    void check_outputs() {
+        namespace fs = std::filesystem;
+        std::error_code unknown;  // access() reports it.
+        const auto require_writable = [&](const fs::path& path, std::string_view source) {
+            if (::access(path.c_str(), W_OK) == 0) return;
+            object({Exit::refused, with_reason("cannot write to " + path.string()),
+                    fmt::format("correct {}", source)});
+        };
+        if (!settings_.log_file.empty()) {
+            const fs::path file = fs::absolute(settings_.log_file, unknown);
+            require_writable(fs::exists(file, unknown) ? file : file.parent_path() / "",
+                             "--log-outputs");
+        }
+        for (const auto& [directory, variable] :
+             {std::pair(settings_.audit.directory, "RAFTBUS_AUDIT"),
+              {settings_.archive.directory, "RAFTBUS_ARCHIVE"},
+              {settings_.backups.directory, "RAFTBUS_BACKUP_DIR"}}) {
+            if (directory.empty()) continue;
+            fs::path existing = fs::absolute(directory, unknown);
+            while (!fs::exists(existing, unknown) && existing.has_relative_path())
+                existing = existing.parent_path();
+            require_writable(existing / "", variable);
+        }
+    }
+
     void check_directory() {
         const DirectoryContent content = content_of_directory(directory_);
         if (content == DirectoryContent::node_data)
@@ -140,6 +167,7 @@ private:
         const Trial trial = convert_patiently(running);
         const StateReport& report = trial.conversion.report;
         print_members(report);
+        if (member_.recover) print("warning", "--force-new-cluster removes all other members");
         print("data",
               fmt::format("{} keys at revision {}, {} leases, {} users",
                           trial.conversion.state.keys, report.revision, trial.leases, trial.users));

@@ -273,12 +273,16 @@ class MovingIn(Switching):
                                       ([*tls, "absent.pem"], 2, "absent.pem"),
                                       (["--proxy=on", "--enable-v2v3=x"], 2, "(?s)--proxy.*--enable-v2v3"),
                                       ([*tls[:2], "--auto-tls"], 0, "an automatic one for clients"),
+                                      (["--log-outputs", certificate / "log"], 2, "correct --log-outputs"),
                                       (["--data-dir", self.members.directory / "absent"], 2, "has no data of etcd")):
             code, report = self.members.rehearse(self.first, *flags)
             self.assertEqual(code, expected, report)
             self.assertRegex(report, text)
         with unittest.mock.patch.dict(os.environ, TMPDIR=str(self.members.directory / "absent")):
             self.assertEqual(self.members.rehearse(self.first)[0], 4)
+        for parent, expected in (certificate, 2), (self.members.directory, 0):
+            with unittest.mock.patch.dict(os.environ, RAFTBUS_AUDIT=str(parent / "audit")):
+                self.assertEqual(self.members.rehearse(self.first)[0], expected)
         self.ctl("put", "k" * 40_000, "too long")
         self.ctl("snapshot", "save", self.snapshot)
         code, report = self.members.rehearse(self.first)
