@@ -15,6 +15,7 @@
 #include "clients/cpp/core/endpoints.hpp"
 #include "messages/peers/machine_cluster.hpp"
 #include "node/discovery.hpp"
+#include "node/drop_in/damaged_member.hpp"
 #include "node/drop_in/member_process.hpp"
 #include "node/drop_in/member_settings.hpp"
 #include "node/etcd_port.hpp"
@@ -389,7 +390,7 @@ Duration network_timeout(const RaftOptions& raft) {
     return raft.lease ? std::min(timeout, kTimeoutMaxWithLease) : timeout;
 }
 
-Parts open_parts(const NodeSettings& settings, Inspector& inspector, spdlog::logger& log) {
+Parts open_parts(const NodeSettings& settings, Inspector& inspector, spdlog::logger& log) try {
     refuse_etcd_directory(settings.data);
     Parts parts;
     parts.keys = keys_for(settings);
@@ -432,6 +433,9 @@ Parts open_parts(const NodeSettings& settings, Inspector& inspector, spdlog::log
             Member{.node = settings.id, .peer = parts.address.at, .client = parts.address.client};
     open_security(parts, settings, log);
     return parts;
+} catch (const Failure&) {
+    if (settings.ports.etcd.member) drop_in::refuse_damaged_member(settings.data);
+    throw;
 }
 
 NodeConfig config_for(const NodeSettings& settings, const Parts& parts,

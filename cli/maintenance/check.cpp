@@ -4,10 +4,13 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <filesystem>
+
 #include "cli/maintenance/offline.hpp"
 #include "cli/verb.hpp"
 #include "clients/cpp/core/endpoints.hpp"
 #include "messages/text.hpp"
+#include "node/drop_in/damaged_member.hpp"
 #include "observe/health/trouble.hpp"
 #include "toolkit/display.hpp"
 
@@ -114,7 +117,8 @@ Exit check_health(Session& session) {
 
 Exit run_check(Session& session) {
     if (!checks_a_directory(session.options)) return check_health(session);
-    const std::string& directory = session.options.words[0];
+    std::filesystem::path directory = session.options.words[0];
+    if (drop_in::is_member_directory(directory)) directory /= drop_in::kNodeSubdirectory;
     const Inspection found =
         inspect_directory(session, *open_existing(directory, Access::read), directory);
     if (session.output.format == Format::json)

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "messages/text.hpp"
+#include "node/drop_in/damaged_member.hpp"
 #include "storage/disk/posix_disk.hpp"
 #include "toolkit/display.hpp"
 #include "toolkit/progress.hpp"
@@ -98,6 +99,11 @@ std::string members_text(const Inspection& found) {
     return "unknown";
 }
 
+void refuse_member_directory(const std::string& directory, const char* next) {
+    if (!drop_in::is_member_directory(directory)) return;
+    throw Failure(Exit::refused, directory + " belongs to a member of raftbus etcd", next);
+}
+
 std::string damage_line(const Damage& damage) {
     if (damage.file.empty()) return escaped(damage.what);
     return fmt::format("{}, offset {}: {}", damage.file, damage.offset, escaped(damage.what));
@@ -132,6 +138,11 @@ void print_inspection(const Output& output, const std::string& directory, const 
         output.out << "The current keys are intact. Next: check the disk, and start the node. It "
                       "gives up its history up to the damage, unless a healthy peer can replace "
                       "it\n";
+        return;
+    }
+    if (drop_in::is_member_directory(directory + "/..")) {
+        output.out << "The member cannot start with this directory, or fails when it reads the "
+                   << "damaged part. Next: " << drop_in::kReplaceMemberAdvice << '\n';
         return;
     }
     output.out << "A node cannot start with this directory, or fails when it reads the damaged "

@@ -42,6 +42,8 @@ enum class Access { read, write };
 // No node starts on the directory until the Disk is destroyed. Throws Failure if the directory does
 // not exist or is in use.
 std::unique_ptr<Disk> open_existing(const std::string& directory, Access access);
+// Throws Failure with the step `next` if this is the --data-dir of a member of `raftbus etcd`.
+void refuse_member_directory(const std::string& directory, const char* next);
 // Reads everything, and shows progress. Throws Failure if the directory is not a node's.
 Inspection inspect_directory(const Session& session, Disk& disk, const std::string& directory);
 void print_inspection(const Output& output, const std::string& directory, const Inspection& found);

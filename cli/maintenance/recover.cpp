@@ -6,6 +6,7 @@
 #include "cli/runner.hpp"
 #include "cli/verb.hpp"
 #include "messages/text.hpp"
+#include "node/drop_in/damaged_member.hpp"
 #include "os/clock.hpp"
 #include "storage/log/own_address.hpp"
 #include "storage/sole_survivor.hpp"
@@ -112,6 +113,7 @@ void refuse_damaged(const Inspection& found) {
 
 Exit run_recover(Session& session) {
     const std::string& directory = session.options.words[0];
+    refuse_member_directory(directory, "start the member with --force-new-cluster");
     const bool yes = session.options.on("yes");
     const OwnerKept kept(directory);
     const NewAddress address = new_address(session.options);
@@ -138,6 +140,9 @@ Exit run_recover(Session& session) {
         }
         if (session.output.format == Format::json) {
             print_json(session.output, record(found, plan, yes));
+        } else if (yes && drop_in::is_member_directory(directory + "/..")) {
+            session.output.out << "done: this member is the only voter. Add the other members with "
+                                  "etcdctl member add, and start each with an empty --data-dir.\n";
         } else if (yes) {
             session.output.out << fmt::format(
                 "done: node {} is the only voter. Start it, then add nodes with --join and IDs "

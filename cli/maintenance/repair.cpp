@@ -12,6 +12,7 @@
 #include "cli/verb.hpp"
 #include "clients/cpp/core/endpoints.hpp"
 #include "messages/text.hpp"
+#include "node/drop_in/damaged_member.hpp"
 #include "storage/disk/posix_disk.hpp"
 #include "storage/kv/rocksdb/snapshot_files.hpp"
 #include "toolkit/display.hpp"
@@ -277,6 +278,7 @@ private:
 };
 
 Exit run_repair(Session& session) {
+    refuse_member_directory(session.options.words[0], drop_in::kReplaceMemberAdvice);
     const OwnerKept kept(session.options.words[0]);
     try {
         return Repair(session, session.options.words[0]).run();

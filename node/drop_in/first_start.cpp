@@ -11,6 +11,7 @@
 #include "bus/peers/inquiry.hpp"
 #include "messages/fnv.hpp"
 #include "messages/peers/converted_cluster.hpp"
+#include "node/drop_in/damaged_member.hpp"
 #include "node/options.hpp"
 #include "os/clock.hpp"
 #include "toolkit/failure.hpp"
@@ -91,7 +92,7 @@ Result<Identity> identity_in(const ClusterDescription& cluster, const etcd::Url&
                       fmt::format("member {:x} with the peer URL {} has run before, but this data "
                                   "directory is empty",
                                   self->node.value, own_url.text()),
-                      "restore the directory, or run etcdctl member remove and etcdctl member add");
+                      std::string("put the directory back, or ") + kReplaceMemberAdvice);
     Identity identity{cluster.name, self->node};
     for (const Member& member : members)
         identity.members.push_back({member.node, member.voter, member.peer});

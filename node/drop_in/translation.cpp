@@ -11,6 +11,7 @@
 #include "bus/peers/endpoint.hpp"
 #include "etcd/services/cluster/cluster.hpp"
 #include "node/config/table.hpp"
+#include "node/drop_in/damaged_member.hpp"
 #include "node/drop_in/member_settings.hpp"
 #include "node/memory_budget.hpp"
 #include "os/tcp_probe.hpp"
@@ -202,7 +203,8 @@ private:
         member_.directory =
             flags_.given("data-dir") ? flags_["data-dir"].value : name.value + ".etcd";
         member_.wal_directory = flags_["wal-dir"].value;
-        options_.add("data", {std::filesystem::path(member_.directory) / "raftbus", "--data-dir"});
+        options_.add("data",
+                     {std::filesystem::path(member_.directory) / kNodeSubdirectory, "--data-dir"});
         member_.initial = {flags_["initial-cluster"], flags_["initial-cluster-token"].value,
                            state.value == "existing"};
     }

@@ -29,8 +29,9 @@ namespace {
 constexpr std::size_t kSortMemoryBytes = 32 << 20;
 
 constexpr std::string_view kUseEtcdSnapshot =
-    "save a snapshot of a healthy member with etcdctl snapshot save, and use that "
-    "(docs/start/migrate/etcd.md)";
+    "save a snapshot of a healthy member with etcdctl snapshot save, and use that. If the other "
+    "members serve as raftbus etcd already, move only this member's data directory away instead, "
+    "and start it again (docs/start/migrate/etcd.md)";
 
 class EtcdFile final : public etcd::database::File {
 public:

@@ -100,13 +100,14 @@ class Members(WithMembers):
         second.kill()
         shutil.rmtree(second.data)
         second.start(cluster_of(first, second), EXISTING)
-        self.assertIn("has run before, but this data directory is empty", second.refusal())
+        self.assertRegex(second.refusal(), "(?s)has run before, but this data directory is empty.*--force-new-cluster")
         first.kill()
         for _ in range(2):
             first.start(cluster_of(first, second), ["--force-new-cluster"])
             self.assertEqual(first.wait().value("k"), "v")
             self.assertEqual([one["name"] for one in first.members().values()], [first.name])
             first.stop()
+        self.assertNotRegex(first.log.read_text(), "--peers|--join|raftbus keys")
 
     def test_the_flags_of_a_first_start_that_has_found_no_peer_can_be_corrected(self):
         member = self.member()
@@ -122,6 +123,30 @@ class Members(WithMembers):
         for text in "refuses this node: it belongs to cluster", "of another cluster; use the same --initial-cluster":
             first.logs(text)
         self.assertNotRegex(first.log.read_text(), "--peers|--cluster|--join|raftbus keys")
+
+    def test_a_damaged_member_gets_advice_in_the_terms_of_etcd(self):
+        member = self.one()
+        member.ctl("put", "k", "a value to damage")
+        member.ctl("put", "later", "v")
+        member.kill()
+
+        def run(*words):
+            done = subprocess.run([PROGRAM, *words, member.data], capture_output=True, text=True, timeout=PATIENCE)
+            return done.returncode, done.stdout + done.stderr
+
+        self.assertEqual(run("check")[0], 0)
+        segment = min(member.data.glob("raftbus/seg-*"))
+        with segment.open("r+b") as file:
+            file.seek(segment.read_bytes().index(b"a value to damage"))
+            file.write(b"A")
+        member.start(cluster_of(member))
+        member.refusal()
+        outcomes = [(2, member.log.read_text()), run("check"), run("repair", "--node", "1")]
+        self.assertEqual([code for code, _ in outcomes], [2, 1, 2])
+        for _, text in outcomes:
+            self.assertIn("etcdctl member remove", text)
+            self.assertNotIn("raftbus repair", text)
+        self.assertIn("--force-new-cluster", run("recover", "--yes")[1])
 
     def test_every_member_measures_its_traffic_with_each_peer(self):
         members = self.start(*(self.member() for _ in range(3)))

@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: MPL-2.0
+// damaged_member: the advice for a member of `raftbus etcd` whose data is damaged.
+//
+// The storage layer advises `raftbus repair`, which needs a client port that such members lack.
+#pragma once
+
+#include <string>
+
+namespace raftbus::cli::drop_in {
+
+// The node's files are in this subdirectory of etcd's --data-dir.
+inline constexpr const char* kNodeSubdirectory = "raftbus";
+
+inline constexpr const char* kReplaceMemberAdvice =
+    "replace the member: run etcdctl member remove and etcdctl member add, and start it with an "
+    "empty --data-dir. If no quorum serves, start an intact member with --force-new-cluster, or "
+    "restore a snapshot (docs/operations/recovery.md)";
+
+// Returns true for the --data-dir of a member, and false for a node's own directory.
+bool is_member_directory(const std::string& directory);
+
+// Reads all of the node's directory, and throws Failure{refused} if its keys are damaged.
+void refuse_damaged_member(const std::string& node_directory);
+
+}  // namespace raftbus::cli::drop_in
