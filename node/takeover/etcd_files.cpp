@@ -158,34 +158,43 @@ std::vector<NumberedFile> wal_files_in(const std::string& directory) {
     return files;
 }
 
-// Replays the changes after the newest Raft snapshot that is not ahead of the database.
+// Replays the changes after this Raft snapshot; index 0 stands for the beginning of the log.
+etcd::database::RaftMembers replay_members_after(const NumberedFile& snapshot,
+                                                 const etcd::database::WalSummary& wal) {
+    if (snapshot.index < std::min(wal.complete_after, wal.settled))
+        throw etcd::Malformed(fmt::format(
+            "no Raft snapshot reaches entry {}, after which the WAL begins", wal.complete_after));
+    etcd::database::RaftMembers members;
+    if (snapshot.index > 0) {
+        const EtcdFile file(snapshot.path);
+        members = etcd::database::RaftMembers(file.read(0, file.size()));
+    }
+    for (const auto& [index, change] : wal.member_changes)
+        if (index > snapshot.index && index <= wal.settled) members.apply(change);
+    return members;
+}
+
+// Uses the newest intact Raft snapshot that is not ahead of the database. etcd writes these files
+// in place, so the newest one is incomplete while it is written, and after a crash at that moment.
 etcd::database::RaftMembers replay_members(const std::string& snapshot_directory,
                                            const etcd::database::WalSummary& wal) {
     std::error_code unknown;  // It has the effect of a missing snapshot.
-    NumberedFile newest{snapshot_directory};
-    for (const NumberedFile& file : numbered_files_in(snapshot_directory, ".snap", unknown))
-        if (file.index > newest.index && file.index <= wal.settled) newest = file;
-    try {
-        if (newest.index < std::min(wal.complete_after, wal.settled))
-            throw etcd::Malformed(
-                fmt::format("no Raft snapshot reaches entry {}, after which the "
-                            "WAL begins",
-                            wal.complete_after));
-        etcd::database::RaftMembers members;
-        if (newest.index > 0) {
-            const EtcdFile file(newest.path);
-            members = etcd::database::RaftMembers(file.read(0, file.size()));
+    std::vector<NumberedFile> snapshots = numbered_files_in(snapshot_directory, ".snap", unknown);
+    snapshots.push_back({snapshot_directory});
+    std::ranges::sort(snapshots, std::greater(), &NumberedFile::index);
+    std::string fault;
+    for (const NumberedFile& snapshot : snapshots) {
+        if (snapshot.index > wal.settled) continue;
+        try {
+            return replay_members_after(snapshot, wal);
+        } catch (const etcd::Malformed& error) {
+            if (fault.empty()) fault = fmt::format("{}: {}", snapshot.path, error.what());
         }
-        for (const auto& [index, change] : wal.member_changes)
-            if (index > newest.index && index <= wal.settled) members.apply(change);
-        return members;
-    } catch (const etcd::Malformed& error) {
-        throw Failure(
-            Exit::refused,
-            fmt::format("cannot determine etcd's members from {}: {}", newest.path, error.what()),
-            "replace this member in etcd, or save a snapshot of a healthy member and restore it "
-            "with etcdutl on all members (docs/start/migrate/etcd.md)");
     }
+    throw Failure(
+        Exit::refused, "cannot determine etcd's members from " + fault,
+        "replace this member in etcd, or save a snapshot of a healthy member and restore it "
+        "with etcdutl on all members (docs/start/migrate/etcd.md)");
 }
 
 }  // namespace

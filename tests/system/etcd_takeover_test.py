@@ -255,6 +255,17 @@ class MovingIn(Switching):
         self.members.start(RAFTBUS)
         self.assertEqual(self.members.roles(), {self.first.peer: True, second.peer: True})
 
+    def test_an_incomplete_raft_snapshot_is_skipped(self):
+        self.members.stop()
+        self.members.start(self.etcd, flags=["--snapshot-count", "5"])
+        learner = "http://127.0.0.1:1"
+        self.ctl("member", "add", "late", "--learner", "--peer-urls", learner)
+        self.put_many(2000, "v")
+        self.members.stop()
+        os.truncate(max(self.first.data.glob("member/snap/*.snap")), 100)
+        self.members.start(RAFTBUS)
+        self.assertEqual(self.members.roles(), {self.first.peer: True, learner: False})
+
     def test_a_rehearsal_beside_etcd_reports_the_member_and_changes_nothing(self):
         self.make_data()
         self.ctl("snapshot", "save", self.snapshot)  # etcd commits its database first.
