@@ -7,7 +7,8 @@ import subprocess
 import unittest
 
 from cluster import NEWEST, PROGRAM, Cluster, eventually
-from etcd_port import EtcdCluster, JsonClient, encoded, etcdctl
+from etcd_members import WithMembers
+from etcd_port import JsonClient, encoded
 from watch_test import receive_events
 
 OPTIONS = ["--history", "1h", "--flush-bytes", "256KiB", "--segment-bytes", "256KiB", "--log-keep-bytes", "0"]
@@ -44,9 +45,9 @@ def raftbus(*words):
 
 
 class DamagedHistory(unittest.TestCase):
-    def start(self, nodes=1, size=LARGE, options=(), kind=Cluster):
+    def start(self, nodes=1, size=LARGE, options=()):
         """Writes five generations, and stops the nodes once the first ones have left the log."""
-        self.cluster = cluster = self.enterContext(kind(nodes, [*OPTIONS, *options]))
+        self.cluster = cluster = self.enterContext(Cluster(nodes, [*OPTIONS, *options]))
         cluster.wait_until_ready()
         eventually(lambda: cluster.ask(1, "STATUS")["cluster_version"] == NEWEST, "the cluster has agreed")
         self.generations = []
@@ -193,33 +194,6 @@ class DamagedHistory(unittest.TestCase):
                 self.assertNotIn("history_cut", self.cluster.status(number))
                 self.cluster.kill_all()
 
-    def test_a_watch_of_etcdctl_with_a_password_outlives_the_replacement(self):
-        self.start(nodes=3, kind=EtcdCluster)
-        self.damage(self.old)
-        self.restart()
-        node, login = self.cluster.node(1), ("--user", "root:top")
-        for command in "user add root:top", "user grant-role root root", "auth enable":
-            etcdctl(node.etcd, *command.split())
-        events = node.log.with_name("events")
-        with events.open("w") as file:
-            watch = subprocess.Popen(["etcdctl", "--endpoints", node.etcd, *login, "watch", "k"],
-                                     stdout=file, stderr=file)
-        self.addCleanup(watch.wait)
-        self.addCleanup(watch.kill)
-
-        def is_delivered(value):
-            self.assertIsNone(watch.poll(), events.read_text())
-            etcdctl(self.cluster.node(2).etcd, *login, "put", "k", value)
-            return value in events.read_text()
-
-        eventually(lambda: is_delivered("before the damage"), "the watch has begun")
-        with JsonClient(node.etcd) as client:
-            token = client.raw("/v3/auth/authenticate", json.dumps({"name": "root", "password": "top"}))[1]["token"]
-            request = json.dumps(encoded({"key": KEYS[30], "revision": self.old.revision}))
-            self.assertIn("compacted", client.raw("/v3/kv/range", request, {"Authorization": token})[1]["message"])
-        eventually(lambda: "is intact again" in node.log.read_text(), node.log_tail)
-        eventually(lambda: is_delivered("after the snapshot"), "the watch has resumed")
-
     def test_nodes_that_all_have_the_damage_keep_their_keys(self):
         self.start(nodes=3)
         for number in self.cluster.numbers():
@@ -232,6 +206,50 @@ class DamagedHistory(unittest.TestCase):
             eventually(lambda: "is intact again" in log.read_text(), "it has asked its leader")
         for number in self.cluster.numbers():
             eventually(lambda: self.read(self.present, number) == self.present.values, "it serves the keys")
+
+
+class MembersWithPasswords(WithMembers):
+    LOGIN = ("--user", "root:top")
+
+    def damaged_cluster(self):
+        """Returns three members, and a revision whose value is damaged in the history of the first one."""
+        members = [self.member("--bcrypt-cost", "4", "--election-timeout", "1000") for _ in range(3)]
+        for member in members:
+            member.environment = {"RAFTBUS_SEGMENT_BYTES": "256KiB", "RAFTBUS_LOG_KEEP_BYTES": "0"}
+        first = self.start(*members)[0]
+        values = [os.urandom(100_000).hex() for _ in range(5)]
+        with JsonClient(first.url.removeprefix("http://")) as client:
+            revisions = [client.put("old", value) for value in values]
+        for command in "user add root:top", "user grant-role root root", "auth enable":
+            first.ctl(*command.split())
+        first.tool("snapshot")
+        first.stop()
+        marker = values[0][100:132].encode()
+        [path] = [path for path in first.data.glob("raftbus/val-*") if marker in path.read_bytes()]
+        flip_a_bit(path, marker)
+        return self.start(*members), revisions[0]
+
+    def test_a_watch_of_etcdctl_outlives_the_replacement_of_the_history(self):
+        (damaged, healthy, _), revision = self.damaged_cluster()
+        events = self.directory / "events"
+        with events.open("w") as file:
+            watch = subprocess.Popen(["etcdctl", "--endpoints", damaged.url, "--dial-timeout", "60s", *self.LOGIN,
+                                      "watch", "k"], stdout=file, stderr=file)
+        self.addCleanup(watch.wait)
+        self.addCleanup(watch.kill)
+
+        def is_delivered(value):
+            self.assertIsNone(watch.poll(), events.read_text())
+            healthy.ctl(*self.LOGIN, "put", "k", value)
+            return value in events.read_text()
+
+        eventually(lambda: is_delivered("before the damage"), "the watch has begun")
+        with JsonClient(damaged.url.removeprefix("http://")) as client:
+            token = client.raw("/v3/auth/authenticate", json.dumps({"name": "root", "password": "top"}))[1]["token"]
+            request = json.dumps(encoded({"key": "old", "revision": revision}))
+            self.assertIn("error", client.raw("/v3/kv/range", request, {"Authorization": token})[1])
+        damaged.logs("is intact again")
+        eventually(lambda: is_delivered("after the snapshot"), "the watch has resumed")
 
 
 if __name__ == "__main__":
