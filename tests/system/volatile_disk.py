@@ -55,7 +55,7 @@ class VolatileDisk:
 
     def __init__(self, program, kind, sector, keep=False):
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix="raftbus-disk-"))
-        self.program, self.sector, self.keep = program, sector, keep
+        self.program, self.kind, self.sector, self.keep = program, kind, sector, keep
         self.path = self.directory / "mnt"
         self._fuse = self.directory / "fuse"
         self._platter = self.directory / "platter"
@@ -109,7 +109,8 @@ class VolatileDisk:
         """The power comes back. Nobody may have a file open."""
         self._detach()
         self._attach()
-        run("mount", self.loop, self.path)
+        # A mount namespace that another process has created meanwhile keeps the old mount, whose UUID XFS would refuse.
+        run("mount", *(["-o", "nouuid"] if self.kind == "xfs" else []), self.loop, self.path)
 
     def close(self):
         self._detach()
