@@ -5,12 +5,21 @@ import fcntl
 import os
 import pty
 import select
+import signal
 import struct
 import subprocess
 import termios
+import time
 import unittest
 
 from cluster import PATIENCE, eventually
+
+
+def _begin_session() -> None:
+    """A command inherits ignored signals, as under nohup, but a new terminal session ignores none."""
+    fcntl.ioctl(0, termios.TIOCSCTTY, 0)
+    for number in signal.SIGHUP, signal.SIGINT, signal.SIGQUIT:
+        signal.signal(number, signal.SIG_DFL)
 
 
 class Terminal:
@@ -28,7 +37,7 @@ class Terminal:
         self.process = subprocess.Popen(
             command, stdin=theirs, stdout=theirs, stderr=theirs, start_new_session=True,
             env={**environment, "LC_ALL": locale, "TERM": "xterm", "NO_COLOR": "1"},
-            preexec_fn=lambda: fcntl.ioctl(0, termios.TIOCSCTTY, 0))
+            preexec_fn=_begin_session)
         os.close(theirs)
 
     def __enter__(self) -> "Terminal":
@@ -67,7 +76,8 @@ class Terminal:
 
     def finish(self) -> tuple[int, str]:
         """Returns the exit code and the unread output."""
-        while self._read(PATIENCE):
+        end = time.monotonic() + 10 * PATIENCE  # A command that keeps drawing must not hang the test.
+        while self._read(PATIENCE) and time.monotonic() < end:
             pass
         return self.process.wait(PATIENCE), self._shown.decode().replace("\r\n", "\n")
 
