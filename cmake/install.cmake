@@ -9,12 +9,9 @@ install(FILES launch/raftbus.sysusers DESTINATION lib/sysusers.d
     RENAME raftbus.conf COMPONENT program)
 install(FILES launch/raftbus.tmpfiles DESTINATION lib/tmpfiles.d
     RENAME raftbus.conf COMPONENT program)
-install(FILES README.md CHANGELOG.md SECURITY.md TYPE DOC COMPONENT program)
-install(DIRECTORY docs TYPE DOC COMPONENT program)
-install(DIRECTORY clients/examples DESTINATION ${CMAKE_INSTALL_DOCDIR}/clients COMPONENT program)
-install(FILES launch/raftbus.conf.example launch/alerts.yml launch/grafana.json
-    launch/zookeeper_dump.py
-    DESTINATION ${CMAKE_INSTALL_DOCDIR}/launch COMPONENT program)
+install(CODE "
+    set(doc_dir \"${CMAKE_INSTALL_DOCDIR}\")
+    include(\"${CMAKE_CURRENT_LIST_DIR}/install_manual.cmake\")" COMPONENT program)
 install(CODE "
     set(built_program \"$<TARGET_FILE:raftbus>\")
     set(scratch \"${CMAKE_BINARY_DIR}/generated\")

@@ -54,6 +54,27 @@ words() { grep -oE '[[:alnum:]-]+' | sort -u; }
     [ "$(cat "$BATS_TEST_TMPDIR/etc/raftbus/raftbus.conf")" = 'id = 2' ]
 }
 
+# broken_links FOLDER: prints each link of a page in the folder that leads to no file there.
+broken_links() {
+    local page link
+    find "$1" -name '*.md' | while read -r page; do
+        sed '/^ *```/,/^ *```/d' "$page" | grep -oP '\]\(\K(?!https?:)[^)#]+' | while read -r link; do
+            [[ -e ${page%/*}/$link ]] || echo "${page#"$1"/}: $link"
+        done
+    done
+}
+
+@test "every link of the installed manual leads to an installed file" {
+    local manual=$BATS_TEST_TMPDIR/opt/x/share/doc/raftbus
+    DESTDIR=$BATS_TEST_TMPDIR run -0 cmake -DCMAKE_INSTALL_PREFIX=/opt/x -Ddoc_dir=share/doc/raftbus \
+        -P "$top/cmake/install_manual.cmake"
+    run -0 broken_links "$manual"
+    [ -z "$output" ]
+    rm "$manual/actors/README.md"
+    run -0 broken_links "$manual"
+    says "README.md: actors/README.md"
+}
+
 @test "the installed program has its debug information in a separate file, which gdb finds" {
     local build=${RAFTBUS_BIN%/*} installed=$BATS_TEST_TMPDIR/opt/x/bin/raftbus
     [[ -f $build/cmake_install.cmake ]] || skip "RAFTBUS_BIN is not in a build directory"
