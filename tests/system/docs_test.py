@@ -29,7 +29,7 @@ RUN_ELSEWHERE = [
     ("docs/clients/c.md", "system/library_test.py", "c"),
     ("docs/clients/raw-zeromq.md", "system/recipes_test.py", "python js cpp"),
     *((f"docs/operations/{page}.md", "system/runbooks_test.py", "sh")
-      for page in ("deploy", "membership", "recovery", "credentials", "backup")),
+      for page in ("deploy", "membership", "recovery", "credentials", "backup", "etcd")),
     ("docs/operations/kubernetes.md", "system/kubernetes_soak.py", "sh"),
     ("docs/start/tutorials/machine.md", "system/machine_examples_test.py", "cmake cpp diff console"),
     ("docs/reference/protocol.md", "messages/protocol_page_test.cpp", "hex"),

@@ -22,7 +22,7 @@ from namespaces import WORKSTATION, Network
 from pages import Block, blocks_of, missing
 from reader import Reader
 
-PAGES = ["deploy.md", "membership.md", "recovery.md", "credentials.md", "backup.md"]
+PAGES = ["deploy.md", "membership.md", "recovery.md", "credentials.md", "backup.md", "etcd.md"]
 UNAUTHORIZED = 6  # exit code
 # Collects the commands that fail. An `until …; do sleep 1; done` polls faster, and gives up in the end.
 SHELL_SETUP = f"""set -o pipefail
@@ -261,6 +261,9 @@ class EtcdRunbooks(WithMembers):
 
     def deploy(self, size: int) -> list[Member]:
         self.members = self.start(*(self.member("--bcrypt-cost", "4") for _ in range(size)))
+        return self.open_shell()
+
+    def open_shell(self) -> list[Member]:
         first = self.members[0]
         eventually(lambda: all("name" in one for one in first.members().values()), "all members have started")
         place = Cluster(size=0)
@@ -273,7 +276,7 @@ class EtcdRunbooks(WithMembers):
     def on_loopback(self, text: str) -> str:
         for n, member in enumerate(self.members, 1):
             text = text.replace(f"http://db{n}:2379", member.url).replace(f"http://db{n}:2380", member.peer_url)
-        return text
+        return text.replace("/var/lib/etcd", str(self.members[0].data))
 
     def follow(self, heading: str, steps: slice = slice(None), compare: bool = True) -> str:
         """Returns the output of the last step."""
@@ -293,6 +296,24 @@ class EtcdRunbooks(WithMembers):
         self.assertEqual(member.wait().value("greeting"), "hello")
         eventually(lambda: "name" in self.members[0].members()[member.peer_url], "the new member has started")
         self.follow(self.REPLACE, slice(3, 4))
+
+    @covers("Start a cluster", "Use raftbus's commands")
+    def test_the_first_start(self) -> None:
+        self.members = [self.member() for _ in range(3)]
+        [command] = PROCEDURES["Start a cluster"][0].commands()
+        own_flags, flag, cluster = command.removeprefix("raftbus ").partition("--initial-cluster ")
+        for n, member in enumerate(self.members, 1):
+            flags = re.sub(r"db1|0\.0\.0\.0", f"db{n}", own_flags).replace("m1", member.name)
+            flags = flags.replace("/var/lib/etcd", str(member.data))
+            member.arguments = [PROGRAM, *self.on_loopback(flags + flag + cluster).split()]
+        for member in self.start(*self.members):
+            member.logs("ready to serve client requests")
+        self.open_shell()
+        self.follow("Start a cluster", slice(1, 2))
+        [status] = PROCEDURES["Use raftbus's commands"]
+        eventually(lambda: not missing(status.output.splitlines(),
+                                       self.follow("Use raftbus's commands", compare=False)),
+                   "the status shows three members without trouble")
 
     @covers(REPLACE, RECOVER)
     def test_the_loss_of_one_member_and_then_of_two(self) -> None:
