@@ -35,6 +35,7 @@ public:
     void expect_reads(std::span<const std::string_view> keys) override {
         state_->expect_reads(keys);
     }
+    KeyRuns& key_runs() override { return state_->key_runs(); }
 
     bool apply_some(const Batch& batch, std::vector<CommandOutcome>* outcomes, Work&) override {
         state_->apply(batch, outcomes);

@@ -371,18 +371,20 @@ std::optional<KvFound> KvLayers::find_small(std::string_view key, Work& work) {
     return found;
 }
 
-void KvLayers::set(std::string_view key, std::string_view value, std::uint32_t crc,
+bool KvLayers::set(std::string_view key, std::string_view value, std::uint32_t crc,
                    std::uint64_t revision, WallTime expires_at, KeyOrigin origin) {
     if (values_.takes(key, value)) {
         records_.erase(key);
-        if (values_.set(key, value, crc, revision, expires_at, origin)) return;
+        if (values_.set(key, value, crc, revision, expires_at, origin)) return false;
         value = {};  // the table only gives the key its place in the order
     } else {
         values_.erase(key);
     }
     scanner_.key_set(key);
-    if (table_.set(key, value, revision, expires_at, origin)) counter_.key_set(key);
+    const bool new_to_table = table_.set(key, value, revision, expires_at, origin);
+    if (new_to_table) counter_.key_set(key);
     records_.update(key, {value, revision, expires_at, 0, origin});
+    return new_to_table;
 }
 
 ChangePlaces KvLayers::places_of(std::string_view key, std::string_view value, std::uint32_t crc) {

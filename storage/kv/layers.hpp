@@ -141,6 +141,7 @@ public:
         values_.index().expect(keys);
     }
     void expect_reads(std::span<const std::string_view> keys) override;
+    KeyRuns& key_runs() override { return parts_.key_runs; }
 
     std::uint64_t unflushed_bytes() const override;
     bool wants_flush() const override;
@@ -171,7 +172,7 @@ private:
     std::optional<KvFound> find_small(std::string_view key, Work& work);
     bool fetch(std::string_view key) override;
     void fetch_along(std::string_view key) override { values_.read_ahead(key); }
-    void set(std::string_view key, std::string_view value, std::uint32_t crc,
+    bool set(std::string_view key, std::string_view value, std::uint32_t crc,
              std::uint64_t revision, WallTime expires_at, KeyOrigin origin) override;
     ChangePlaces places_of(std::string_view key, std::string_view value,
                            std::uint32_t crc) override;

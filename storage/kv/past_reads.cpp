@@ -126,6 +126,22 @@ std::optional<Answer> with_sorted_keys(std::optional<Answer> answer, const Range
     return page;
 }
 
+// Counts the present by runs, and subtracts what has grown since the query's revision. The log of
+// creations must reach that revision.
+std::optional<Answer> count_by_runs(KvReading& state, RangeQuery& query, Work& work) {
+    KeyInterval rest = KeyInterval::of(query.scan), covered = rest;
+    std::uint64_t& counted = query.counted.value();
+    const auto scan = [&](const ScanQuery& part) { return state.scan_some(part, work); };
+    const bool done = state.key_runs().count(rest, counted, scan, work);
+    if (!done) covered.end = rest.start;
+    if (query.as_of != state.applied().index && covered.contains(covered.start))
+        counted -= static_cast<std::uint64_t>(
+            state.history().creations().growth_since(query.as_of, covered, work));
+    if (done) return CountAnswer{counted, query.as_of, query.scan.with_version};
+    query.scan.start = SharedBytes::own(std::move(rest.start));
+    return std::nullopt;
+}
+
 // Reads the present part by part, and undoes in each what has happened since.
 class RangeRead {
 public:
@@ -148,8 +164,7 @@ private:
         ScanQuery part = query_.scan;
         part.limit =
             query_.counted || filters(query_) ? kReadAtOnce : part.limit - answer_.items.size() + 1;
-        // Once a COUNT has proved long, one part takes the whole turn. That saves seeks, and the
-        // part is not discarded when the work runs out in it, as a part that began late would be.
+        // Once a COUNT has proved long, one part takes the whole turn, as in KeyRuns::count().
         if (query_.counted.value_or(0) >= kReadAtOnce && work_.fresh()) part.limit = kBulkScanKeys;
         return part;
     }
@@ -316,8 +331,14 @@ std::optional<Answer> read_range(KvReading& state, RangeQuery& query, SharedSear
     if (!query.as_of) query.as_of = state.applied().index;
     const KeyInterval keys = KeyInterval::of(query.scan);
     if (auto beyond = out_of_reach(state, keys, query.as_of)) return *beyond;
+    const bool present = query.as_of == state.applied().index;
+    if (query.counted && !query.sorted && !filters(query) &&
+        (present || state.history().creations().reaches(query.as_of))) {
+        search.reset();
+        return count_by_runs(state, query, work);
+    }
     // The present and a range without keys need no images.
-    if (query.as_of == state.applied().index || !keys.contains(keys.start)) {
+    if (present || !keys.contains(keys.start)) {
         search.reset();
         const ImageSearch::Images none;
         return with_sorted_keys(RangeRead(state, none, query, work).run(), query);

@@ -76,6 +76,8 @@ public:
     virtual std::uint64_t revision_of(std::string_view key, Work& work) = 0;
     // Announces the keys that will be read next. This only makes the look-ups faster.
     virtual void expect_reads(std::span<const std::string_view> keys) = 0;
+    // Returns the object that counts the present keys of a range.
+    virtual KeyRuns& key_runs() = 0;
 };
 
 // Applies committed batches.

@@ -8,6 +8,7 @@
 #include "messages/random.hpp"
 #include "storage/kv/commands/change_history.hpp"
 #include "storage/kv/deletion/long_deletion.hpp"
+#include "tests/testing/past_reads.hpp"
 #include "tests/testing/replica.hpp"
 
 namespace raftbus {
@@ -265,8 +266,11 @@ public:
         if (deletion() && random_.below(2) == 0) delete_some();
         if (!deletion() && random_.below(8) == 0) replica.flush();
     }
-    void finish() {
+    void end_deletion() {
         while (deletion()) delete_some();
+    }
+    void finish() {
+        end_deletion();
         for (auto& [index, outcome] : outcomes) {
             const auto* result = std::get_if<Transacted>(&outcome);
             if (!result || !result->deleting) continue;
@@ -349,6 +353,86 @@ TEST(Replicas, AgreeWhetherOrNotCommandsOvertakeADeletion) {
     }
     EXPECT_GT(overtaken, 50U);
     EXPECT_GT(retries, 0U);
+}
+
+// Compares the counts of a replica with the keys that plain scans have found at each revision.
+class CountChecker {
+public:
+    explicit CountChecker(Random& random) : random_(random) {}
+
+    void note_keys(Replica& steady) {
+        scans_.emplace_back(steady->applied().index, steady->scan(KeyInterval().query()));
+    }
+    // `meanwhile` runs between the turns of the count.
+    void check(Replica& replica, const std::function<void()>& meanwhile) {
+        if (replica->key_runs().memory_bytes() == 0)
+            replica->key_runs() = KeyRuns({1 + random_.below(3), 300 + random_.below(2'000)});
+        const std::size_t age = random_.below(2) * random_.below(std::min(scans_.size(), kAgeMax));
+        const auto [revision, scan] = scans_[scans_.size() - 1 - age];
+        KeyInterval keys{random_.below(2) ? "" : some_key(), {}};
+        if (random_.below(2)) keys.end = some_key();
+        RangeQuery query{.scan = keys.query(), .as_of = revision, .counted = 0};
+        query.scan.keys_only = true;
+        query.scan.reverse = random_.below(2) == 0;
+        const bool by_log = age > 0 && replica->history().creations().reaches(revision);
+        const Answer answer =
+            testing::finish_read(read_range, *replica, query, 1 + random_.below(300), meanwhile);
+        if (std::holds_alternative<OutOfReach>(answer)) return;
+        const auto in_range = [&](const Item& item) { return keys.contains(item.key.view()); };
+        EXPECT_EQ(std::get<CountAnswer>(answer).count, std::ranges::count_if(scan.items, in_range));
+        old_counts_by_log += by_log ? 1 : 0;
+    }
+
+    std::size_t old_counts_by_log = 0;
+
+private:
+    static constexpr std::size_t kAgeMax = 20;
+    std::string some_key() { return "0ab"[random_.below(3)] + std::to_string(random_.below(9)); }
+
+    Random& random_;
+    std::vector<std::pair<LogIndex, ScanAnswer>> scans_;
+};
+
+// The steady replica never has runs, so equal digests also cover the COUNTs in transactions.
+TEST(Replicas, CountAsAPlainScanDoesNowAndAtOldRevisions) {
+    std::size_t old_counts_by_log = 0;
+    for (std::uint64_t seed = 1; seed <= 60; ++seed) {
+        SCOPED_TRACE(seed);
+        Random random(seed);
+        KvLayersOptions options = small_limits(random);
+        options.history.revisions = seed % 3 == 0 ? 0 : 1'000'000;
+        options.segment_bytes = std::uint64_t{400} << random.below(6);
+        options.deletions = {1, std::uint64_t{100} << random.below(8)};
+        Replica steady(options);
+        Overtaking other(options, random);
+        CommandStream stream(random, /*deletions=*/true);
+        CountChecker counts(random);
+        const auto apply = [&](int batches) {
+            for (; batches > 0; --batches) {
+                steady.time =
+                    WallTime(steady.time.value + static_cast<std::int64_t>(random.below(200'000)));
+                const Batch batch = steady.next_batch(stream.next_batch(steady.next()));
+                steady.apply(batch);
+                counts.note_keys(steady);
+                other.apply(batch);
+            }
+            other.end_deletion();
+        };
+        for (int step = 0; step < 50 && !HasFailure(); ++step) {
+            apply(3);
+            counts.check(other.replica, [&] { apply(random.below(4) == 0 ? 1 : 0); });
+            ASSERT_EQ(other.replica->digest(), steady->digest());
+            const std::uint64_t event = random.below(24);
+            if (event == 0) other.replica.restart();
+            if (event == 1) other.replica.install_from(steady);
+            if (event == 2)
+                other.replica->history().pin(KeyInterval::of_prefix(random.below(2) ? "" : "a"),
+                                             steady->applied().index, Moment::max());
+            other.replica->detach_deletions();
+        }
+        old_counts_by_log += counts.old_counts_by_log;
+    }
+    EXPECT_GT(old_counts_by_log, 200U);
 }
 
 TEST(Replicas, ThatHaveDeletedDifferentNumbersOfKeysDifferTwoMinutesLater) {

@@ -25,7 +25,8 @@ void KeyWriter::set(std::string_view key, std::string_view value, std::uint32_t 
                     Lifetime lifetime) {
     Change change{KeyEvent::set, key, value, revision_, traceparent_};
     change.lease = lifetime.lease;
-    if (looks_up(key)) replace(change, value.size(), crc);
+    const bool blind = !looks_up(key);
+    if (!blind) replace(change, value.size(), crc);
     if (changes_) {
         if (lifetime.lease) change.ttl_ms = parts.leases.find(lifetime.lease)->ttl_ms;
         if (const std::int64_t left_us = lifetime.expires_at.value - parts.progress.clock.value;
@@ -34,8 +35,12 @@ void KeyWriter::set(std::string_view key, std::string_view value, std::uint32_t 
                 static_cast<std::uint64_t>(std::max<std::int64_t>(1, (left_us + 999) / 1'000));
         tell(change);
     }
-    target.set(key, value, crc, revision_, lifetime.expires_at,
-               change.origin.value_or(KeyOrigin()));
+    const bool may_be_new = target.set(key, value, crc, revision_, lifetime.expires_at,
+                                       change.origin.value_or(KeyOrigin()));
+    if (may_be_new && blind)
+        parts.key_runs.maybe_created(key);
+    else if (may_be_new && !before_)
+        parts.key_runs.created(key);
     parts.expiries.set(key, lifetime.expires_at);
     parts.leases.bind(key, lifetime.lease);
 }
@@ -55,6 +60,7 @@ void KeyWriter::remove(std::string_view key, KeyEvent event,
 
 void KeyWriter::drop(std::string_view key, std::optional<std::string_view> range_start) {
     target.erase(key, range_start);
+    parts.key_runs.erased(key);
     parts.expiries.set(key, WallTime());
     parts.leases.bind(key, 0);
 }

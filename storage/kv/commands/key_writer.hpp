@@ -2,7 +2,8 @@
 // key_writer: the one way by which commands change keys.
 //
 // Owns: that every change reaches all that keep track of keys: expiries, leases, quotas, deletions,
-// the history, and the listener. Must not know: why a key changes, where keys are stored.
+// the counts of runs, the history, and the listener. Must not know: why a key changes, where keys
+// are stored.
 #pragma once
 
 #include <span>
@@ -22,8 +23,9 @@ public:
     virtual bool fetch(std::string_view key) = 0;
     // This value will be needed soon. It may come along with one that fetch() has to wait for.
     virtual void fetch_along(std::string_view key) = 0;
-    // Stores the value, whatever was there before. `crc` is the value's CRC32C.
-    virtual void set(std::string_view key, std::string_view value, std::uint32_t crc,
+    // Stores the value, whatever was there before. `crc` is the value's CRC32C. Returns false if
+    // the key is known to have existed, which no look-up is made to find out.
+    virtual bool set(std::string_view key, std::string_view value, std::uint32_t crc,
                      std::uint64_t revision, WallTime expires_at, KeyOrigin origin) = 0;
     // Returns the places of the key's value and of `value`, which may be about to replace it.
     virtual ChangePlaces places_of(std::string_view key, std::string_view value,

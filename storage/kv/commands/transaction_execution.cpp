@@ -82,7 +82,7 @@ public:
             if (!work.left() || !carry_out((*steps_)[at_], work)) return std::nullopt;
             work.spend(Work::kCommand + Work::kFind + (*steps_)[at_].value.size() / Work::kBytes);
         }
-        CHECK(!scanned_ && !walk_ && !erasure_, "the last step has answered");
+        CHECK(!scanned_ && !uncounted_ && !erasure_, "the last step has answered");
         if (note_.otherwise || !note_.missed.empty()) keys_.parts.outcome_notes.add(note_);
         return detached_ ? outcome_with_detached_count() : reply_->finish();
     }
@@ -321,14 +321,14 @@ private:
     // ---- steps on ranges
 
     bool count(const TransactionStep& step, Work& work) {
-        if (!walk_) begin_walk(KeyInterval::of(step.key, step.end));
-        while (!walk_->done()) {
-            const std::optional<ScanAnswer> part = walk_->next(target_, work);
-            if (!part) return false;
-            walked_ += part->items.size();
+        if (!uncounted_) {
+            uncounted_ = KeyInterval::of(step.key, step.end);
+            walked_ = 0;
         }
+        const auto read = [&](const ScanQuery& query) { return target_.read(query, work); };
+        if (!keys_.parts.key_runs.count(*uncounted_, walked_, read, work)) return false;
         reply_->counted(walked_);
-        walk_.reset();
+        uncounted_.reset();
         return true;
     }
 
@@ -464,6 +464,7 @@ private:
     // Of the condition or step under way.
     std::optional<ScanAnswer> scanned_;
     std::optional<RangeWalk> walk_;
+    std::optional<KeyInterval> uncounted_;
     std::uint64_t walked_ = 0;  // keys
     std::shared_ptr<RangeErasure> erasure_;
 

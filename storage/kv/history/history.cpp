@@ -29,14 +29,22 @@ void KvHistory::limit(const HistoryLimits& limits, LogIndex applied) {
 
 void KvHistory::add(const ChangeRecord& record, const ChangePlaces& places) {
     enforce_size();
+    note_creation_or_deletion(record);
     marks_.add(LogIndex(record.revision), record.clock);
     measure(LogIndex(record.revision), log_.append(record, places));
 }
 
 void KvHistory::add_to_gap(const ChangeRecord& record, const ChangePlaces& places) {
     enforce_size();
+    note_creation_or_deletion(record);
     largest_.revision = LogIndex(record.revision);
     largest_.bytes += log_.append_to_gap(record, places);
+}
+
+void KvHistory::note_creation_or_deletion(const ChangeRecord& record) {
+    const bool exists = record.event == KeyEvent::set;
+    if (exists != record.before.has_value())
+        creations_.add(record.key, LogIndex(record.revision), exists);
 }
 
 void KvHistory::measure(LogIndex revision, std::uint64_t bytes) {
@@ -74,6 +82,7 @@ void KvHistory::trim(LogIndex applied, WallTime clock) {
 void KvHistory::begin_at(LogIndex first) {
     first_ = std::max(first_, first);
     marks_.forget_through(first_);
+    creations_.forget_through(first_);
     while (!log_.empty() && log_.oldest_ends_at() <= first_) log_.drop_oldest();
 }
 
@@ -164,6 +173,7 @@ void KvHistory::freeze(KvTable& table, LogIndex applied) {
 // begins anew, and its segments are removed as stale ones.
 bool KvHistory::load(std::string_view content, SegmentSource& source, LogIndex applied) {
     stored_ = true;
+    creations_.forget_through(applied);
     VarintReader in(content);
     if (in.number() != kHistoryFormat || in.number() != applied.value) return in.ok();
     first_ = LogIndex(in.number());
@@ -200,6 +210,7 @@ std::vector<SegmentInfo> KvHistory::segments_with_references(std::string_view co
 // changes become the newest part of the log, and are written as segments like any others.
 bool KvHistory::load_old(std::string_view name, std::string_view content, LogIndex applied) {
     old_names_.emplace_back(name);
+    creations_.forget_through(applied);
     VarintReader in(content);
     if (name.size() == 1) {
         const LogIndex first(in.number());

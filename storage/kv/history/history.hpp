@@ -13,6 +13,7 @@
 
 #include "messages/settings.hpp"
 #include "storage/kv/history/clock_marks.hpp"
+#include "storage/kv/history/creation_log.hpp"
 #include "storage/kv/history/history_log.hpp"
 #include "storage/kv/history/pinned_keys.hpp"
 #include "storage/kv/history/revision_holds.hpp"
@@ -32,10 +33,11 @@ public:
     // The names of the record that a flush writes, and of the pages of cluster version 8.
     static constexpr char kSpace = '~', kOldSpace = 'p';
 
-    // The history keeps about three segments in memory. Without `files` it copies every value.
+    // The history keeps about three segments in memory, and half a segment for its log of
+    // creations. Without `files` it copies every value.
     explicit KvHistory(std::uint64_t segment_bytes = kSegmentBytesMax,
                        const ValueFiles* files = nullptr)
-        : log_(segment_bytes, files) {}
+        : log_(segment_bytes, files), creations_(segment_bytes / 2) {}
 
     // ---- recording
 
@@ -100,6 +102,8 @@ public:
                                                               : cut_.reason;
     }
     const HistoryLog& log() const { return log_; }
+    const CreationLog& creations() const { return creations_; }
+    std::uint64_t memory_bytes() const { return log_.memory_bytes() + creations_.memory_bytes(); }
     // Returns the changes from revision `from` on. No batch may be half applied.
     HistoryView view(LogIndex from, LogIndex applied) const;
     // A reader could not find this segment, because a write has just given it up.
@@ -139,6 +143,7 @@ private:
         std::uint64_t bytes = 0;
     };
 
+    void note_creation_or_deletion(const ChangeRecord& record);
     void measure(LogIndex revision, std::uint64_t bytes);
     void enforce_size();
     void cut_at(LogIndex revision, HistoryCut reason);
@@ -153,6 +158,7 @@ private:
     Cut cut_;
     std::optional<HistoryDamaged> damage_;  // Nobody has reported this damage yet.
     HistoryLog log_;
+    CreationLog creations_;
     ClockMarks marks_;
     PinnedKeys pins_;
     RevisionHolds holds_;  // The revisions that the readers of the pins need.

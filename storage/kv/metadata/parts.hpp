@@ -15,6 +15,7 @@
 #include "storage/kv/deletion/deleted_counts.hpp"
 #include "storage/kv/deletion/limits.hpp"
 #include "storage/kv/history/history.hpp"
+#include "storage/kv/key_count/key_runs.hpp"
 #include "storage/kv/metadata/command_limits.hpp"
 #include "storage/kv/metadata/deletions.hpp"
 #include "storage/kv/metadata/expiries.hpp"
@@ -66,6 +67,7 @@ struct KvParts {
     LogIndex floor;                      // No revision below this one can be read or watched.
 
     KvHistory history;
+    KeyRuns key_runs;      // They are not stored; counts learn them again after a start.
     MachineState machine;  // load() leaves it alone, because only its own program can load it.
     DeletionLimits deletion_limits;
     bool detaches = false;                   // A deletion may leave its batch.
@@ -87,7 +89,7 @@ struct KvParts {
     // Roughly the memory of the parts that grow with the use of the store.
     std::uint64_t memory_bytes() const {
         return leases.memory_bytes() + sessions.memory_bytes() + expiries.memory_bytes() +
-               history.log().memory_bytes() + outcome_notes.bytes();
+               history.memory_bytes() + outcome_notes.bytes() + key_runs.memory_bytes();
     }
     // When the next key or lease may expire.
     std::optional<WallTime> due() const;

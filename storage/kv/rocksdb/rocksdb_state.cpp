@@ -550,14 +550,15 @@ void KvRocksdb::end_install(bool installed) {
 
 void KvRocksdb::resize_cache() {
     const KvParts& held = parts();
+    const std::uint64_t runs = held.key_runs.memory_bytes();  // They count as cached records.
     memory_->resize({.leases = held.leases.memory_bytes(),
                      .sessions = held.sessions.memory_bytes(),
                      .expiries = held.expiries.memory_bytes(),
-                     .history = held.history.log().memory_bytes(),
+                     .history = held.history.memory_bytes(),
                      .outcome_notes = held.outcome_notes.bytes(),
                      .value_index = values().index().memory_bytes(),
-                     .records = cached_record_bytes(),
-                     .records_capacity = record_cache().capacity(),
+                     .records = cached_record_bytes() + runs,
+                     .records_capacity = record_cache().capacity() + runs,
                      .borrowed_by_values = values().borrowed_bytes(),
                      .changes = unflushed_bytes()});
 }
