@@ -150,7 +150,7 @@ public:
 
     std::optional<Answer> run() {
         do {
-            const std::optional<ScanAnswer> part = state_.scan_some(next_part(), work_);
+            std::optional<ScanAnswer> part = state_.scan_some(next_part(), work_);
             if (!part) break;
             if (merge(*part) && !part->more) return finish();
         } while (!answer_.more && work_.left());
@@ -169,15 +169,17 @@ private:
         return part;
     }
 
-    // True: all of the part was taken. Moves the query past what was.
-    bool merge(const ScanAnswer& part) {
+    // True: all of the part was taken. Moves the query past what was, and the part's items
+    // into the answer.
+    bool merge(ScanAnswer& part) {
         last_.reset();
         const bool whole = take_all(part);
         if (last_) move_past(query_.scan, *last_);
         return whole;
     }
 
-    bool take_all(const ScanAnswer& part) {
+    bool take_all(ScanAnswer& part) {
+        if (!query_.counted && answer_.items.empty()) answer_.items.reserve(part.items.size());
         ChangedKeys changed(images_, query_.scan);
         std::uint64_t passed = 0;
         const auto take_changed = [&] {
@@ -185,7 +187,7 @@ private:
             if (++passed > kPastKeysAtOnce && !work_.left()) return false;
             return take(changed.key(), nullptr, &changed.image());
         };
-        for (const Item& item : part.items) {
+        for (Item& item : part.items) {
             for (; changed.before(item.key.view()); changed.next())
                 if (!take_changed()) return false;
             const bool has_past = changed.valid() && changed.key() == item.key.view();
@@ -199,7 +201,7 @@ private:
 
     // `now` is null if the key is absent at present, and `image` if it has not changed since the
     // revision. Returns false if the answer is full.
-    bool take(std::string_view key, const Item* now, const ImageSearch::Image* image) {
+    bool take(std::string_view key, Item* now, const ImageSearch::Image* image) {
         const std::uint64_t revision = image ? image->revision : now ? now->revision : 0;
         if (revision > 0 && query_.min_revision <= revision && revision <= query_.max_revision) {
             if (query_.sorted)
@@ -212,7 +214,7 @@ private:
                         work_);
             if (query_.counted)
                 ++*query_.counted;
-            else if (!add(image ? item_of(key, *image) : *now))
+            else if (!add(image ? item_of(key, *image) : std::move(*now)))
                 return false;
         }
         last_ = key;

@@ -1,12 +1,16 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "storage/kv/scan.hpp"
 
+#include <algorithm>
+#include <array>
+
 #include "storage/values/index.hpp"
 
 namespace raftbus {
 namespace {
-// What is appended to others' memory may have to move with it as that grows.
-constexpr std::size_t kLarge = 16 << 10;
+// The blocks of an answer double in size between these bounds. A long value has its own memory.
+constexpr std::size_t kScanBlockBytesMin = 256, kScanBlockBytesMax = 64 << 10;
+constexpr std::size_t kOwnMemoryFromBytes = 8 << 10;
 }  // namespace
 
 bool ScanCollector::add(std::string_view key, std::string_view value, std::uint64_t revision,
@@ -14,41 +18,29 @@ bool ScanCollector::add(std::string_view key, std::string_view value, std::uint6
     const bool counts = !query_.keys_only || query_.count_values;
     const std::uint64_t bytes = key.size() + (counts ? value.size() + unread : 0);
     if (query_.keys_only) value = {};
-    const bool fits = counted_ + bytes <= query_.bytes_max;
-    if (places_.size() >= query_.limit || (!fits && !places_.empty())) {
-        more_ = true;
+    const bool fits = answer_.bytes_read + bytes <= query_.bytes_max;
+    if (size() >= query_.limit || (!fits && !empty())) {
+        answer_.more = true;
         return false;
     }
-    counted_ += bytes;
-    if (query_.with_version) origins_.push_back(origin);
-    Place& place = places_.emplace_back(Place{bytes_.size(), key.size(), 0, revision, {}});
-    bytes_.append(key);
-    if (value.size() >= kLarge) {
-        place.large = SharedBytes::copy(value);
-    } else {
-        place.value_bytes = value.size();
-        bytes_.append(value);
-    }
+    answer_.bytes_read += bytes;
+    answer_.items.push_back(
+        {keep(key), keep(value), revision, query_.with_version ? origin : KeyOrigin()});
     return true;
 }
 
-ScanAnswer ScanCollector::finish() {
-    ScanAnswer answer;
-    answer.more = more_;
-    answer.bytes_read = counted_;
-    const SharedBytes memory = SharedBytes::own(std::move(bytes_));
-    answer.items.reserve(places_.size());
-    for (Place& place : places_) {
-        const std::string_view both =
-            memory.view().substr(place.offset, place.key_bytes + place.value_bytes);
-        answer.items.push_back({memory.part(both.substr(0, place.key_bytes)),
-                                place.large.empty() ? memory.part(both.substr(place.key_bytes))
-                                                    : std::move(place.large),
-                                place.revision});
+SharedBytes ScanCollector::keep(std::string_view bytes) {
+    if (bytes.empty()) return {{}, ""};
+    if (bytes.size() >= kOwnMemoryFromBytes) return SharedBytes::copy(bytes);
+    if (bytes.size() > block_bytes_ - block_used_) {
+        block_bytes_ = std::clamp(2 * std::max(block_bytes_, bytes.size()), kScanBlockBytesMin,
+                                  kScanBlockBytesMax);
+        block_ = std::make_shared_for_overwrite<char[]>(block_bytes_);
+        block_used_ = 0;
     }
-    answer.with_version = query_.with_version;
-    for (std::size_t i = 0; i < origins_.size(); ++i) answer.items[i].origin = origins_[i];
-    return answer;
+    char* const copy = block_.get() + block_used_;
+    block_used_ += bytes.copy(copy, bytes.size());
+    return {block_, {copy, bytes.size()}};
 }
 
 namespace {
@@ -74,34 +66,48 @@ public:
     }
 
     ScanStep run() {
-        for (;;) {
-            for (const auto& layer : layers_)
-                if (layer->lost()) return lost();
+        while (stop_ == Stop::none) {
+            if (std::ranges::any_of(layers_, &KvCursor::lost)) {
+                if (take_deferred()) return lost();
+                break;
+            }
             const KvCursor* newest = find_newest();
-            if (!newest) break;
+            if (!newest) {
+                end_run(end());
+                take_deferred();
+                break;
+            }
             // Only a step that has learned something may end: the next one would do the same again.
             if (learned_ >= bounds_.passed_max ||
                 (learned_ + run_ >= bounds_.passed_max && is_news(edge_at(newest->key())))) {
                 end_run(edge_at(newest->key()));
-                return {};
-            }
-            if (newest->erased()) {
+                if (take_deferred()) return {};
+            } else if (newest->erased()) {
                 key_ = newest->key();
                 pass(1);
                 advance();
-            } else if (out_of_work(*newest)) {
-                if (!began_fresh_ && !bounds_.in_parts) return {};
-                collector_.end_early();
-                break;
-            } else if (!take(*newest)) {
-                break;
+            } else {
+                visit(*newest);
             }
         }
-        if (!full_) end_run(end());
+        if (stop_ == Stop::out_of_work) {
+            if (!began_fresh_ && !bounds_.in_parts) return {};
+            collector_.end_early();
+        }
         return {collector_.finish(), {}};
     }
 
 private:
+    // Why the answer ends before a key that exists.
+    enum class Stop : std::uint8_t { none, full, out_of_work };
+    // A key with an empty value, which may stand for a large one. The index of large values is
+    // asked for several keys together, because each look-up would otherwise wait for memory.
+    struct Deferred {
+        std::string key;
+        std::uint64_t revision = 0;
+        KeyOrigin origin;
+    };
+
     KvCursor* find_newest() const {
         KvCursor* newest = nullptr;  // of those that are at the next key
         for (const auto& layer : layers_)
@@ -117,31 +123,58 @@ private:
         return query_.reverse ? successor(key) : std::string(key);
     }
 
-    // A key is there, and this step is to end before it.
-    bool out_of_work(const KvCursor& newest) {
-        if (work_.left() || collector_.empty()) return false;
-        end_run_at(newest.key());
-        full_ = true;
-        return true;
-    }
-
-    // False: the answer is full.
-    bool take(const KvCursor& newest) {
+    // Takes or defers a key that exists, and moves past it unless the answer ends.
+    void visit(const KvCursor& newest) {
         key_ = newest.key();
         end_run_at(key_);
-        const ValueRef* large =
-            bounds_.large && newest.value().empty() ? bounds_.large->find(key_) : nullptr;
-        full_ = large ? !collector_.add(key_, {}, large->revision, large->size, large->origin)
-                      : !collector_.add(key_, newest.value(), newest.revision(), 0,
-                                        query_.with_version ? newest.origin() : KeyOrigin());
-        if (full_) return false;
-        work_.spend(Work::kItem + (key_.size() + newest.value().size()) / Work::kBytes);
-        if (large && !query_.keys_only) work_.spend(large->size / Work::kBytes);
+        const std::string_view value = newest.value();
+        const KeyOrigin origin = query_.with_version ? newest.origin() : KeyOrigin();
+        if (value.empty() && bounds_.large && bounds_.large->size() > 0) {
+            Deferred& deferred = deferred_[deferred_count_++];
+            deferred.key = key_;
+            deferred.revision = newest.revision();
+            deferred.origin = origin;
+            const bool due = deferred_count_ == deferred_.size() || !work_.left() ||
+                             collector_.size() + deferred_count_ > query_.limit;
+            if (due && !take_deferred()) return;
+        } else if (!take_deferred() || !take(key_, value, newest.revision(), 0, origin)) {
+            return;
+        }
         run_from_.assign(key_);
         if (!query_.reverse) run_from_.push_back('\0');
         run_ = 0;
         if (!hop()) advance();
+    }
+
+    // These two methods return false if the answer has ended.
+    bool take_deferred() {
+        if (deferred_count_ == 0) return true;
+        const std::span deferred(deferred_.data(), std::exchange(deferred_count_, 0));
+        std::array<std::string_view, ExpectedKeys::kKeysMax> keys;
+        std::ranges::transform(deferred, keys.begin(), &Deferred::key);
+        bounds_.large->expect({keys.data(), deferred.size()});
+        // The bytes of a long key are apart from its entry, so these misses overlap too.
+        std::array<const ValueRef*, ExpectedKeys::kKeysMax> refs{};
+        for (std::size_t i = 0; i < deferred.size(); ++i) refs[i] = bounds_.large->find(keys[i]);
+        for (std::size_t i = 0; i < deferred.size(); ++i) {
+            const ValueRef* const large = refs[i];
+            if (large ? !take(keys[i], {}, large->revision, large->size, large->origin)
+                      : !take(keys[i], {}, deferred[i].revision, 0, deferred[i].origin))
+                return false;
+        }
         return true;
+    }
+
+    bool take(std::string_view key, std::string_view value, std::uint64_t revision,
+              std::uint64_t unread, KeyOrigin origin) {
+        if (!work_.left() && !collector_.empty())
+            stop_ = Stop::out_of_work;
+        else if (!collector_.add(key, value, revision, unread, origin))
+            stop_ = Stop::full;
+        else
+            work_.spend(Work::kItem + (key.size() + value.size()) / Work::kBytes +
+                        (query_.keys_only ? 0 : unread / Work::kBytes));
+        return stop_ == Stop::none;
     }
 
     // Past key_ in all layers.
@@ -224,7 +257,9 @@ private:
     std::string key_;            // that was looked at last
     std::uint64_t run_ = 0;      // entries passed over in this run
     std::uint64_t learned_ = 0;  // of those in runs that made a gap, or a longer one
-    bool full_ = false;
+    std::array<Deferred, ExpectedKeys::kKeysMax> deferred_;
+    std::size_t deferred_count_ = 0;
+    Stop stop_ = Stop::none;
 };
 
 }  // namespace

@@ -53,7 +53,8 @@ public:
     virtual KeyOrigin origin() const = 0;
 };
 
-// Assembles the answer to one query. Its items share one piece of memory, except for large values.
+// Assembles the answer to one query. Its items share a few blocks of memory, so that no byte is
+// copied twice.
 class ScanCollector {
 public:
     // `query` must outlive the collector.
@@ -63,26 +64,22 @@ public:
     // more. `unread`: bytes of a large value that the caller puts in later.
     bool add(std::string_view key, std::string_view value, std::uint64_t revision,
              std::uint64_t unread = 0, KeyOrigin origin = {});
-    bool empty() const { return places_.empty(); }
+    bool empty() const { return answer_.items.empty(); }
+    std::size_t size() const { return answer_.items.size(); }
     // The answer ends here although there is more.
     void end_early() {
         CHECK(!empty(), "the rest is asked for from the last item on");
-        more_ = true;
+        answer_.more = true;
     }
-    ScanAnswer finish();
+    ScanAnswer finish() { return std::move(answer_); }
 
 private:
-    struct Place {
-        std::size_t offset, key_bytes, value_bytes;
-        std::uint64_t revision;
-        SharedBytes large;  // the value, if it has memory of its own
-    };
+    SharedBytes keep(std::string_view bytes);
+
     const ScanQuery& query_;
-    std::string bytes_;  // keys and values, one after the other
-    std::vector<Place> places_;
-    std::vector<KeyOrigin> origins_;  // There is one for each place if the query asks for versions.
-    std::uint64_t counted_ = 0;       // bytes, as the query counts them
-    bool more_ = false;
+    ScanAnswer answer_{.with_version = query_.with_version};
+    std::shared_ptr<char[]> block_;  // The next bytes are copied into this block.
+    std::size_t block_bytes_ = 0, block_used_ = 0;
 };
 
 // How far a scan may go in one step.
