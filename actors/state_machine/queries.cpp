@@ -102,11 +102,13 @@ std::optional<Answer> Queries::range(RangeQuery query, std::optional<Query>& res
             break;
         }
     std::optional<Answer> answer = read_range(state_, query, search, work);
-    if (!answer && search && !search->pending) {
+    const auto* page = answer ? std::get_if<ScanAnswer>(&*answer) : nullptr;
+    if (search && !search->pending &&
+        (!answer ||
+         (page && page->more && !query.sorted && serves_next_page(*search, query, *page)))) {
         if (unfinished_.size() == kUnfinishedSearchesMax) unfinished_.erase(unfinished_.begin());
         unfinished_.push_back(std::exchange(search, nullptr));
     }
-    const auto* page = answer ? std::get_if<ScanAnswer>(&*answer) : nullptr;
     if (!answer || (page && page->more)) pin(keys, query.as_of);
     if (!answer) rest = std::move(query);
     return answer;

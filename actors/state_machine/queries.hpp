@@ -53,7 +53,7 @@ private:
     Context& context_;
     KvReading& state_;
     Timer tick_{context_, state_timer::kReleasePins};  // It runs while the history ages.
-    // The searches of the newest unfinished range reads, which their next turns can use again.
+    // The searches of the newest unfinished range reads, for their next turns or pages.
     std::vector<SharedSearch> unfinished_;
     WallTime clock_;      // of the state,
     Moment clock_since_;  // which it has shown since then

@@ -328,6 +328,17 @@ bool continues(HistorySearch& search, const RangeQuery& query) {
     return search.images->continue_with(images_for(query), query.as_of);
 }
 
+// A search that ends inside a page makes that page short. That is rare if the images that are left
+// outnumber those of this page, and does not matter to a reader of long pages.
+bool serves_next_page(const HistorySearch& search, const RangeQuery& rest, const ScanAnswer& page) {
+    constexpr std::size_t kLongPageItems = 64;
+    if (!search.images->shortened()) return true;
+    if (page.items.size() < kLongPageItems) return false;
+    std::size_t left = 0;
+    for (ChangedKeys key(search.images->images(), rest.scan); key.valid(); key.next()) ++left;
+    return 2 * left >= search.images->images().size();
+}
+
 std::optional<Answer> read_range(KvReading& state, RangeQuery& query, SharedSearch& search,
                                  Work& work) {
     if (!query.as_of) query.as_of = state.applied().index;

@@ -21,6 +21,8 @@ std::optional<Answer> history_of(KvReading& state, const HistoryQuery& query, Sh
                                  Work& work);
 // Returns true if the search of an earlier read_range() also serves this query.
 bool continues(HistorySearch& search, const RangeQuery& query);
+// Returns true if the search for this page is worth keeping for `rest`, which follows the page.
+bool serves_next_page(const HistorySearch& search, const RangeQuery& rest, const ScanAnswer& page);
 
 // ScanAnswer, CountAnswer, or OutOfReach; as far as the work reaches. Nullopt: not done yet, and
 // `query` is what is left, as of a revision that the caller has to pin. The search may be used for

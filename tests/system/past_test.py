@@ -56,6 +56,27 @@ class History(WithCommands):
         self.assertEqual([(e["event"], e["value"]) for e in history["events"]],
                          [("set", LARGE), ("delete", None), ("set", b"2"), ("set", b"1")])
 
+    def test_long_pages_and_counts_keep_their_revision_while_keys_change(self):
+        with Cluster(1, options=["--history", "1h"]) as cluster, cluster.client(1) as client:
+            cluster.wait_until_ready()
+
+            def write(name, numbers, **fields):
+                replies = client.ask_all((name, {"key": b"%04d" % number, **fields}) for number in numbers)
+                self.assertEqual([reply for reply in replies if not reply["ok"]], [])
+
+            write("SET", range(0, 1_600, 2), value=b"old")
+            whole = client.done("SCAN", prefix="")
+            write("SET", range(0, 1_600, 5), value=b"new")
+            client.done("SNAPSHOT")  # The flush moves these changes into a segment.
+            listed, more = [], True
+            while more:
+                rest = dict(start=listed[-1][0] + b"\0" if listed else b"", no_end=True, at=whole["at"])
+                self.assertEqual(client.done("COUNT", **rest)["count"], 800 - len(listed))
+                page = client.done("SCAN", **rest, limit=70)
+                listed, more = listed + page["items"], page["more"]
+                write("DELETE", range(len(listed), 1_600, 97))
+            self.assertEqual(listed, whole["items"])
+
     def test_a_history_ends_at_its_limit_and_lets_a_watch_with_previous_values_begin_in_the_past(self):
         with Cluster(1) as cluster, cluster.client(1) as client:
             cluster.wait_until_ready()

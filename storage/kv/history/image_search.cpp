@@ -34,10 +34,30 @@ bool ImageSearch::advance(const HistoryView& view, SegmentSource& source,
     for (std::size_t i = view.page_at(next_); i < end && !settled(); ++i)
         search_page(*view.pages[i]);
     next_ = stops_at_gap ? ChangePosition{view.gap->revision} : view.end;
-    return read_values(source, segments_left > 0);
+    return read_records(source, segments_left > 0) && read_values(source, segments_left > 0);
 }
 
-// Values are read last, because the search drops most of the images that it finds.
+// Records and values are read last, because the search drops most of the images that it finds. The
+// records are read in the order of the query, so that those beyond the limit of bytes are not read.
+bool ImageSearch::read_records(SegmentSource& source, bool may_read) {
+    std::vector<std::string> keys;
+    for (const auto& [key, image] : images_)
+        if (image.record) keys.push_back(key);
+    if (keys.empty() || !may_read) return keys.empty();
+    if (query_.reverse) std::ranges::reverse(keys);
+    std::optional<SegmentReader> reader;
+    for (const std::string& key : keys) {
+        const auto found = images_.find(key);
+        if (found == images_.end()) break;
+        const auto [segment, revision, page, offset] = found->second.record.value();
+        if (!reader || reader->segment() != segment) reader.emplace(source, segment);
+        found->second = image_of(reader->record_of({key, revision, page, offset}));
+        bytes_ += found->second.size();
+        enforce_limits();
+    }
+    return true;
+}
+
 bool ImageSearch::read_values(SegmentSource& source, bool may_read) {
     std::vector<HistoryValue*> unread;
     for (const auto& [key, image] : images_)
@@ -55,7 +75,7 @@ void ImageSearch::search_page(const HistoryPage& page) {
     page.each([&](const ChangeRecord& change, std::size_t) {
         if (change.revision > as_of_.value && range_.contains(change.key) &&
             !images_.contains(change.key))
-            add(change);
+            add(change.key, image_of(change));
         return true;
     });
 }
@@ -88,20 +108,33 @@ void ImageSearch::search_backward(SegmentReader& reader) {
 void ImageSearch::take(SegmentReader& reader, const IndexEntry& entry) {
     if (images_.contains(entry.key)) return;
     const bool needs_record = entry.replaced != 0 && (!query_.keys_only || query_.with_version);
-    add(needs_record
-            ? reader.record_of(entry)
-            : ChangeRecord{.key = entry.key, .before = KvFound{.revision = entry.replaced}});
+    if (!needs_record)
+        add(entry.key, {.revision = entry.replaced});
+    else if (key_hash_)
+        add(entry.key, image_of(reader.record_of(entry)));
+    else
+        add(entry.key,
+            {.revision = entry.replaced,
+             .record = RecordPlace{reader.segment(), entry.revision, entry.page, entry.offset}});
 }
 
-void ImageSearch::add(const ChangeRecord& change) {
+ImageSearch::Image ImageSearch::image_of(const ChangeRecord& change) const {
     const KvFound before = change.before.value_or(KvFound());
     const std::string_view value = query_.keys_only ? "" : before.value;
     Image image{SharedBytes::copy(value), before.revision, before.origin, before.lease};
     if (change.unread_before && !query_.keys_only)
         image.unread = std::make_shared<HistoryValue>(*change.unread_before);
-    existing_ += before.revision != 0;
-    bytes_ += change.key.size() + image.size();
-    images_.emplace(change.key, std::move(image));
+    return image;
+}
+
+void ImageSearch::add(std::string_view key, Image image) {
+    existing_ += image.revision != 0;
+    bytes_ += key.size() + image.size();
+    images_.emplace(key, std::move(image));
+    enforce_limits();
+}
+
+void ImageSearch::enforce_limits() {
     while (images_.size() > 1 && (images_.size() > kImagesMax || bytes_ > query_.bytes_max ||
                                   (existing_ > 0 && existing_ - 1 > query_.limit))) {
         const auto last = query_.reverse ? images_.begin() : std::prev(images_.end());

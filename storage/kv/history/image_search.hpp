@@ -18,6 +18,10 @@ namespace raftbus {
 
 class ImageSearch {
 public:
+    // The place of a change's record in a segment.
+    struct RecordPlace {
+        std::uint64_t segment = 0, revision = 0, page = 0, offset = 0;
+    };
     struct Image {
         SharedBytes value;           // It is empty if the query is for keys only.
         std::uint64_t revision = 0;  // 0 means that the key was absent.
@@ -25,6 +29,8 @@ public:
         std::uint64_t lease = 0;
         // The place of a large value. It is null again when advance() has returned true.
         std::shared_ptr<HistoryValue> unread = {};
+        // If it is set, only the revision is known. It is also reset when advance() returns true.
+        std::optional<RecordPlace> record = {};
 
         std::uint64_t size() const { return unread ? unread->ref.size : value.size(); }
     };
@@ -59,7 +65,10 @@ private:
     void search_forward(SegmentReader& reader);
     void search_backward(SegmentReader& reader);
     void take(SegmentReader& reader, const IndexEntry& entry);
-    void add(const ChangeRecord& change);
+    Image image_of(const ChangeRecord& change) const;
+    void add(std::string_view key, Image image);
+    void enforce_limits();
+    bool read_records(SegmentSource& source, bool may_read);
     bool read_values(SegmentSource& source, bool may_read);
     void remove(Images::iterator image);
 

@@ -70,6 +70,8 @@ public:
     SegmentReader(SegmentSource& source, std::uint64_t segment)
         : source_(source), segment_(segment) {}
 
+    std::uint64_t segment() const { return segment_; }
+
     // The last entry before a target, and the first entry that is not before it.
     struct Neighbours {
         std::optional<IndexEntry> previous, next;
