@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <deque>
 #include <string>
+#include <string_view>
 
 namespace raftbus::net {
 
@@ -23,19 +24,28 @@ public:
             pieces_.push_back(std::move(piece));
     }
 
-    // Moves up to `room` bytes to `out`, and returns their number.
-    std::size_t pop(char* out, std::size_t room) {
-        std::size_t copied = 0;
-        while (!pieces_.empty() && copied < room) {
-            const std::size_t part = pieces_.front().copy(out + copied, room - copied, offset_);
-            copied += part;
-            offset_ += part;
+    // Removes up to `room` bytes, and passes them to `use` in one or more views. `spent` receives
+    // each piece that is used up. Returns the number of bytes.
+    template <class Use, class Spent>
+    std::size_t pop(std::size_t room, const Use& use, const Spent& spent) {
+        std::size_t popped = 0;
+        while (!pieces_.empty() && popped < room) {
+            const auto part = std::string_view(pieces_.front()).substr(offset_, room - popped);
+            use(part);
+            popped += part.size();
+            offset_ += part.size();
             if (offset_ < pieces_.front().size()) break;
+            spent(std::move(pieces_.front()));
             pieces_.pop_front();
             offset_ = 0;
         }
-        size_ -= copied;
-        return copied;
+        size_ -= popped;
+        return popped;
+    }
+    // Moves up to `room` bytes to `out`, and returns their number.
+    std::size_t pop(char* out, std::size_t room) {
+        const auto copy = [&out](std::string_view part) { out += part.copy(out, part.size()); };
+        return pop(room, copy, [](const std::string&) {});
     }
 
 private:

@@ -58,6 +58,11 @@ std::optional<BasicKeyValue<String>> previous_in(std::string_view key, const Val
     return key_value_of<String>(key, previous);
 }
 
+inline KeyValue copy_of(const KeyView& key) {
+    return {Bytes(key.key), key.create_revision, key.mod_revision,
+            key.version,    Bytes(key.value),    key.lease};
+}
+
 // Returns the approximate memory of the key.
 template <class String>
 std::uint64_t bytes_of(const BasicKeyValue<String>& key) {

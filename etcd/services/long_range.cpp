@@ -21,8 +21,9 @@ public:
         exchange_.leave_lists();
         const auto self = shared_from_this();
         read_range(exchange_, request_, std::bind_front(&LongRange::send, self),
-                   {.on_keys = [self](std::vector<KeyView> keys) {
-                       self->bytes_ += self->encode_keys(std::move(keys)).size();
+                   {.on_keys = [self](const std::vector<KeyView>& keys) {
+                       self->bytes_ += self->is_json() ? self->json_of(keys).size()
+                                                       : EncodedKeys::size_of(keys);
                        if (self->bytes_ > kGrpcMessageBytesMax) self->refuse();
                    }});
     }
@@ -44,9 +45,15 @@ private:
             self->exchange_.send_part(tail, self->bytes_);
             self->exchange_.finish();
         };
-        read_range(exchange_, request_, end, {.on_keys = [self](std::vector<KeyView> keys) {
-                       self->exchange_.send_part(self->encode_keys(std::move(keys)), self->bytes_);
-                   }});
+        read_range(exchange_, request_, end,
+                   {.on_keys = std::bind_front(&LongRange::send_keys, self)});
+    }
+
+    void send_keys(const std::vector<KeyView>& keys) {
+        if (is_json()) return exchange_.send_part(json_of(keys), bytes_);
+        EncodedKeys encoded(exchange_.translator().blocks());
+        encoded.add(keys);
+        for (std::string& block : encoded.take()) exchange_.send_part(std::move(block), bytes_);
     }
 
     bool is_json() const { return exchange_.call().format == Format::json; }
@@ -55,8 +62,7 @@ private:
         if (!is_json()) return protobuf::encode(RangeResponse{header_});
         return fmt::format(R"({{"header":{},"kvs":[)", json::encode(header_));
     }
-    std::string encode_keys(std::vector<KeyView> keys) {
-        if (!is_json()) return protobuf::encode(RangeChunk{.kvs = std::move(keys)});
+    std::string json_of(const std::vector<KeyView>& keys) {
         std::string text;
         for (const KeyView& key : keys) {
             if (std::exchange(has_keys_, true)) text += ',';

@@ -12,27 +12,44 @@ namespace {
 // Only a chunk with a single key is larger. By default, gRPC's clients accept messages of 4 MiB.
 constexpr std::uint64_t kChunkBytesMax = 1 << 20;
 
+constexpr std::uint32_t kRangeResponseField = 1;
+
 struct RangeStreamResponse {
     RangeChunk range_response = {};
-    static void fields(auto& self, auto&& use) { use(1, "range_response", self.range_response); }
+    static void fields(auto& self, auto&& use) {
+        use(kRangeResponseField, "range_response", self.range_response);
+    }
 };
 
-template <class String>
-void send_chunks(Exchange& exchange, const std::vector<BasicKeyValue<String>>& keys) {
-    RangeStreamResponse response;
-    std::vector<KeyView>& chunk = response.range_response.kvs;
-    std::uint64_t bytes = 0;
-    for (const BasicKeyValue<String>& key : keys) {
-        if (!chunk.empty() && bytes + bytes_of(key) > kChunkBytesMax) {
-            exchange.send(response);
-            chunk.clear();
-            bytes = 0;
+void send_chunk(Exchange& exchange, std::span<const KeyView> keys) {
+    EncodedKeys chunk(exchange.translator().blocks());
+    chunk.add(keys);
+    std::string head;
+    protobuf::Appender out{head};
+    protobuf::write_head(out, kRangeResponseField, protozero::pbf_wire_type::length_delimited,
+                         chunk.size());
+    exchange.send_parts(chunk.take(std::move(head)));
+}
+
+void send_chunks(Exchange& exchange, std::span<const KeyView> keys) {
+    while (!keys.empty()) {
+        std::size_t count = 1;
+        for (std::uint64_t bytes = bytes_of(keys[0]); count < keys.size(); ++count) {
+            bytes += bytes_of(keys[count]);
+            if (bytes > kChunkBytesMax) break;
         }
-        chunk.push_back(
-            {key.key, key.create_revision, key.mod_revision, key.version, key.value, key.lease});
-        bytes += bytes_of(key);
+        send_chunk(exchange, keys.first(count));
+        keys = keys.subspan(count);
     }
-    if (!chunk.empty()) exchange.send(response);
+}
+
+std::vector<KeyView> views_of(const std::vector<KeyValue>& keys) {
+    std::vector<KeyView> views;
+    views.reserve(keys.size());
+    for (const KeyValue& key : keys)
+        views.push_back(
+            {key.key, key.create_revision, key.mod_revision, key.version, key.value, key.lease});
+    return views;
 }
 
 // A client that gets Unimplemented falls back to Range.
@@ -51,7 +68,7 @@ std::optional<RpcStatus> fault_in_streamed(const RangeRequest& request) {
 void serve_range_stream(Exchange& exchange, RangeRequest request) {
     if (const auto fault = fault_in_streamed(request)) return exchange.finish(*fault);
     const auto end = [&exchange, revision = request.revision](const RangeResponse& read) {
-        send_chunks(exchange, read.kvs);
+        send_chunks(exchange, views_of(read.kvs));
         exchange.reply(RangeStreamResponse{{.header = store_header(exchange, revision, read.header),
                                             .more = read.more,
                                             .count = read.count}});
@@ -59,7 +76,7 @@ void serve_range_stream(Exchange& exchange, RangeRequest request) {
     // etcd accepts a sort target without an order. Those keys are sorted in memory, as for Range.
     RangeHooks hooks;
     if (Selection(request).arrives_in_order())
-        hooks.on_keys = std::bind_front(send_chunks<std::string_view>, std::ref(exchange));
+        hooks.on_keys = std::bind_front(send_chunks, std::ref(exchange));
     read_range(exchange, std::move(request), end, std::move(hooks));
 }
 

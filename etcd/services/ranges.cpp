@@ -13,11 +13,6 @@ namespace {
 // The other calls of the port wait while one page is converted.
 constexpr std::int64_t kPageKeysMax = 4'096;
 
-KeyValue copy_of(const KeyView& key) {
-    return {Bytes(key.key), key.create_revision, key.mod_revision,
-            key.version,    Bytes(key.value),    key.lease};
-}
-
 // The functions that wait for its native replies keep a read alive.
 class RangeRead : public std::enable_shared_from_this<RangeRead> {
 public:
@@ -76,6 +71,12 @@ private:
         if (take_keys(std::move(keys), /*complete=*/true)) finish(0);
     }
 
+    // The response has every key that passes the filters, in the order of its arrival.
+    bool encodes_pages() const {
+        return hooks_.on_encoded && !request_.range_end.empty() && selection_.arrives_in_order() &&
+               (request_.limit <= 0 || !selection_.has_filters());
+    }
+
     bool stops_at_limit() const { return request_.limit > 0 && selection_.follows_keys(); }
 
     void ask_page() {
@@ -125,24 +126,29 @@ private:
 
     // Returns false if the read must not continue.
     bool take_keys(std::vector<KeyView> keys, bool complete) {
-        if (!hooks_.on_keys) {
+        if (!hooks_.on_keys && !encodes_pages()) {
             for (const KeyView& key : keys) selection_.add(copy_of(key));
             return keep_keys(complete);
         }
         std::erase_if(keys, [this](const KeyView& key) { return !selection_.pass(key); });
         if (request_.keys_only)
             for (KeyView& key : keys) key.value = {};
+        if (encodes_pages()) {
+            encoded_.add(keys);
+            return keep_keys(complete);
+        }
         hooks_.on_keys(std::move(keys));
         return exchange_.open();
     }
 
     // Returns false if the read has given up its keys, to begin again when there is room for them.
     bool keep_keys(bool complete) {
-        const bool fits = selection_.bytes() <= Budget::kSmallBytes ||
+        const std::uint64_t bytes = selection_.bytes() + encoded_.size();
+        const bool fits = bytes <= Budget::kSmallBytes ||
                           (complete && !exchange_.translator().budget().full(Pool::lists)) ||
                           exchange_.enter_lists();
         if (fits)
-            memory_.set(selection_.bytes());
+            memory_.set(bytes);
         else
             exchange_.await_lists([&exchange = exchange_, request = request_, then = then_,
                                    hooks = hooks_] { read_range(exchange, request, then, hooks); });
@@ -192,6 +198,7 @@ private:
             response.more = true;
             exchange_.translator().counts().add({exchange_.call().route.credential, rest_, unread});
         }
+        if (encodes_pages()) return hooks_.on_encoded(std::move(response), encoded_);
         then_(std::move(response));
     }
 
@@ -200,6 +207,7 @@ private:
     const OnRange then_;
     const RangeHooks hooks_;
     Selection selection_{request_};
+    EncodedKeys encoded_{exchange_.translator().blocks()};
     CountCache::Range rest_;     // The keys that are not read yet. Revision 0 means the newest.
     bool answered_ = false;      // A reply has fixed the revision in rest_.
     bool awaited_room_ = false;  // The budget had room when the last page was requested.
@@ -230,7 +238,16 @@ void serve_range(Exchange& exchange, RangeRequest request) {
                                     RangeRequest fixed, const ResponseHeader& read) {
         send_long_range(exchange, std::move(fixed), store_header(exchange, revision, read));
     };
-    read_range(exchange, std::move(request), reply, {.on_too_large = reply_in_parts});
+    RangeHooks hooks{.on_too_large = reply_in_parts};
+    if (exchange.call().format == Format::protobuf)
+        hooks.on_encoded = [&exchange, revision = request.revision](const RangeResponse& read,
+                                                                    EncodedKeys& keys) {
+            const RangeResponse head{store_header(exchange, revision, read.header)},
+                tail{.more = read.more, .count = read.count};
+            exchange.send_parts(keys.take(protobuf::encode(head), protobuf::encode(tail)));
+            exchange.finish();
+        };
+    read_range(exchange, std::move(request), reply, std::move(hooks));
 }
 
 }  // namespace raftbus::etcd

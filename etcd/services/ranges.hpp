@@ -4,6 +4,7 @@
 // complete.
 #pragma once
 
+#include "etcd/services/encoded_keys.hpp"
 #include "etcd/translator/exchange.hpp"
 
 namespace raftbus::etcd {
@@ -18,6 +19,9 @@ struct RangeHooks {
     // The views end with the function's call. The keys must arrive in the order of the response,
     // and a request with a limit must have no filter.
     std::function<void(std::vector<KeyView> keys)> on_keys = {};
+    // Takes the response of a list whose keys need no sorting. Those keys are in `keys` instead of
+    // the response.
+    std::function<void(RangeResponse response, EncodedKeys& keys)> on_encoded = {};
     // The keys are too large for one response in memory. The request is that of the same keys at
     // the revision that was read, and the header has that revision.
     std::function<void(RangeRequest request, const ResponseHeader& header)> on_too_large = {};

@@ -113,6 +113,13 @@ void Exchange::send_part(std::string part, std::uint64_t message_bytes) {
     responder_->send_part(std::move(part), message_bytes);
 }
 
+void Exchange::send_parts(std::vector<std::string> parts) {
+    std::uint64_t message_bytes = 0;
+    for (const std::string& part : parts) message_bytes += part.size();
+    leave_lists();
+    for (std::string& part : parts) send_part(std::move(part), message_bytes);
+}
+
 // The transport is in the middle of its output, so the waiting function runs later.
 void Exchange::on_sent() {
     if (!open()) return;

@@ -31,7 +31,8 @@ struct Call {
 class Responder {
 public:
     virtual void send(std::string message) = 0;
-    // Sends the next part of the call's only message, which has `message_bytes` in all.
+    // Sends the next part of a message, which has `message_bytes` in all. Only gRPC accepts parts
+    // in a stream of messages.
     virtual void send_part(std::string part, std::uint64_t message_bytes) = 0;
     // One of these two methods is called at most once, and nothing is sent afterwards. The second
     // one ends a call that has had no effect.
@@ -91,6 +92,8 @@ public:
     }
     void send_bytes(std::string message);
     void send_part(std::string part, std::uint64_t message_bytes);
+    // Sends one protobuf message that consists of these parts, none of which is empty.
+    void send_parts(std::vector<std::string> parts);
     // Does nothing if the exchange has ended.
     void finish(const RpcStatus& status = {});
     template <class Message>

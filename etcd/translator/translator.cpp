@@ -143,6 +143,8 @@ void Translator::check_later() {
     if (std::exchange(check_due_, true)) return;
     run_at(now_ + kRefreshStatusAfter, [this] {
         check_due_ = false;
+        blocks_.tick();
+        if (peers_.empty()) blocks_.clear();
         check_supervised();
         if (supervised_.empty() && peers_.empty() && serves()) return;
         view_.refresh();

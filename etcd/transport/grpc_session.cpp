@@ -109,6 +109,14 @@ public:
         exchange_->end_requests();
     }
 
+    // Appends the content of the DATA frame that announce_data() has announced.
+    void write_data(std::string& out, std::size_t size) {
+        output_.pop(out, size, translator().blocks());
+        note_sent(size);
+        progress_at_ = translator().now();
+        exchange_->on_sent();
+    }
+
     // The memory is freed at once, because the reset may wait behind a socket that is full. A
     // client resumes a stream that is refused, but it must not repeat a call that may have had an
     // effect.
@@ -213,20 +221,18 @@ private:
                                 status_only ? nullptr : &body);
     }
 
-    static ssize_t provide(nghttp2_session*, std::int32_t, std::uint8_t* out, std::size_t room,
+    static ssize_t provide(nghttp2_session*, std::int32_t, std::uint8_t*, std::size_t room,
                            std::uint32_t* flags, nghttp2_data_source* source, void*) {
-        return static_cast<GrpcStream*>(source->ptr)
-            ->fill(reinterpret_cast<char*>(out), room, *flags);
+        return static_cast<GrpcStream*>(source->ptr)->announce_data(room, *flags);
     }
 
-    ssize_t fill(char* out, std::size_t room, std::uint32_t& flags) {
+    // Returns the size of the next DATA frame. libnghttp2 calls write_data() directly afterwards.
+    ssize_t announce_data(std::size_t room, std::uint32_t& flags) {
         deferred_ = dropped_ || (output_.empty() && !status_);
         if (deferred_) return NGHTTP2_ERR_DEFERRED;
-        const std::size_t size = output_.pop(out, room);
-        note_sent(size);
-        progress_at_ = translator().now();
-        exchange_->on_sent();
-        if (output_.empty() && status_) {
+        const std::size_t size = std::min<std::uint64_t>(output_.size(), room);
+        flags |= NGHTTP2_DATA_FLAG_NO_COPY;
+        if (size == output_.size() && status_) {
             flags |= NGHTTP2_DATA_FLAG_EOF | NGHTTP2_DATA_FLAG_NO_END_STREAM;
             const std::string code = std::to_string(int(status_->code));
             const std::string message = percent_encoded(status_->message);
@@ -267,6 +273,7 @@ public:
         nghttp2_session_callbacks_set_on_data_chunk_recv_callback(callbacks, on_data);
         nghttp2_session_callbacks_set_on_frame_recv_callback(callbacks, on_frame_received);
         nghttp2_session_callbacks_set_on_frame_send_callback(callbacks, on_frame_sent);
+        nghttp2_session_callbacks_set_send_data_callback(callbacks, on_send_data);
         nghttp2_session_callbacks_set_on_stream_close_callback(callbacks, on_stream_closed);
         nghttp2_option_set_no_closed_streams(options, 1);
         nghttp2_option_set_no_auto_ping_ack(options, 1);
@@ -306,6 +313,7 @@ public:
     }
 
     void produce(std::string& out) override {
+        produced_ = &out;
         while (!broken_ && out.size() < kOutputBytes) {
             const std::uint8_t* bytes = nullptr;
             const ssize_t size = nghttp2_session_mem_send(connection_.http2, &bytes);
@@ -389,6 +397,15 @@ private:
         if (stream && ends_stream(*frame)) stream->on_data_end();
         return 0;
     }
+    // DATA frames bypass libnghttp2's buffer. They have no padding.
+    static int on_send_data(nghttp2_session*, nghttp2_frame*, const std::uint8_t* head,
+                            std::size_t size, nghttp2_data_source* source, void* session) {
+        constexpr std::size_t kFrameHeadBytes = 9;
+        std::string& out = *self(session).produced_;
+        out += view_at(head, kFrameHeadBytes);
+        static_cast<GrpcStream*>(source->ptr)->write_data(out, size);
+        return out.size() < kOutputBytes ? 0 : NGHTTP2_ERR_PAUSE;
+    }
     // A finished call needs no further requests (RFC 9113, section 8.1).
     static int on_frame_sent(nghttp2_session* http2, const nghttp2_frame* frame, void*) {
         if (ends_stream(*frame) &&
@@ -403,6 +420,7 @@ private:
     }
 
     GrpcConnection connection_;
+    std::string* produced_ = nullptr;  // The argument of produce(), while that method runs.
     std::unordered_map<std::int32_t, std::unique_ptr<GrpcStream>> streams_;
     const std::shared_ptr<PingPacer> pings_ = std::make_shared<PingPacer>(
         connection_.context.translator, std::bind_front(&GrpcSession::answer_ping, this));

@@ -2,6 +2,7 @@
 // output_queue: the bytes of responses that wait for a client, counted against the budget.
 #pragma once
 
+#include "etcd/translator/block_pool.hpp"
 #include "etcd/translator/budget.hpp"
 #include "net/byte_queue.hpp"
 
@@ -20,10 +21,12 @@ public:
         charge_.move_to(pool);
         charge_.set(size());
     }
-    std::size_t pop(char* out, std::size_t room) {
-        const std::size_t copied = bytes_.pop(out, room);
+    // Appends that many bytes to `out`, and gives their blocks back to the pool.
+    void pop(std::string& out, std::size_t count, BlockPool& blocks) {
+        bytes_.pop(
+            count, [&out](std::string_view part) { out += part; },
+            [&blocks](std::string spent) { blocks.give(std::move(spent)); });
         charge_.set(size());
-        return copied;
     }
     void clear() {
         bytes_ = {};
