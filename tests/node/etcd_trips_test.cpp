@@ -1,0 +1,155 @@
+// SPDX-License-Identifier: MPL-2.0
+// The messages between the etcd port and the store for each kind of read, against recorded values.
+#include <gtest/gtest.h>
+
+#include "etcd/translator/exchange.hpp"
+#include "etcd/translator/methods.hpp"
+#include "messages/protocol/value_codec.hpp"
+
+namespace raftbus::etcd_trips_test {
+namespace {
+
+// The native requests of one call, and the number of times that the port has waited for replies.
+using Traffic = std::pair<int, int>;
+
+// The test plays a store whose keys were all written at revision 5.
+class EtcdTrips : public ::testing::Test, public LocalSender, public etcd::Responder {
+protected:
+    static constexpr int kKeys = 1'000;
+
+    EtcdTrips() {
+        for (int i = 0; i < kKeys; ++i) keys.emplace(key(i), std::string(200, 'v') + key(i));
+    }
+    static std::string key(int number) { return "key/" + std::to_string(1'000 + number); }
+    static etcd::TxnRequest gets(int count) {
+        etcd::TxnRequest txn;
+        for (int i = 0; i < count; ++i)
+            txn.success.emplace_back().request_range =
+                std::make_unique<etcd::RangeRequest>(etcd::RangeRequest{key(i)});
+        return txn;
+    }
+
+    template <class Response, class Request>
+    Response call(std::string_view path, const Request& request) {
+        traffic = {};
+        response_.clear();
+        const auto exchange = translator_.begin({etcd::find_json_method(path)}, *this);
+        exchange->receive(etcd::protobuf::encode(request));
+        while (!requests_.empty()) {
+            const int before = traffic.first;
+            for (const Value& native : std::exchange(requests_, {})) answer(native);
+            traffic.second += traffic.first > before ? 1 : 0;
+        }
+        EXPECT_FALSE(exchange->open());
+        return etcd::protobuf::decode<Response>(response_);
+    }
+    etcd::RangeResponse range(const etcd::RangeRequest& request) {
+        return call<etcd::RangeResponse>("/v3/kv/range", request);
+    }
+    etcd::TxnResponse txn(const etcd::TxnRequest& request) {
+        return call<etcd::TxnResponse>("/v3/kv/txn", request);
+    }
+
+    std::map<std::string, std::string> keys;
+    // If it is set, this function may replace the reply to a GET without a revision.
+    std::function<void(const std::string& key, Value::Map& reply)> disturb;
+    Traffic traffic;
+
+private:
+    void send(const LocalRoute&, std::string request) override {
+        requests_.push_back(unpack(request).value());
+    }
+    void set_flow(std::uint64_t, LocalFlow) override {}
+    void send(std::string message) override { response_ = std::move(message); }
+    void send_part(std::string part, std::uint64_t) override { response_ += part; }
+    void finish(const etcd::RpcStatus& status) override {
+        EXPECT_EQ(status.code, etcd::Code::ok) << status.message;
+    }
+    std::uint64_t unsent() const override { return 0; }
+
+    void answer(const Value& request) {
+        const std::string_view op = request["op"].text();
+        Value::Map reply{{"ok", true}, {"at", 7}, {"applied", 7}};
+        if (op == "STATUS")
+            reply.insert(reply.end(), {{"leader", 2}, {"commit", 7}, {"last", 7}});
+        else if (op == "GET")
+            get(request, reply);
+        else
+            scan(request, reply);
+        traffic.first += op == "STATUS" ? 0 : 1;
+        reply.emplace_back("id", request["id"]);
+        translator_.on_reply(SharedBytes::own(pack(reply)));
+    }
+    void get(const Value& request, Value::Map& reply) const {
+        const std::string name(request["key"].text());
+        reply.insert(reply.end(), {{"found", true}, {"value", keys.at(name)}, {"revision", 5}});
+        if (disturb && request["at"].empty()) disturb(name, reply);
+    }
+    void scan(const Value& request, Value::Map& reply) const {
+        const auto first = keys.lower_bound(std::string(request["start"].text()));
+        const auto end = keys.lower_bound(std::string(request["end"].text()));
+        Value::List items;
+        auto next = first;
+        for (; next != end && items.size() < request["limit"].number(); ++next)
+            items.emplace_back(Value::List{next->first, next->second, 5, 5, 1, 0});
+        reply.insert(reply.end(), {{"items", items},
+                                   {"more", next != end},
+                                   {"count", static_cast<int>(std::distance(first, end))}});
+    }
+
+    std::vector<Value> requests_;
+    std::string response_;
+    etcd::Translator translator_{*this, {}, Moment()};
+};
+
+TEST_F(EtcdTrips, OfACount) {
+    EXPECT_EQ(range({.key = "key/", .range_end = "key0", .count_only = true}).count, kKeys);
+    EXPECT_EQ(traffic, Traffic(1, 1));
+}
+
+TEST_F(EtcdTrips, OfThePagesOfAList) {
+    const etcd::RangeResponse page = range({.key = "key/", .range_end = "key0", .limit = 400});
+    EXPECT_EQ(traffic, Traffic(2, 2));
+    EXPECT_EQ(std::tuple(page.kvs.size(), page.count, page.more), std::tuple(400U, kKeys, true));
+    for (const etcd::KeyValue& one : page.kvs) ASSERT_EQ(one.value, keys.at(one.key));
+
+    EXPECT_EQ(range({key(399) + '\0', "key0", 400, page.header.revision}).count, kKeys - 400);
+    EXPECT_EQ(traffic, Traffic(1, 1));
+}
+
+TEST_F(EtcdTrips, OfATxnOfGets) {
+    const etcd::TxnResponse response = txn(gets(128));
+    EXPECT_EQ(traffic, Traffic(128, 1));
+    for (int i = 0; i < 128; ++i)
+        ASSERT_EQ(response.responses.at(i).response_range->kvs.at(0).value, keys.at(key(i)));
+}
+
+TEST_F(EtcdTrips, OfATxnWithComparisons) {
+    etcd::TxnRequest request = gets(10);
+    for (int i = 20; i < 25; ++i)
+        request.compare.push_back(
+            {.target = etcd::CompareTarget::mod, .key = key(i), .mod_revision = 5});
+    EXPECT_TRUE(txn(request).succeeded);
+    EXPECT_EQ(traffic, Traffic(15, 2));
+}
+
+TEST_F(EtcdTrips, OfATxnWhoseKeysChangeOrAreRefusedDuringTheBurst) {
+    disturb = [](const std::string& name, Value::Map& reply) {
+        const auto later = [](bool found, int revision, const std::string& value) {
+            return Value::Map{{"ok", true},     {"at", 8},        {"applied", 8},
+                              {"found", found}, {"value", value}, {"revision", revision}};
+        };
+        if (name == key(0)) reply = later(true, 8, "overwritten");
+        if (name == key(2)) reply = later(false, 0, "");
+        if (name == key(3)) reply = {{"ok", false}, {"error", "BUSY"}};
+        if (name == key(4)) reply = later(true, 5, std::string(200, 'v') + name);
+    };
+    const etcd::TxnResponse response = txn(gets(6));
+    EXPECT_EQ(traffic, Traffic(6 + 3, 1 + 3));
+    EXPECT_EQ(response.header.revision, 7);
+    for (int i = 0; i < 6; ++i)
+        EXPECT_EQ(response.responses.at(i).response_range->kvs.at(0).value, keys.at(key(i)));
+}
+
+}  // namespace
+}  // namespace raftbus::etcd_trips_test
