@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <list>
 
 #include "clients/cpp/core/endpoints.hpp"
@@ -21,7 +22,11 @@ static_assert(kMessageBytesMax == core::kMessageBytesMax);
 constexpr const char* kReadFirst = "read the key before you write it again";
 constexpr const char* kMoreTime = "see `raftbus status`, or allow more time with --timeout";
 
-core::Request::Kind kind_of(Effect effect) {
+core::Request::Kind kind_of(const Value::Map& request, Effect effect) {
+    const auto is_query = [](const auto& field) {
+        return field.first == "op" && field.second.text() == "QUERY";
+    };
+    if (std::ranges::any_of(request, is_query)) return core::Request::Kind::query;
     if (effect == Effect::reads) return core::Request::Kind::read;
     return effect == Effect::writes ? core::Request::Kind::once : core::Request::Kind::write;
 }
@@ -143,7 +148,8 @@ Value Client::ask(Value::Map request, Effect effect) {
 
 Client::Fate Client::fate_of(Value::Map fields, Effect effect) {
     Fate fate;
-    core::Request request(kind_of(effect), body_for(std::move(fields), effect),
+    const core::Request::Kind kind = kind_of(fields, effect);
+    core::Request request(kind, body_for(std::move(fields), effect),
                           {timeout_, outlasts_failover_});
     const std::size_t bytes = request.body.bytes().size();
     request.last = &fate.last;
@@ -173,6 +179,9 @@ void Client::throw_unanswered(const Fate& fate, Effect effect) const {
     if (fate.code == Code::other && fate.last.for_session)
         throw Failure(Exit::not_executed, fate.why + ": the write was not sent",
                       "is " + short_form(fate.last.endpoint) + " a raftbus node?");
+    if (fate.last.withheld)
+        throw Failure(Exit::unknown, fate.why,
+                      "check that node's log, and `raftbus status`, before you ask again");
     const Duration waited =
         outlasts_failover_ ? std::max(timeout_, core_->nodes.failover_wait()) : timeout_;
     const std::string late = "no answer within " + in_words(waited);

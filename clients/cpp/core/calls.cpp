@@ -27,8 +27,9 @@ Request::Kind kind_of(const Value* op) {
         return Request::Kind::write;
     // A renewal is repeated like a read; one that has failed may have lengthened its lease.
     if (among({"GET", "SCAN", "COUNT", "HISTORY", "RENEW", "LEASES", "QUOTAS", "STATUS",
-               "HEARTBEAT", "LOG", "MEMBERS", "KEYS", "AUDIT", "QUERY"}))
+               "HEARTBEAT", "LOG", "MEMBERS", "KEYS", "AUDIT"}))
         return Request::Kind::read;
+    if (among({"QUERY"})) return Request::Kind::query;
     if (among({"SESSION", "SNAPSHOT", "ADD", "REMOVE", "PROMOTE", "DEMOTE", "UPDATE"}))
         return Request::Kind::repeatable;
     return Request::Kind::once;
@@ -84,7 +85,7 @@ void Calls::start(Request&& request, Finish&& finish) {
                                                    " bytes; the limit is 16 MiB"});
     Pending& call = pending_.emplace_back(*this, std::move(request), std::move(finish));
     call.place = std::prev(pending_.end());
-    if (call.request.kind != Request::Kind::write && call.request.kind != Request::Kind::read) {
+    if (call.request.kind != Request::Kind::write && !call.request.reads()) {
         call.patience = kLongestPatience;  // and it would hold up a window
         return attempt(call);
     }
@@ -117,7 +118,7 @@ bool Calls::in_doubt() const {
 
 bool Calls::in_doubt(const Pending& call) const {
     const bool sent = call.exchange.open() && &call != opener_;
-    return call.doubtful || (sent && call.request.kind != Request::Kind::read);
+    return call.doubtful || (sent && !call.request.reads());
 }
 
 void Calls::close() {
@@ -172,9 +173,15 @@ void Calls::await_session(Pending& call) {
 
 void Calls::ask(Pending& call, Link& link, Body& body) {
     call.sent = steady_now();
+    if (call.request.kind == Request::Kind::query) {
+        // The node has all the remaining time, unless it cannot even begin.
+        body.add("confirm_ms", to_ms(kQuickPatience));
+        call.patience = std::max(time_left(call), Duration());
+        call.asked.push_back(link.status()["node"].number());
+    }
     const Duration time = std::clamp(call.deadline - call.sent, {}, call.patience);
     if (!call.request.has_timeout_ms || &call == opener_) body.add("timeout_ms", to_ms(time));
-    link.set_reading(call.request.kind == Request::Kind::read);
+    link.set_reading(call.request.reads());
     if (call.request.timeout.outlasts_failover) link.ask_status_if_delayed();
     call.exchange.begin(link, body, time + kSlack, call.sent);
 }
@@ -201,12 +208,28 @@ void Calls::on_reply(Pending& call, Outcome<Reply>&& reply) {
         nodes_.put_last(link);
         call.patience += (steady_now() - call.sent) / 2;  // all nodes may be slow
     }
+    if (call.request.kind == Request::Kind::query) return on_query_failure(call, link, failure);
     // Each attempt counts from the first key again.
     if (failure.code == Code::timeout && Reply(call.request.body.bytes())["op"].bytes == "COUNT")
         call.patience = kLongestPatience;
     if (failure.executed == Executed::unknown && !opening)
         call.doubtful = call.request.kind != Request::Kind::read;
     on_failure(call, failure);
+}
+
+// Only a timeout leaves it open whether the machine has received the query.
+void Calls::on_query_failure(Pending& call, const Link& link, Failure failure) {
+    if (failure.code != Code::timeout) {
+        call.asked.pop_back();
+        return on_failure(call, std::move(failure));
+    }
+    if (link.up()) return give_up(call, std::move(failure));
+    if (nodes_.can_lose_another(call.asked)) return on_failure(call, std::move(failure));
+    failure.message = "the connection to " + link.endpoint() +
+                      " broke during the query, which may have crashed that node. The query is "
+                      "not repeated, because another crash might end the quorum";
+    if (call.request.last != nullptr) call.request.last->withheld = true;
+    give_up(call, std::move(failure));
 }
 
 void Calls::on_failure(Pending& call, Failure failure) {

@@ -22,12 +22,14 @@ struct Attempt {
     bool for_session = false;  // it asked for a session, so the request itself was not sent
     bool broke = false;        // its connection has
     bool refused = false;      // the node did not execute this attempt
+    bool withheld = false;  // It was a QUERY that may have crashed its node, and is not repeated.
 };
 
 struct Request {
     enum class Kind {
         write,
         read,
+        query,       // a read that runs the user's code, which may be slow or crash its node
         repeatable,  // a second execution does no harm, and one may take long
         once         // sent again only if it certainly was not executed
     };
@@ -37,6 +39,8 @@ struct Request {
         : kind(kind), in_session(kind == Kind::write), body(std::move(body)), timeout(timeout) {}
     // Takes its kind from the op. `endpoint` is in ZeroMQ's form; empty: any node.
     Request(Value::Map fields, TimeLimit timeout, std::string endpoint = {});
+
+    bool reads() const { return kind == Kind::read || kind == Kind::query; }
 
     Kind kind;
     bool in_session;              // false for a write, too, if its caller numbers it
@@ -81,7 +85,8 @@ private:
         bool doubtful = false;             // an attempt may have been executed
         std::unique_ptr<Failure> failure;  // of the last attempt
         Moment sent;
-        Duration patience, pause;  // for one attempt; before the next one
+        std::vector<std::uint64_t> asked;  // The IDs of the nodes that a query may have crashed.
+        Duration patience, pause;          // for one attempt; before the next one
         Exchange exchange;
         Timer timer;
     };
@@ -93,6 +98,7 @@ private:
     void await_session(Pending& call);
     void ask(Pending& call, Link& link, Body& body);
     void on_reply(Pending& call, Outcome<Reply>&& reply);
+    void on_query_failure(Pending& call, const Link& link, Failure failure);
     void on_failure(Pending& call, Failure failure);
     bool in_doubt(const Pending& call) const;
     bool may_repeat(Pending& call, const Failure& failure);

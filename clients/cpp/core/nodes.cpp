@@ -65,6 +65,24 @@ Duration Nodes::failover_wait() const {
     return longest > 0s ? 2 * longest + 1s : 0s;
 }
 
+bool Nodes::can_lose_another(const std::vector<std::uint64_t>& lost) const {
+    const auto witness = std::ranges::find_if(
+        links_, [this](const Link& link) { return works(link) && !link.status().empty(); });
+    if (witness == links_.end()) return false;
+    const Value& status = witness->status();
+    std::size_t voters = 0, down = lost.size();
+    for (const Value& member : status["members"].list()) {
+        if (member["kind"].text() != "voter") continue;
+        ++voters;
+        const std::uint64_t node = member["node"].number();
+        const auto is_node = [node](const Value& peer) { return peer["node"].number() == node; };
+        if (std::ranges::count(lost, node) == 0 &&
+            std::ranges::any_of(status["unreachable"].list(), is_node))
+            ++down;
+    }
+    return 2 * (down + 1) < voters;
+}
+
 Trouble Nodes::trouble(std::string_view at) {
     constexpr std::string_view kScheme = "tcp://";
     Trouble all;

@@ -43,6 +43,10 @@ public:
     // the connected nodes report, because a vote can be split, and a second. Zero if none is known.
     Duration failover_wait() const;
 
+    // Returns true if a quorum would survive one more crash, without the `lost` nodes (0: an
+    // unknown one) and the unreachable ones. Returns false if no node has reported the members.
+    bool can_lose_another(const std::vector<std::uint64_t>& lost) const;
+
     // Why no link works: "db1:7238 (connection refused), …". It may block, as Link::trouble().
     Trouble trouble(std::string_view at = {});
     // The same as a failure: Code::unreachable; without standing links, Code::unauthorized for

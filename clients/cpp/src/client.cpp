@@ -255,8 +255,9 @@ Call<MachineResult> Client::apply(std::string_view command, Timeout timeout) con
 Call<MachineResult> Client::query(std::string_view question, const ReadOptions& options) const {
     detail::Body body = detail::Body::of("QUERY", question.size());
     body.add_bytes("value", question);
-    return detail::call(engine_, detail::read_request(*engine_, std::move(body), options),
-                        detail::read_machine_result);
+    detail::Request request = detail::read_request(*engine_, std::move(body), options);
+    request.kind = detail::Request::Kind::query;
+    return detail::call(engine_, std::move(request), detail::read_machine_result);
 }
 
 Call<Written> Client::take(std::string_view key, const WriteOptions& options) const {

@@ -2,7 +2,7 @@
 // calls: a request from its call to its outcome, over as many attempts as it takes.
 // Owns: the session, deadlines, what may be sent again, and `executed`. Must not know: sockets.
 
-import { pack } from "./link.js";
+import { pack, type Link } from "./link.js";
 import { PASSING, type Nodes } from "./nodes.js";
 import { ABORTED, failure, RaftbusError, type Fields } from "./values.js";
 import { now, sleep } from "./waiter.js";
@@ -25,6 +25,7 @@ export const DEFAULT_TIMEOUT_MS = 10_000; // extended if a failover takes longer
 const REQUEST_BYTES_MAX = (16 << 20) - 100; // leaves room for id, timeout_ms, session and seq
 const TTL_FIELDS_VERSION = 9; // nodes of older cluster versions ignore keep_ttl and with_ttl
 const SLACK_MS = 250; // for the reply that a node sends at the deadline
+const CONFIRM_MS = 1000; // a node without a leader returns a QUERY after this time
 const FIRST_PAUSE_MS = 2;
 const LONGEST_PAUSE_MS = 200;
 const CROWDED = failure("BUSY", "too many earlier requests of this client are waiting");
@@ -43,6 +44,8 @@ interface Call {
   signal?: AbortSignal;
   inSession?: boolean;
   doubtful?: boolean; // an attempt may have been executed
+  lost?: number[]; // the nodes that a QUERY may have crashed
+  final?: boolean; // the last attempt must not be repeated
 }
 
 function usesTtlField(request?: Fields): boolean {
@@ -129,6 +132,7 @@ export class Calls {
   }
 
   #mayRepeat(call: Call, code: string): boolean {
+    if (call.final) return false;
     if (code === "SESSION_EXPIRED" && call.inSession) {
       if (this.#session === call.request.session) this.#session = undefined;
       call.request.session = undefined;
@@ -161,6 +165,7 @@ export class Calls {
   async #ask(call: Call, request: Fields): Promise<Fields> {
     const link = this.nodes.pick(call.at ? call : call.favourite) ?? this.nodes.pick(call);
     if (!link) return this.nodes.whyNone(call.at);
+    if (request.op === "QUERY") return this.#query(call, link);
     const began = now();
     const ms = Math.max(Math.ceil(Math.min(call.deadline - began, call.patience)), 1);
     const reply = await link.ask({ timeout_ms: ms, ...request }, ms + SLACK_MS, call.signal);
@@ -172,5 +177,27 @@ export class Calls {
     // Each attempt counts from the first key again.
     if (reply.error === "TIMEOUT" && request.op === "COUNT") call.patience = 600_000;
     return reply;
+  }
+
+  /**
+   * A query runs the user's code, which may be slow or crash its node. The node therefore has all
+   * the remaining time, and a timeout is repeated only if a quorum can afford a crash.
+   */
+  async #query(call: Call, link: Link): Promise<Fields> {
+    const node: number = link.status.node ?? 0;
+    const ms = Math.max(Math.ceil(this.#timeLeft(call)), 1);
+    const request = { timeout_ms: ms, confirm_ms: CONFIRM_MS, ...call.request };
+    const reply = await link.ask(request, ms + SLACK_MS, call.signal);
+    if (!PASSING.has(reply.error)) return reply;
+    if (call.signal?.aborted) return ABORTED;
+    this.nodes.putLast(link);
+    if (reply.error !== "TIMEOUT") return reply;
+    call.final = "id" in reply || now() >= call.deadline;
+    if (call.final) return reply;
+    (call.lost ??= []).push(node);
+    call.final = !this.nodes.canLoseAnother(call.lost);
+    return !call.final ? reply : failure("TIMEOUT", `the connection to ${link.endpoint} broke ` +
+      "during the query, which may have crashed that node. The query is not repeated, because " +
+      "another crash might end the quorum");
   }
 }

@@ -46,6 +46,18 @@ export class Nodes {
     return longest > 0 ? 2 * longest + 1000 : 0;
   }
 
+  /**
+   * Whether a quorum would survive one more crash, without the `lost` nodes (0: an unknown one) and
+   * the unreachable ones. False if no node has reported the members.
+   */
+  canLoseAnother(lost: number[]): boolean {
+    const status = this.#links.find((link) => this.#works(link) && link.status.members)?.status;
+    const voters: Fields[] = status?.members.filter((one: Fields) => one.kind === "voter") ?? [];
+    const unreachable = new Set<number>(status?.unreachable?.map((peer: Fields) => peer.node));
+    const down = voters.filter(({ node }) => unreachable.has(node) && !lost.includes(node));
+    return 2 * (lost.length + down.length + 1) < voters.length;
+  }
+
   /** The failure that says why `pick` has found nothing. */
   whyNone(at?: string): Fields {
     if (this.#closed) return failure("CLOSED", "the client is closed");

@@ -5,11 +5,11 @@ Owns: the session, deadlines, what may be sent again, and `executed`. Must not k
 """
 
 import asyncio
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from time import monotonic
 
 from ._arguments import to_ms
-from ._link import pack, wait
+from ._link import Link, pack, wait
 from ._nodes import PASSING, Nodes
 from ._values import Error, Fields, failure
 from ._window import Window
@@ -29,6 +29,7 @@ TTL_FIELDS_VERSION = 9  # nodes of older cluster versions ignore keep_ttl and wi
 DEFAULT_TIMEOUT = 10.0  # seconds; extended if a failover takes longer
 REQUEST_BYTES_MAX = (16 << 20) - 100  # leaves room for id, timeout_ms, session and seq
 SLACK = 0.25  # seconds for the reply that a node sends at the deadline
+CONFIRM_MS = 1000  # a node without a leader returns a QUERY after this time
 FIRST_PAUSE, LONGEST_PAUSE = 0.002, 0.2
 
 
@@ -49,6 +50,8 @@ class _Call:
     in_session: bool = False
     doubtful: bool = False  # an attempt may have been executed
     patience: float = 1.0  # seconds for one attempt
+    lost: list[int] = field(default_factory=list)  # the nodes that a QUERY may have crashed
+    final: bool = False  # the last attempt must not be repeated
 
 
 def _uses_ttl_field(request: Fields) -> bool:
@@ -123,6 +126,8 @@ class Calls:
         return reply
 
     def _may_repeat(self, call: _Call, code: str) -> bool:
+        if call.final:
+            return False
         if code == "SESSION_EXPIRED" and call.in_session:
             if self._session == call.request.pop("session"):
                 self._session = None
@@ -154,6 +159,8 @@ class Calls:
         if not (link := self._nodes.pick(call.at or call.favourite.endpoint)
                 or self._nodes.pick(call.at)):
             return self._nodes.why_none(call.at)
+        if request["op"] == "QUERY":
+            return await self._query(call, link)
         began = monotonic()
         seconds = max(min(call.deadline - began, call.patience), 0.001)
         reply = await link.ask({"timeout_ms": to_ms(seconds), **request}, seconds + SLACK)
@@ -164,3 +171,22 @@ class Calls:
         if reply.get("error") == "TIMEOUT" and request["op"] == "COUNT":
             call.patience = 600  # Each attempt counts from the first key again.
         return reply
+
+    async def _query(self, call: _Call, link: Link) -> Fields:
+        """A query runs the user's code, which may be slow or crash its node. The node therefore has
+        all the remaining time, and a timeout is repeated only if a quorum can afford a crash."""
+        node, seconds = link.status.get("node", 0), max(self._time_left(call), 0.001)
+        request = {"timeout_ms": to_ms(seconds), "confirm_ms": CONFIRM_MS, **call.request}
+        reply = await link.ask(request, seconds + SLACK)
+        if reply.get("error") in PASSING:
+            self._nodes.put_last(link)
+        if reply.get("error") != "TIMEOUT":
+            return reply
+        if "id" in reply or monotonic() >= call.deadline:
+            call.final = True
+            return reply
+        call.lost.append(node)
+        call.final = not self._nodes.can_lose_another(call.lost)
+        return reply if not call.final else failure(
+            "TIMEOUT", f"the connection to {link.endpoint} broke during the query, which may have "
+            "crashed that node. The query is not repeated, because another crash might end the quorum")

@@ -49,6 +49,14 @@ class Nodes:
     def put_last(self, link: Link) -> None:
         self._links.sort(key=lambda other: other is link)
 
+    def can_lose_another(self, lost: list[int]) -> bool:
+        """Whether a quorum would survive one more crash, without the `lost` nodes (0: an unknown
+        one) and the unreachable ones. False if no node has reported the members."""
+        status = next((link.status for link in self._links if self._works(link) and link.status), {})
+        voters = {member["node"] for member in status.get("members", ()) if member["kind"] == "voter"}
+        unreachable = {peer["node"] for peer in status.get("unreachable", ())}
+        return 2 * (len(lost) + len((voters & unreachable) - set(lost)) + 1) < len(voters)
+
     def why_none(self, at: str | None = None) -> Fields:
         """The failure that says why `pick` has found nothing."""
         if self._closed:
