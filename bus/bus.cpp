@@ -437,7 +437,8 @@ void Bus::ask_to_stop(Phase phase, ActorName actor, Duration limit) {
 void Bus::on(const Stopped&, const Envelope& envelope) {
     const bool awaited =
         (phase_ == Phase::election_stops && envelope.from.actor == ActorName::election) ||
-        (phase_ == Phase::gateway_stops && envelope.from.actor == ActorName::gateway);
+        (phase_ == Phase::gateway_stops && envelope.from.actor == ActorName::gateway) ||
+        (phase_ == Phase::machine_stops && envelope.from.actor == ActorName::state_machine);
     if (awaited) advance_stop();
 }
 
@@ -446,6 +447,9 @@ void Bus::advance_stop() {
     if (phase_ == Phase::election_stops)
         return ask_to_stop(Phase::gateway_stops, ActorName::gateway,
                            shared_.config.stop_gateway_limit);
+    if (phase_ == Phase::gateway_stops && shared_.config.stop_machine_limit > Duration())
+        return ask_to_stop(Phase::machine_stops, ActorName::state_machine,
+                           shared_.config.stop_machine_limit);
     phase_ = Phase::finished;
     finished_();
 }

@@ -65,7 +65,7 @@ public:
     void on_peer_answer(NodeId peer, const Frames& frames) override;
 
 private:
-    enum class Phase { running, election_stops, gateway_stops, finished };
+    enum class Phase { running, election_stops, gateway_stops, machine_stops, finished };
 
     // The nodes to which the links should lead.
     struct LinkTargets {

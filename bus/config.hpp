@@ -123,6 +123,7 @@ struct NodeConfig {
     std::size_t trace_connections_max = SIZE_MAX;
     Duration stop_election_limit = 2s;  // for handing leadership over
     Duration stop_gateway_limit = 1s;   // for answering clients
+    Duration stop_machine_limit{};      // for saving a user's machine; 0: the program has none
     // After a failure of the state machine, the other threads run for this long. The peers thereby
     // learn that the failing entry is committed, and stop at the same entry.
     Duration state_failure_delay{};

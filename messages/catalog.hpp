@@ -50,7 +50,7 @@ using PeerMessages =
              TransferLeadership, Introduction, Propose, ProposeRefused, ReadIndex, ReadIndexReply,
              ReadRefused, InstallSnapshot, InstallSnapshotReply, ChangeMembers, MembersChanged,
              ChangeRefused, CompareDigest, CompareDigestReply, DigestVerdict, BodyPiece,
-             BodyPieceReply, NodeKeys>;
+             BodyPieceReply, NodeKeys, FindDivergence, DivergenceFound, AskToSave, AskToSaveReply>;
 
 // Accepted only from actors of this node.
 using LocalMessages =
@@ -65,7 +65,7 @@ using LocalMessages =
              StateJudged, RepliesTaken, ClientsConnected, PeerSpeaks, LongestTurn, PeersUnreachable,
              KeptOut, ClusterChanged, Sideload, Sideloaded, KeyringChanged, KeysInForce, ReadAudit,
              AuditRead, GatewayReport, SettingsChanged, LogRoom, DropRead, SavePromise,
-             PromiseSaved>;
+             PromiseSaved, MachineHashed>;
 
 using AllMessages = decltype(PeerMessages() + LocalMessages());
 inline constexpr MessageType kPeerMessageCount = PeerMessages::kCount;

@@ -33,6 +33,7 @@ struct Incident {
         disk_hangs,
         disk_full,
         state_unfit,
+        saves_machine,
         no_voter,
         // peers
         peer_up,  // `other` is connected
@@ -89,9 +90,10 @@ inline constexpr std::string_view kIncidentNames[] = {
     "leader-disconnected", "leader-silent",  "quorum-lost",       "lease-awaited", "asked-to-lead",
     "told-to-campaign",    "campaigns",      "campaigns-at-once", "elected",       "follows",
     "leaderless",          "hands-over",     "stopping",          "prefers",       "disk-hangs",
-    "disk-full",           "state-unfit",    "no-voter",          "peer-up",       "peer-lost",
-    "snapshot-begun",      "snapshot-ended", "started",           "stalled",       "clock-jumped",
-    "slow-sync",           "log-full",       "state-wrong",       "refused",       "slow-request"};
+    "disk-full",           "state-unfit",    "saves-machine",     "no-voter",      "peer-up",
+    "peer-lost",           "snapshot-begun", "snapshot-ended",    "started",       "stalled",
+    "clock-jumped",        "slow-sync",      "log-full",          "state-wrong",   "refused",
+    "slow-request"};
 static_assert(std::size(kIncidentNames) == Incident::slow_request + 1);
 
 inline constexpr std::string_view kIncidentReasonNames[] = {"",

@@ -30,6 +30,7 @@ public:
     void value(RoleName v) { text += to_string(v); }
     void value(Refusal v) { text += to_string(v); }
     void value(ReadMode v) { text += v == ReadMode::lease ? "lease" : "confirm"; }
+    void value(SaveStage v) { one_of(v, {"waiting", "saving", "done"}); }
     void value(BatchKind v) { text += to_string(v); }
     void value(ChangeKind v) {
         one_of(v, {"add", "remove", "promote", "demote", "incarnate", "update", "moved", "skip"});

@@ -110,6 +110,7 @@ struct NodeSettings {
     std::uint64_t recording_bytes = 48 << 20;  // of all rings; 0: there are none
     std::uint64_t record_values = 0;           // bytes of values.rbt; 0: there is no such file
     bool allow_faults = false;
+    bool accept_new_replies = false;
     std::vector<Ambiguity> ambiguities;  // of all sources and values
     std::vector<DerivedOption> derived;
 

@@ -26,6 +26,7 @@
 #include "node/join.hpp"
 #include "node/listen_addresses.hpp"
 #include "node/logger.hpp"
+#include "node/machine/hosted_machine.hpp"
 #include "node/memory_budget.hpp"
 #include "node/sd_notify.hpp"
 #include "node/signals.hpp"
@@ -217,6 +218,7 @@ struct Parts {
     OwnAddress address;
     std::unique_ptr<recording::DataRecorder> recorder;
     std::unique_ptr<Log> log;
+    std::unique_ptr<HostedMachine> machine;  // It is null if the program has no user's machine.
     std::unique_ptr<KvState> state;
     const KvRocksdb* rocksdb = nullptr;  // This is `state`. Only its meters may be read.
     RaftOptions raft;
@@ -353,6 +355,13 @@ void open_state(Parts& parts, const NodeSettings& settings, std::shared_ptr<Valu
     state_options.values = parts.recorder->witnessed(std::move(values));
     state_options.open_files_max = static_cast<int>(tables_open_max(open_files_limit()));
     state_options.layers = settings.state;
+    if (settings.state.machine) {
+        const HostedMachine::Options options{settings.data, parts.log->recovered().last.index,
+                                             settings.accept_new_replies};
+        parts.machine =
+            std::make_unique<HostedMachine>(*settings.state.machine, parts.identity, options, log);
+        state_options.layers.machine = &parts.machine->type();
+    }
     state_options.memory_bytes = MemoryBudget(settings.memory).state_bytes();
     state_options.make_room = [disk = parts.disk.get()](bool start) {
         return disk->release_reserve(start);
@@ -465,6 +474,7 @@ NodeConfig config_for(const NodeSettings& settings, const Parts& parts,
                       : link_options_for(network_timeout(settings.raft), /*tunnelled=*/false);
     if (settings.state.machine) {
         config.layout = layout_for_machine();
+        config.stop_machine_limit = 10min;
         config.state_failure_delay = std::max<Duration>(1s, 3 * settings.raft.heartbeat);
     }
     const ClientFiles files = files_for_clients(settings, parts.identity.members.size(), *log);

@@ -4,6 +4,7 @@
 #include <signal.h>
 #include <unistd.h>
 
+#include "node/machine/call_watch.hpp"
 #include "os/thread.hpp"
 
 namespace raftbus::cli {
@@ -28,6 +29,7 @@ extern "C" void on_dump_signal(int) {
 // Then the signal ends the process as it would have, with a core file if those are on.
 extern "C" void on_crash_signal(int number) {
     signal(number, SIG_DFL);
+    CallWatch::report_crash();
     if (Node* node = g_node.load()) node->silence();
     if (Inspector* inspector = g_inspector.load()) inspector->dump_crash();
     raise(number);
@@ -52,6 +54,10 @@ void survive_signals() {
     for (const int signal : {SIGPIPE, SIGUSR2}) handle(signal, SIG_IGN);
     handle(SIGUSR1, on_dump_signal);
     handle(SIGHUP, on_reload_signal);
+    // A user's machine already runs while the state is opened.
+    use_signal_stack();
+    for (const int signal : kFaultSignals) handle(signal, on_crash_signal);
+    handle(SIGABRT, on_crash_signal);
 }
 
 NodeSignals::NodeSignals(Node& node, Inspector& inspector, EtcdPort& etcd_port) {
@@ -59,9 +65,6 @@ NodeSignals::NodeSignals(Node& node, Inspector& inspector, EtcdPort& etcd_port) 
     g_node = &node;
     g_inspector = &inspector;
     for (const int signal : {SIGINT, SIGTERM, SIGQUIT}) handle(signal, on_stop_signal);
-    use_signal_stack();
-    for (const int signal : kFaultSignals) handle(signal, on_crash_signal);
-    handle(SIGABRT, on_crash_signal);
 }
 
 NodeSignals::~NodeSignals() {

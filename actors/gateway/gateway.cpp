@@ -159,6 +159,9 @@ void Gateway::take(const ClientFrame& frame, std::optional<Moment> held_until) {
     const RequestKey key = admit(frame, decoded, deadline, caller);
     if (!waits) return begin(key, request, caller);
     in_flight_.keys(key).describe(request.operation);
+    if (const auto* query = std::get_if<client::QueryMachine>(&request.operation);
+        query && query->confirm_ms != 0 && !leader_.leader)
+        return replies_.give(key, GatewayReads::unconfirmed());
     version_wait_.add(key, frame.body->view());
     if (catch_up_.done()) version_wait_.start_timer();
 }

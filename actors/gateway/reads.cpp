@@ -105,6 +105,7 @@ GatewayReads::GatewayReads(Context& context, InFlight& in_flight, Replies& repli
       replies_(replies),
       first_patience_(options.read_patience),
       groups_max_(options.read_groups_max),
+      has_machine_(options.machine_version != 0),
       last_read_(context.random(kNumbersFrom)),
       retry_(context, retry_timer) {}
 
@@ -145,7 +146,10 @@ void GatewayReads::send_waiting() {
     send_scans(ReadKind::local);
     for (const ReadMode mode : kModes) {
         if (expired_ * 2 > waiting(mode).size()) prune(waiting(mode));
-        if (leader_.leader && !held_ && !waiting(mode).empty()) ask(mode);
+        if (!leader_.leader || held_)
+            refuse_unconfirmed(waiting(mode));
+        else if (!waiting(mode).empty())
+            ask(mode);
     }
     if (waiting(ReadMode::confirm).empty() && waiting(ReadMode::lease).empty()) expired_ = 0;
 }
@@ -352,6 +356,30 @@ void GatewayReads::hold() {
     retry_at(context_.now() + kHold);
 }
 
+// The machine has not seen these queries, so their clients may send them to another node. The timer
+// ensures another look at those that still have time.
+void GatewayReads::refuse_unconfirmed(Group& group) {
+    constexpr Duration kLookAgainAfter = 100ms;
+    if (!has_machine_) return;
+    erase_reads(group.reads, group.queries, [&](RequestKey key, const Query& query) {
+        const auto* asked = std::get_if<MachineQuery>(&query);
+        const InFlightRequest* request = asked ? in_flight_.find(key) : nullptr;
+        if (request == nullptr || asked->confirm_within == Duration()) return false;
+        const bool late = context_.now() - request->taken >= asked->confirm_within;
+        if (late)
+            replies_.give(key, unconfirmed());
+        else
+            retry_at(context_.now() + kLookAgainAfter);
+        return late;
+    });
+}
+
+client::Failure GatewayReads::unconfirmed() {
+    return {ErrorCode::no_leader,
+            "no leader has confirmed the query in time, so the machine has not received it: send "
+            "it to another node, or again later"};
+}
+
 void GatewayReads::on_timer(TimerId id) {
     if (!retry_.fired(id)) return;
     held_ = false;
@@ -364,6 +392,7 @@ void GatewayReads::on_timer(TimerId id) {
             continue;
         }
         asked.group.patience *= 2;
+        refuse_unconfirmed(asked.group);
         wait_again(std::move(asked));
         it = asked_.erase(it);
     }

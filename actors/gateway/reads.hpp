@@ -68,6 +68,9 @@ public:
     // did not have to be confirmed.
     client::Failure expired(bool local);
 
+    // Returns the failure of a QUERY whose `confirm_ms` has passed, or cannot be kept.
+    static client::Failure unconfirmed();
+
     // Returns the number of reads that wait because the state machine has too many groups.
     std::size_t held_back() const { return put_off_[0].reads.size() + put_off_[1].reads.size(); }
 
@@ -140,6 +143,7 @@ private:
     void drop_abandoned();
     void wait_again(Asked asked);
     void hold();
+    void refuse_unconfirmed(Group& group);
     void prune(Group& group) const;
     void prune(std::vector<RequestKey>& reads, std::vector<Query>& queries) const;
     void retry_at(Moment when);
@@ -149,6 +153,7 @@ private:
     Replies& replies_;
     const Duration first_patience_;
     const std::size_t groups_max_;
+    const bool has_machine_;
     GatewayAccess* access_ = nullptr;  // The gateway sets it before its first turn.
     Newest newest_;
     LeaderChanged leader_;

@@ -228,7 +228,7 @@ struct QueryMaker {
     }
     Query operator()(const client::ListQuotas&) { return QuotaQuery{}; }
     Query operator()(const client::QueryMachine& query) {
-        return MachineQuery{keys.copy(query.value)};
+        return MachineQuery{keys.copy(query.value), std::chrono::milliseconds(query.confirm_ms)};
     }
     template <class T>
     Query operator()(const T&) {

@@ -61,8 +61,12 @@ void GatewayWrites::add(RequestKey key, Command command, std::uint64_t expensive
         version_ >= kKnowsPieces)
         command.value_crc = crc32c(command.value);
     if (version_ < kKnowsTraceContext) command.traceparent = {};  // no write fails for its sake
-    // The first command of a new cluster must already see the program's version.
-    if (command.kind == CommandKind::apply) announce_if_due();
+    if (command.kind == CommandKind::apply) {
+        announce_if_due();  // The first command of a new cluster must see the program's version.
+        if (version_ >= kKnowsMachineActions && command.author.time_ms == 0)
+            command.author.time_ms = static_cast<std::uint64_t>(
+                std::max<std::int64_t>(context_.wall_time().value / 1'000, 0));
+    }
     if (expensive_steps == 0 && pacer_.idle()) return propose(key, command, 0);
     const std::string_view route = in_flight_.find(key)->route.view();
     if (pacer_.admits(route, expensive_steps)) return propose(key, command, expensive_steps);

@@ -266,6 +266,7 @@ void RaftLog::on(const StateInstalled& installed) {
     if (!installed.installed) return;
     reading_.reset();
     applying_.clear();
+    machine_hash_.reset();
     state_wanted_ = LogIndex();
     const EntryId last = installed.snapshot.last;
     if (last.index <= commit_ || tail_.term_at(last.index) == last.term) {

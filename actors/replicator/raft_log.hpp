@@ -79,7 +79,8 @@ public:
     }
     // The state's digest as the state machine last reported it.
     const std::optional<StateDigest>& state() const { return state_; }
-    bool state_overloaded() const { return overloaded_; }  // likewise
+    const std::optional<StateDigest>& machine_hash() const { return machine_hash_; }  // likewise
+    bool state_overloaded() const { return overloaded_; }                             // likewise
 
     // Adds a batch to the tail; storage gets it with the next flush(). A configuration is in force
     // from now on. `request`: the client request that it serves, for traces, if there is just one.
@@ -103,6 +104,7 @@ public:
     void on(const AppendRefused& refused);
     void on(const LogRoom& room);
     void on(const Applied& applied);
+    void on(const MachineHashed& hashed) { machine_hash_ = {hashed.index, hashed.hash}; }
     // False if the read was not for the state machine, but for a peer.
     bool on(const LogRead& read);
 
@@ -164,7 +166,7 @@ private:
     WallTime clock_;
     std::optional<WallTime> due_;
     bool needs_ticks_ = false;
-    std::optional<StateDigest> state_;
+    std::optional<StateDigest> state_, machine_hash_;
     bool overloaded_ = false;
     WallTime newest_time_;
     Moment newest_since_;  // when newest_time_ last changed, or later
@@ -178,8 +180,8 @@ private:
     RAFTBUS_STATE(last_request_, tail_, requests_, configurations_, on_disk_, unsent_from_,
                   out_of_space_, asked_for_room_, commit_, uncommitted_, clock_, due_, needs_ticks_,
                   state_, overloaded_, newest_time_, state_wanted_, handed_, applying_, installing_,
-                  reading_, retry_bytes_, room_, room_wanted_until_, newest_since_,
-                  time_ran_until_);
+                  reading_, retry_bytes_, room_, room_wanted_until_, newest_since_, time_ran_until_,
+                  machine_hash_);
 };
 
 }  // namespace raftbus

@@ -397,7 +397,15 @@ void Replicator::on(const PeerSpeaks& speaks, const Envelope&) {
 void Replicator::on(const StateJudged& judged, const Envelope&) {
     diverged_ = judged.diverged || judged.damaged;
     if (judged.damaged) log_.state_damaged(judged.damaged->applied);
-    if (Leader* leading = this->leading(); leading && diverged_) leading->state_became_unfit();
+    if (Leader* leading = this->leading())
+        diverged_ ? leading->state_became_unfit() : leading->state_became_fit();
+}
+
+// Without a leader the request is dropped, and its sender repeats it.
+void Replicator::on(const AskToSave& ask, const Envelope& envelope) {
+    if (Leader* leading = this->leading()) return leading->on(ask, envelope);
+    if (const NodeId leader = following().leader(); leader && envelope.from.node == self_)
+        context_.send({leader, ActorName::replicator}, ask);
 }
 
 // ---- snapshots and compaction

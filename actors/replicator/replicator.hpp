@@ -7,7 +7,8 @@
 //
 // Takes: Fence, TermSaved, Lead (election); Appended, AppendRefused, LogRoom, LogRead, Compacted,
 //   Sideloaded, PromiseSaved (storage); Applied, Flushed, SnapshotRead, SnapshotWritten,
-//   StateInstalled, StateJudged (state machine); CompareDigestReply (state machines of all nodes);
+//   StateInstalled, StateJudged, MachineHashed (state machine); CompareDigestReply (state machines
+//   of all nodes); AskToSave (state machine, followers' replicators);
 //   AppendEntries, AppendEntriesReply, Heartbeat, HeartbeatReply, InstallSnapshot,
 //   InstallSnapshotReply, NewerTerm, TransferLeadership, BodyPiece, BodyPieceReply (network);
 //   Propose, ReadIndex, ChangeMembers (gateways of all nodes); AskReport (gateway); PeerUp,
@@ -46,7 +47,7 @@ using ReplicatorInbox =
              ReadIndex, AskReport, PeerUp, PeerLost, InstallSnapshot, InstallSnapshotReply,
              SnapshotRead, SnapshotWritten, StateInstalled, Flushed, Compacted, ChangeMembers,
              RemovalTold, CompareDigestReply, StateJudged, PeerSpeaks, KeptOut, BodyPiece,
-             BodyPieceReply, Sideloaded, LogRoom, PromiseSaved>;
+             BodyPieceReply, Sideloaded, LogRoom, PromiseSaved, MachineHashed, AskToSave>;
 
 class Replicator : public ActorOf<Replicator, ReplicatorInbox> {
 public:
@@ -97,6 +98,8 @@ public:
     void on(const BodyPiece&, const Envelope&);
     void on(const BodyPieceReply&, const Envelope&);
     void on(const Sideloaded&, const Envelope&);
+    void on(const MachineHashed& hashed, const Envelope&) { log_.on(hashed); }
+    void on(const AskToSave&, const Envelope&);
 
     // For invariants and tests.
     Term fence() const { return fence_; }

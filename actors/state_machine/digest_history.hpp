@@ -9,13 +9,13 @@
 #pragma once
 
 #include <algorithm>
-#include <deque>
 #include <optional>
 #include <utility>
 
 #include "messages/check.hpp"
 #include "messages/envelope.hpp"
 #include "messages/local/local.hpp"
+#include "storage/machine/machine_state.hpp"
 
 namespace raftbus {
 
@@ -31,6 +31,7 @@ public:
     void begin(LogIndex index, std::uint64_t digest) {
         known_ = {{index, digest}};
         diverged_.reset();
+        upheld_ = false;
     }
     // A batch that ends at `index` was applied.
     void applied(LogIndex index, std::uint64_t digest) {
@@ -47,7 +48,9 @@ public:
         }
         const auto digest = at(question.index);
         if (!digest) return std::nullopt;
-        return Answer{envelope, {question.term, question.index, *digest, diverged_.has_value()}};
+        return Answer{envelope,
+                      {question.term, question.index, *digest, diverged_.has_value(), upheld_,
+                       question.of_machine}};
     }
     // The answer to the question that waited, if its index is applied now.
     std::optional<Answer> due() {
@@ -62,16 +65,28 @@ public:
     bool on(const DigestVerdict& verdict) {
         const auto digest = at(verdict.index);
         if (!digest) return false;
+        upheld_ = *digest == verdict.expected && (upheld_ || verdict.upheld);
         if (*digest == verdict.expected) {
             if (!diverged_ || (diverged_->by_majority && !verdict.by_majority)) return false;
             diverged_.reset();
             return true;
         }
         if (diverged_ && (diverged_->by_majority || !verdict.by_majority)) return false;
-        diverged_ = {verdict.index, *digest, verdict.expected, verdict.by_majority};
+        diverged_ = {verdict.index, *digest, verdict.expected, verdict.by_majority,
+                     verdict.of_machine};
+        return true;
+    }
+    // Returns true if the message adds the first unequal entry to the current divergence.
+    bool on(const DivergenceFound& found) {
+        if (!diverged_ || diverged_->to || diverged_->index != found.index || !found.to)
+            return false;
+        diverged_->from = found.from;
+        diverged_->to = found.to;
+        diverged_->in_reply = found.in_reply;
         return true;
     }
 
+    const Checksums& known() const { return known_; }
     const std::optional<Divergence>& diverged() const { return diverged_; }
 
     // Of the last batch that was applied completely.
@@ -84,7 +99,7 @@ public:
 
 private:
     static constexpr std::size_t kKnownMax = 4'096;
-    using Known = std::pair<LogIndex, std::uint64_t>;
+    using Known = Checksums::value_type;
 
     std::optional<std::uint64_t> at(LogIndex index) const {
         const auto found = std::lower_bound(
@@ -94,9 +109,10 @@ private:
         return found->second;
     }
 
-    std::deque<Known> known_;  // ascending
+    Checksums known_;
     std::optional<std::pair<Envelope, CompareDigest>> waiting_;
     std::optional<Divergence> diverged_;
+    bool upheld_ = false;  // The state was found right while that of another node was wrong.
 };
 
 }  // namespace raftbus

@@ -25,7 +25,7 @@ std::function<void()> Flusher::prepare(bool may_begin) {
         return {};
     }
     // Saving is a job of its own, so that applying continues while the image is written.
-    if (auto save = state_.begin_save())
+    if (auto save = state_.machine().begin_save())
         context_.run_in_background(state_job::kSaveMachine, std::move(save));
     const auto damage = std::make_shared<std::string>();
     phase_ = Writing{damage, context_.now()};
@@ -43,7 +43,8 @@ bool Flusher::begin() {
     if (retry_.running() || (!asked && !state_.wants_flush())) return false;
     // A postponed flush writes what was applied back then, so a new backup needs the next flush.
     if (!postponed_) backups_.flushing(state_.digest(), state_.clock());
-    if (asked && !postponed_ && state_.flushed() == state_.applied()) {
+    if (asked && !postponed_ && state_.flushed() == state_.applied() &&
+        !state_.machine().save_due()) {
         for (const std::uint64_t ask : std::exchange(asks_, {})) send_flushed(ask);
         backups_.flushed();
         return false;

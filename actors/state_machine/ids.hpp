@@ -52,7 +52,8 @@ enum Id : TimerId {
     kPausedTurn,
     kConfirmArchive,
     kFlushDeletions,
-    kHealHistory
+    kHealHistory,
+    kSaveTurn
 };
 }  // namespace state_timer
 

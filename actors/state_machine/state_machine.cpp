@@ -9,17 +9,6 @@
 
 namespace raftbus {
 
-namespace {
-
-// The leader logs the time while anything can expire. A user's machine may have deadlines that the
-// node does not know, so it counts as something that expires in the far future.
-std::optional<WallTime> next_expiry_of(const KvState& state) {
-    if (const std::optional<WallTime> due = state.due()) return due;
-    return state.parts().machine.exists() ? std::optional(WallTime(INT64_MAX)) : std::nullopt;
-}
-
-}  // namespace
-
 template class ActorOf<StateMachine, StateMachineInbox>;
 
 StateMachine::StateMachine(Context& context, KvState& state, EntryId log_end,
@@ -28,13 +17,16 @@ StateMachine::StateMachine(Context& context, KvState& state, EntryId log_end,
     : context_(context),
       state_(state),
       pacer_(context, state, work_max),
-      applier_(context.self().node, state, pacer_, reader_, prefetcher_, digests_, audit_, archive_,
-               txn_answer_bytes_max),
+      applier_(context.self().node, state, pacer_, reader_, prefetcher_, verdicts_.digests(),
+               audit_, archive_, txn_answer_bytes_max),
       watches_(context, state, pacer_, queries_, past_piece_bytes),
-      log_end_(log_end) {}
+      log_end_(log_end) {
+    if (state.machine().exists()) machine_.emplace(context, state, flusher_, pacer_, verdicts_);
+}
 
 void StateMachine::start() {
-    digests_.begin(state_.applied().index, state_.digest());
+    verdicts_.begin();
+    if (machine_) machine_->begin();
     watches_.update_incarnation();
     send_keyring_if_changed();
     send_settings_if_changed();
@@ -55,6 +47,10 @@ void StateMachine::on_drained() {
     if (auto job = stays ? state_.begin_recount() : nullptr)
         context_.run_in_background(state_job::kRecount, std::move(job));
     collector_.go_on(stays && !flusher_.postponed());
+    if (machine_) {
+        applier_.pause(state_.machine().saving());
+        machine_->end_burst(usable(), applier_.idle());
+    }
     if (!usable()) return;
     report_lost_history();
     history_writer_.write_if_due();
@@ -72,6 +68,7 @@ void StateMachine::on_timer(TimerId timer) {
     collector_.on_timer(timer);
     flusher_.on_timer(timer);
     healer_.on_timer(timer);
+    if (machine_) machine_->saver().on_timer(timer);
     if (!queries_.release_due(timer)) return;
     const bool pins_change = at_one_index() && !damage_;
     if (pins_change) watches_.renew_pins();
@@ -89,7 +86,8 @@ void StateMachine::on_job_done(JobId job) {
             on_damage(flusher_.finish(damage_.has_value()));
             break;
         case kSaveMachine:
-            state_.end_save();
+            state_.machine().end_save();
+            applier_.pause(false);
             break;
         case kWriteHistory:
             on_damage(history_writer_.on_job_done());
@@ -156,6 +154,7 @@ void StateMachine::on(const Apply& apply, const Envelope& envelope) {
 // each configuration: watches must learn of a new incarnation before its batches are applied.
 void StateMachine::apply_queued() {
     CHECK(usable(), "nothing is applied to a damaged state");
+    if (machine_) machine_->applying();
     const std::string damage = damage_in([this] {
         while (applier_.run(watches_.registry().sink(&pacer_.work()),
                             reads_.awaits_disk() || watches_.registry().has_turns()))
@@ -170,10 +169,7 @@ void StateMachine::apply_queued() {
 void StateMachine::report_applied() {
     CHECK(!applier_.mid_batch(), "a half-done batch is shown to nobody");
     OutcomesReady ready = applier_.take_outcomes();
-    context_.tell(ActorName::replicator,
-                  Applied{ready.index, state_.clock(), next_expiry_of(state_), state_.digest(),
-                          state_.values().overloaded(), state_.parts().key_versions},
-                  apply_cause_);
+    context_.tell(ActorName::replicator, progress(state_.values().overloaded()), apply_cause_);
     send_keyring_if_changed();
     send_settings_if_changed();
     queries_.applied();
@@ -183,13 +179,22 @@ void StateMachine::report_applied() {
     resume_requests();
 }
 
+Applied StateMachine::progress(bool overloaded) {
+    const KvParts& parts = state_.parts();
+    const KvProgress& now = parts.progress;
+    Applied applied{now.applied.index, now.clock,  parts.due(),
+                    now.digest,        overloaded, parts.key_versions};
+    if (machine_) machine_->complete(applied);
+    return applied;
+}
+
 void StateMachine::on(const ReadIndexReply& reply, const Envelope&) {
     confirmer_.on(reply);
     confirm_archive();
 }
 
 void StateMachine::confirm_archive() {
-    if (usable() && !digests_.diverged()) confirmer_.write_if_reached();
+    if (usable() && !verdicts_.diverged()) confirmer_.write_if_reached();
 }
 
 void StateMachine::send_keyring_if_changed() {
@@ -213,7 +218,7 @@ void StateMachine::resume_requests() {
     if (usable() && state_.history().records_any()) watches_.read_past(/*at_one_index=*/true);
     release_early_requests_if_recovered();
     answer_due_reads();
-    if (const auto due = digests_.due()) context_.reply(due->asked, due->reply);
+    verdicts_.answer_due();
 }
 
 // Reads and entries take turns at being first, so that neither starves.
@@ -322,9 +327,9 @@ StateReport StateMachine::report() const {
     CHECK(!installing(), "a state that is being replaced is not read");
     StateReport report;
     report.applied = state_.applied().index;
-    report.digest = damage_ ? digests_.newest() : state_.digest();
+    report.digest = damage_ ? verdicts_.digests().newest() : state_.digest();
     report.keys = state_.keys();
-    report.diverged = digests_.diverged();
+    report.diverged = verdicts_.diverged();
     report.most_work = pacer_.most_work();
     report.damaged = damage_;
     report.values = state_.values().usage();
@@ -365,7 +370,18 @@ void StateMachine::on(const FlushState& flush, const Envelope&) {
         if (!installing()) state_.history().check_space();
         snapshots_.close_if_idle();
     }
+    if (flush.ask && machine_ && usable()) return machine_->saver().flush_with_save(flush.ask);
     flusher_.request(flush.ask);
+}
+
+void StateMachine::on(const AskToSaveReply& reply, const Envelope&) {
+    if (machine_ && usable()) machine_->saver().on(reply);
+}
+
+// A diverged state is not saved, because a corrected program may still repair it from the log.
+void StateMachine::on(const Stop&, const Envelope&) {
+    CHECK(machine_, "the bus waits only for the save of a machine");
+    machine_->saver().stop(/*saves=*/usable() && !verdicts_.diverged());
 }
 
 // If the flushed state is too old, the leader asks again soon.
@@ -429,7 +445,7 @@ void StateMachine::begin_install_if_ready() {
     snapshots_.state_replaced();
     backups_.state_replaced();
     auto job = state_.begin_install(std::move(whole), snapshot.last,
-                                    digests_.sound_at(snapshot.last.index));
+                                    verdicts_.digests().sound_at(snapshot.last.index));
     write_state(state_job::kInstall, [result, job = std::move(job)] { *result = job(); });
 }
 
@@ -461,7 +477,7 @@ void StateMachine::adopt_installed_state(const SnapshotName& snapshot) {
     healer_.stop();
     // Before that index, this node's log may hold entries that were never committed.
     state_.log_begins_at(applied.index.next());
-    const bool was_wrong = digests_.diverged() || damage_;
+    const bool was_wrong = verdicts_.diverged() || damage_;
     const bool new_incarnation = watches_.update_incarnation();
     send_keyring_if_changed();
     send_settings_if_changed();
@@ -472,12 +488,11 @@ void StateMachine::adopt_installed_state(const SnapshotName& snapshot) {
     // The gateway must know that it will not receive the outcomes of the entries in between.
     context_.tell(ActorName::gateway, OutcomesReady{applied.index, applied.term, {}, true});
     damage_.reset();
-    digests_.begin(applied.index, state_.digest());
+    verdicts_.begin();
+    if (machine_) machine_->begin();
     if (was_wrong) report_health();
     // The cluster's time continues from the snapshot's.
-    context_.tell(ActorName::replicator,
-                  Applied{applied.index, state_.clock(), next_expiry_of(state_), state_.digest(),
-                          false, state_.parts().key_versions});
+    context_.tell(ActorName::replicator, progress(/*overloaded=*/false));
     const StoredConfiguration& configuration = state_.configuration();
     context_.tell(ActorName::replicator,
                   StateInstalled{snapshot, true, configuration.index, configuration.body});
@@ -487,12 +502,19 @@ void StateMachine::adopt_installed_state(const SnapshotName& snapshot) {
 // ---- a state that has diverged or is damaged
 
 void StateMachine::on(const CompareDigest& question, const Envelope& envelope) {
-    if (const auto known = digests_.on(question, envelope))
-        context_.reply(known->asked, known->reply);
+    verdicts_.on(question, envelope);
 }
 
 void StateMachine::on(const DigestVerdict& verdict, const Envelope&) {
-    if (digests_.on(verdict)) report_health();
+    if (verdicts_.on(verdict)) report_health();
+}
+
+void StateMachine::on(const FindDivergence& question, const Envelope& envelope) {
+    verdicts_.on(question, envelope);
+}
+
+void StateMachine::on(const DivergenceFound& found, const Envelope& envelope) {
+    verdicts_.on(found, envelope);
 }
 
 // Stops using the state, unless `what` is empty. The executed part of a half-done batch is
@@ -547,7 +569,7 @@ void StateMachine::on(const ReplicatorReport& report, const Envelope&) {
 }
 
 void StateMachine::report_health() {
-    const std::optional<Divergence>& diverged = digests_.diverged();
+    const std::optional<Divergence>& diverged = verdicts_.diverged();
     if (damage_)
         context_.report(
             LogLevel::error, {Incident::state_wrong},
@@ -556,14 +578,7 @@ void StateMachine::report_health() {
                 "check its disk. If raftbus status shows no node with an intact state, keep all "
                 "directories and restore the last backup into a new cluster (raftbus restore)");
     else if (diverged)
-        context_.report(
-            LogLevel::error, {Incident::state_wrong},
-            "the state of this node differs from the others': at index " +
-                std::to_string(diverged->index.value) + " its digest is " + hex(diverged->digest) +
-                ", " + (diverged->by_majority ? "a majority has " : "the leader has ") +
-                hex(diverged->expected) +
-                ". It no longer serves clients: stop it and run raftbus repair --force, "
-                "so that it gets its state from the others again");
+        context_.report(LogLevel::error, {Incident::state_wrong}, verdicts_.explanation());
     else
         context_.log(LogLevel::info, "the state of this node is intact again");
     for (const ActorName actor : {ActorName::replicator, ActorName::gateway})

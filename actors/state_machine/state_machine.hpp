@@ -6,11 +6,12 @@
 //   (replicator); FlushState (gateway, replicator); ReadState, DropRead, AskReport, ReadBackup,
 //   ReadAudit, Watch, Unwatch, WatchCredit (gateway); LogRead (storage); CompareDigest,
 //   DigestVerdict (the leader's replicator); ElectionReport (election); ReadIndexReply, ReadRefused
-//   (the leader's replicator).
+//   (the leader's replicator); AskToSaveReply (the leader's replicator); FindDivergence,
+//   DivergenceFound (peers' state machines); Stop (bus).
 // Sends: Applied, Flushed, SnapshotRead, SnapshotWritten, StateInstalled (replicator);
 //   OutcomesReady, StateRead, StateReport, BackupRead, AuditRead, KeyringChanged, SettingsChanged,
-//   Watching, WatchEvents, WatchEnded (gateway); ReadLog (storage); CompareDigestReply, ReadIndex
-//   (the leader's replicator); StateJudged (replicator, gateway); AskReport (election, replicator).
+//   Watching, WatchEvents, WatchEnded (gateway); ReadLog (storage); ReadIndex (the leader's
+//   replicator); StateJudged (replicator, gateway); AskReport (election, replicator).
 // Owns: whether the state may be used (it may be half applied, damaged, being replaced, or behind
 //   after a restart), and the order in which Applier, ReadQueue, WatchServer and Flusher act.
 // Must not know: why an entry is committed, what a client asked.
@@ -29,6 +30,7 @@
 #include "actors/state_machine/history/history_healer.hpp"
 #include "actors/state_machine/history/history_writer.hpp"
 #include "actors/state_machine/limits.hpp"
+#include "actors/state_machine/machine/machine_keeper.hpp"
 #include "actors/state_machine/read_queue.hpp"
 #include "actors/state_machine/snapshots/snapshot_reader.hpp"
 #include "actors/state_machine/snapshots/snapshot_receiver.hpp"
@@ -40,7 +42,7 @@ using StateMachineInbox =
     Messages<Apply, ReadState, AskReport, FlushState, ReadSnapshot, WriteSnapshot, InstallState,
              ReadBackup, CompareDigest, DigestVerdict, LogCompacted, Watch, Unwatch, WatchCredit,
              LogRead, ReadAudit, DropRead, ElectionReport, ReadIndexReply, ReadRefused,
-             ReplicatorReport>;
+             ReplicatorReport, FindDivergence, DivergenceFound, AskToSaveReply, Stop>;
 
 class StateMachine : public ActorOf<StateMachine, StateMachineInbox> {
 public:
@@ -81,7 +83,13 @@ public:
     // Digests of committed entries are facts in every term: no fence is needed here.
     void on(const CompareDigest& question, const Envelope& envelope);
     void on(const DigestVerdict& verdict, const Envelope& envelope);
+    void on(const FindDivergence& question, const Envelope& envelope);
+    void on(const DivergenceFound& found, const Envelope& envelope);
     void on(const LogCompacted& compacted, const Envelope& envelope);
+
+    void on(const AskToSaveReply& reply, const Envelope& envelope);
+    // Saves the user's machine, and answers with Stopped. The program must have a machine.
+    void on(const Stop& stop, const Envelope& envelope);
 
     void on(const Watch& watch, const Envelope& envelope);
     void on(const Unwatch& unwatch, const Envelope& envelope);
@@ -133,6 +141,7 @@ private:
 
     void apply_queued();
     void report_applied();
+    Applied progress(bool overloaded);
     void confirm_archive();
     void send_keyring_if_changed();
     void send_settings_if_changed();
@@ -163,7 +172,7 @@ private:
     Context& context_;
     KvState& state_;
     Pacer pacer_;
-    DigestHistory digests_;
+    StateVerdicts verdicts_{context_, state_};
     AuditTrail audit_{context_};
     ArchiveTrail archive_{context_};
     ArchiveConfirmer confirmer_{context_, archive_.writer()};
@@ -180,6 +189,7 @@ private:
     Flusher flusher_{context_, state_, pacer_, backups_, collector_};
     HistoryWriter history_writer_{context_, state_};
     HistoryHealer healer_{context_};
+    std::optional<MachineKeeper> machine_;  // It is empty if the program has no user's machine.
 
     // An InstallState waits here until the old state is no longer in use.
     std::variant<NoInstall, InstallState, Installing> install_;

@@ -112,7 +112,7 @@ void note_settings(const Output& output, const std::vector<NodeView>& views) {
 // A node whose program has a newer version than the one in force shows that an upgrade is under
 // way.
 void note_machine(const Output& output, const std::vector<NodeView>& views) {
-    std::string name, newer;
+    std::string name, remarks;
     std::uint64_t in_force = 0;
     for (const NodeView& view : views) {
         if (!view.status) continue;
@@ -122,10 +122,13 @@ void note_machine(const Output& output, const std::vector<NodeView>& views) {
     for (const NodeView& view : views)
         if (const std::uint64_t own = view.status ? (*view.status)["machine_supports"].number() : 0;
             own > in_force)
-            newer += fmt::format("; {} has version {}", node_name(view.node), own);
+            remarks += fmt::format("; {} has version {}", node_name(view.node), own);
+    for (const NodeView& view : views)
+        if (view.status && (*view.status)["machine_saving"].is_true())
+            remarks += fmt::format("; {} is saving it", node_name(view.node));
     if (in_force > 0)
         output.note(
-            fmt::format("machine {}: version {} is in force{}", escaped(name), in_force, newer));
+            fmt::format("machine {}: version {} is in force{}", escaped(name), in_force, remarks));
 }
 
 std::string_view cause_of_cut(std::string_view cut) {

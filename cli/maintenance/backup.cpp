@@ -5,8 +5,10 @@
 #include <filesystem>
 
 #include "cli/maintenance/backup_fetch.hpp"
+#include "cli/maintenance/machine_restore.hpp"
 #include "cli/maintenance/state_copy.hpp"
 #include "cli/runner.hpp"
+#include "messages/peers/machine_cluster.hpp"
 #include "toolkit/display.hpp"
 #include "toolkit/progress.hpp"
 
@@ -37,10 +39,16 @@ Exit verify(Session& session, const std::string& path) {
     Value::Map record = record_of(copy.head());
     record.emplace_back("keys", copy.counts().keys);
     record.emplace_back("sound", true);
-    print_record(
-        session.output, record,
+    std::string text =
         fmt::format("sound: {}, {} keys", line_of(copy.head(), session.output.out_terminal),
-                    copy.counts().keys));
+                    copy.counts().keys);
+    if (const std::string name(machine_of_cluster(copy.head().cluster_name)); !name.empty()) {
+        const std::uint64_t version = moving::machine_version_in(copy);
+        record.emplace_back("machine", name);
+        record.emplace_back("machine_version", version);
+        text += fmt::format(", machine {} version {}", escaped(name), version);
+    }
+    print_record(session.output, record, text);
     return Exit::done;
 }
 

@@ -4,6 +4,8 @@
 #include <fmt/format.h>
 
 #include "messages/peers/machine_cluster.hpp"
+#include "messages/raft/versions.hpp"
+#include "storage/machine/machine_journal.hpp"
 #include "storage/machine/machine_records.hpp"
 #include "storage/machine/machine_versions.hpp"
 #include "toolkit/client/cluster_facts.hpp"
@@ -17,6 +19,7 @@ namespace {
 struct StoredMachine {
     MachineHead head;
     std::uint64_t image_bytes = 0, journal_bytes = 0;
+    bool extended = false;  // The journal needs cluster version 13.
 };
 
 void each_machine_record(const StateCopy& copy,
@@ -30,9 +33,14 @@ void each_machine_record(const StateCopy& copy,
 
 StoredMachine stored_machine(const StateCopy& copy) {
     StoredMachine stored;
+    JournalReader journal;
     each_machine_record(copy, [&](MachineRecord kind, std::string_view content) {
         if (kind == MachineRecord::image) stored.image_bytes += content.size();
-        if (kind == MachineRecord::journal) stored.journal_bytes += content.size();
+        if (kind == MachineRecord::journal) {
+            stored.journal_bytes += content.size();
+            journal.read(content,
+                         [&](const JournalRecord& one) { stored.extended |= one.extended(); });
+        }
         if (kind == MachineRecord::head && !stored.head.read(content))
             throw Failure(Exit::refused, "the backup's machine is damaged", "use another backup");
     });
@@ -52,10 +60,16 @@ void send_piece(Client& client, const MachinePiece& piece) {
         throw Failure(Exit::refused,
                       "the nodes cannot load the backup's machine: " +
                           with_control_escapes(reply["value"].text()),
-                      "the cluster's machine is unchanged; remove the cause, and restore again");
+                      "the cluster's machine is unchanged; remove the cause, and restore "
+                      "again. If commands get other replies that are right, add "
+                      "--accept-new-replies");
 }
 
 }  // namespace
+
+std::uint64_t machine_version_in(const StateCopy& copy) {
+    return stored_machine(copy).head.versions.in_force();
+}
 
 void check_machine(Session& session, const StateCopy& copy) {
     const std::string_view name = machine_of_cluster(copy.head().cluster_name);
@@ -72,7 +86,11 @@ void check_machine(Session& session, const StateCopy& copy) {
                         "neither a history nor an archive records a machine",
                         copy.head().revision),
             fmt::format("restore with --at {}, and without --archive", copy.head().revision));
-    const std::uint64_t version = stored_machine(copy).head.versions.in_force();
+    const StoredMachine stored = stored_machine(copy);
+    if (stored.extended && ClusterFacts::settled(*session.client).version() < kKnowsMachineActions)
+        refuse_machine("the cluster's version is too old for the journal of the backup's machine",
+                       "start all nodes with a program of this release");
+    const std::uint64_t version = stored.head.versions.in_force();
     if (version > status["machine_version"].number())
         refuse_machine(fmt::format("the backup has version {} of the machine, but the cluster uses "
                                    "version {}",
@@ -95,8 +113,17 @@ bool restore_machine(Session& session, const StateCopy& copy) {
     Client client(given.endpoints(), std::max(given.timeout(), kLoadPatience), given.key());
     Progress progress(session.output);
     std::uint64_t offset = 0;
+    JournalReader journal;
     each_machine_record(copy, [&](MachineRecord kind, std::string_view content) {
         if (kind != MachineRecord::image && kind != MachineRecord::journal) return;
+        std::string unchecked;  // The nodes check only the records that have a checksum.
+        if (kind == MachineRecord::journal && session.options.on("accept-new-replies")) {
+            journal.read(content, [&](JournalRecord record) {
+                record.checksum = 0;
+                record.append_to(unchecked);
+            });
+            content = unchecked;
+        }
         while (!content.empty()) {
             const std::string_view bytes = content.substr(0, piece_bytes);
             send_piece(client, {offset, std::nullopt, bytes});

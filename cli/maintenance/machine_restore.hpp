@@ -9,6 +9,9 @@
 
 namespace raftbus::cli::moving {
 
+// Returns the version in force of the backup's machine. Throws Failure.
+std::uint64_t machine_version_in(const StateCopy& copy);
+
 // Throws Failure unless the cluster can take the backup's machine, or neither has a machine.
 // Only reads the cluster.
 void check_machine(Session& session, const StateCopy& copy);

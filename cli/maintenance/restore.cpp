@@ -127,6 +127,8 @@ std::vector<OptionSpec> restore_options() {
         {.name = "force",
          .help =
              "restore into a cluster that holds keys, and overwrite those that are in the backup"},
+        {.name = "accept-new-replies",
+         .help = "restore your own machine even if a stored command now gets another reply"},
         {.name = "at",
          .value = "REVISION",
          .help = "restore the state of this revision: an earlier one needs a history in the "

@@ -58,6 +58,18 @@ public:
         const NotedCall call("load");
         machine_->load(in);
     }
+    std::optional<std::chrono::system_clock::time_point> wake_time() const override {
+        const NotedCall call("wake_time");
+        return machine_->wake_time();
+    }
+    void wake(const Entry& entry) override {
+        const NotedCall call("wake");
+        machine_->wake(entry);
+    }
+    std::uint64_t hash() const override {
+        const NotedCall call("hash");
+        return machine_->hash();
+    }
     std::string random_command(std::mt19937_64& random) const override {
         const NotedCall call("random_command");
         return machine_->random_command(random);

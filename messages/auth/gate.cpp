@@ -23,6 +23,12 @@ void add_key_needs(const client::KeyUse& use, Needs& needs) {
     }
 }
 
+void add_flag_needs(const client::OpInfo& info, Needs& needs) {
+    if (info.has(client::kAllKeys)) needs.inspect();
+    if (info.has(client::kMachine))
+        needs.machine(info.kind == client::OpKind::write ? Access::write : Access::read);
+}
+
 }  // namespace
 
 void add_needs(const client::TxnCondition& condition, Needs& needs) {
@@ -34,7 +40,7 @@ Certainty gate(const client::Operation& operation, Needs& needs) {
     // Only an admin may restore a lease. The state machine checks who owns a lease.
     const auto* grant = std::get_if<client::GrantLease>(&operation);
     needs.role(grant && grant->lease ? Role::admin : info.role);
-    if (info.has(client::kAllKeys)) needs.inspect();
+    if (info.flags != 0) add_flag_needs(info, needs);
     // Both branches of a TXN count: a refusal must not tell which one would have been taken.
     client::for_each_key(operation, [&](const auto& use) { add_key_needs(use, needs); });
     const bool local = client::view_of(operation).consistency == client::Consistency::local;

@@ -50,6 +50,25 @@ Needs& Needs::read(std::string_view key) {
     return *this;
 }
 
+Needs& Needs::machine(Access access) {
+    constexpr std::string_view kKey = client::kMachineKey;
+    if (access == Access::write) role(Role::app);
+    if (decided()) return *this;
+    const auto names_it = [&](const std::string& key) { return key == kKey; };
+    bool named = std::ranges::any_of(grant_.write, names_it) ||
+                 (access == Access::read && std::ranges::any_of(grant_.read, names_it));
+    if (user_ != nullptr)
+        for (const std::string& name : user_->roles)
+            if (const NamedRole* const role = accounts_->role(name))
+                named = named || std::ranges::any_of(role->permissions, [&](const Permission& one) {
+                            return one.allows(access) && names_it(one.key);
+                        });
+    // No key is empty, so etcd's permission for all keys may begin with a zero byte.
+    if (!named && !permits(access, std::string_view("\0", 1), std::nullopt))
+        missing_ = (access == Access::read ? "read " : "write ") + std::string(kKey);
+    return *this;
+}
+
 Needs& Needs::read_prefix(std::string_view prefix) {
     if (!decided() && !permits(Access::read, prefix, client::end_of_prefix(prefix)))
         missing_ = "read " + client::printable(prefix) + "*";

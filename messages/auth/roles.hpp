@@ -54,6 +54,8 @@ public:
     // not cover. Returns nullopt if no later key can change the outcome.
     std::optional<std::string> access_from(Access access, std::string_view key);
     Needs& read(std::string_view key);
+    // The user's machine needs a permission for all keys, or one that names exactly its key.
+    Needs& machine(Access access);
     Needs& read_prefix(std::string_view prefix);
     // `end` is exclusive; nullopt: to the last key. Adjacent prefixes may cover a range together.
     Needs& read_range(std::string_view start, std::optional<std::string_view> end);

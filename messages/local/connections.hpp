@@ -29,12 +29,13 @@ struct PeerLost {
     NodeId peer;  // The other node.
     RAFTBUS_FIELDS(PeerLost, peer);
 };
-// bus -> election, gateway: Announces that the node is shutting down. First, election hands the
-// leadership over. Then the gateway answers the requests that it can finish soon.
+// bus -> election, gateway, state machine: Announces that the node is shutting down. First,
+// election hands the leadership over. Then the gateway answers the requests that it can finish
+// soon. Finally, the state machine saves the user's machine, if the program has one.
 struct Stop {
     RAFTBUS_FIELDS(Stop);
 };
-// election, gateway -> bus: Confirms that an actor is ready for the shutdown.
+// election, gateway, state machine -> bus: Confirms that an actor is ready for the shutdown.
 struct Stopped {
     RAFTBUS_FIELDS(Stopped);
 };

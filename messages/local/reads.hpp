@@ -121,7 +121,9 @@ struct TtlQuery {
 // A question to the user's machine.
 struct MachineQuery {
     SharedBytes question;
-    RAFTBUS_FIELDS(MachineQuery, question);
+    // The gateway waits this long for the leader's confirmation; 0: until the request's deadline.
+    Duration confirm_within{};
+    RAFTBUS_FIELDS(MachineQuery, question, confirm_within);
 };
 using Query = std::variant<GetQuery, ScanQuery, RangeQuery, HistoryQuery, LeaseQuery, QuotaQuery,
                            TtlQuery, MachineQuery>;

@@ -115,8 +115,13 @@ struct MachineCounts {
     std::uint64_t version = 0;   // The version in force.
     std::uint64_t commands = 0;  // Since the cluster was formed.
     std::uint64_t image_bytes = 0, journal_bytes = 0;
-    std::uint64_t saves = 0;  // Since the node started or installed a snapshot.
-    RAFTBUS_FIELDS(MachineCounts, version, commands, image_bytes, journal_bytes, saves);
+    std::uint64_t saves = 0;              // Since the node started or installed a snapshot.
+    std::uint64_t wakes = 0, events = 0;  // Likewise.
+    Duration replay_time{};               // How long a start would need for the unsaved commands.
+    Duration last_save{};                 // How long the last save took.
+    bool saving = false;
+    RAFTBUS_FIELDS(MachineCounts, version, commands, image_bytes, journal_bytes, saves, wakes,
+                   events, replay_time, last_save, saving);
 };
 
 struct StateCounts {

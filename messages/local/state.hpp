@@ -31,9 +31,17 @@ struct Applied {
     std::optional<WallTime> due;  // The time at which the next key or lease expires, if any does.
     std::uint64_t digest = 0;     // The checksum of the whole state at that index.
     bool overloaded = false;      // Whether garbage grows faster than it is collected.
-    // Whether keys expire only at tick entries, and not before each batch of commands.
+    // Whether only a tick entry handles what is due, and a batch of commands does not.
     bool needs_ticks = false;
     RAFTBUS_FIELDS(Applied, index, clock, due, digest, overloaded, needs_ticks);
+};
+
+// state machine -> replicator: Reports a result of hash() of the user's machine. A leader compares
+// the result with those of the other nodes.
+struct MachineHashed {
+    LogIndex index;          // The last entry that the machine had executed.
+    std::uint64_t hash = 0;  // The hash of the machine's state after that entry.
+    RAFTBUS_FIELDS(MachineHashed, index, hash);
 };
 
 // What a command did. Revisions are log indexes.
@@ -164,7 +172,12 @@ struct Divergence {
     std::uint64_t digest = 0;
     std::uint64_t expected = 0;
     bool by_majority = false;  // a majority of the voters has the expected one
-    RAFTBUS_FIELDS(Divergence, index, digest, expected, by_majority);
+    bool of_machine = false;   // The two numbers are results of hash() of the user's machine.
+    // The first unequal entry is in this range. Both are 0 until another node has reported them.
+    LogIndex from = {}, to = {};
+    bool in_reply = false;  // The user's machine gave another reply at `to`.
+    RAFTBUS_FIELDS(Divergence, index, digest, expected, by_majority, of_machine, from, to,
+                   in_reply);
 };
 // Part of this node's state cannot be read. It applies nothing more, and answers nothing.
 struct StateDamage {

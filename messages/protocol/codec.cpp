@@ -387,7 +387,9 @@ private:
     ApplyToMachine read(As<ApplyToMachine>) { return {value_for_machine()}; }
     QueryMachine read(As<QueryMachine>) {
         if (fields_.has(Field::at)) bad("a machine has no history, so QUERY takes no field 'at'");
-        return {value_for_machine(), consistency()};
+        constexpr std::uint64_t kDayMs = 86'400'000;  // No request lasts longer.
+        return {value_for_machine(), consistency(),
+                std::min(fields_.number(Field::confirm_ms).value_or(0), kDayMs)};
     }
     LoadMachine read(As<LoadMachine>) {
         const LoadMachine piece{value_for_machine(), number(Field::offset),

@@ -93,11 +93,14 @@ public:
         write(versions.newest);
     }
     void write(const Divergence& diverged) {
-        MapWriter(sink_.flushed())
-            .field("index", diverged.index)
+        MapWriter map(sink_.flushed());
+        map.field("index", diverged.index)
             .field("digest", std::string_view(hex(diverged.digest)))
             .field("expected", std::string_view(hex(diverged.expected)))
             .field("by_majority", diverged.by_majority);
+        if (diverged.to) map.field("first_from", diverged.from).field("first_to", diverged.to);
+        if (diverged.of_machine || diverged.in_reply)
+            map.field("cause", std::string_view(diverged.of_machine ? "hash" : "reply"));
     }
     void write(const CommonOption& option) {
         MapWriter(sink_.flushed())

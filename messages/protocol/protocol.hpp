@@ -42,7 +42,8 @@ RAFTBUS_REQUEST_FIELDS(op, id, timeout_ms, trace, session, seq, key, value, if_r
                        max_revision, only, after, keys_max, bytes_max, no_end, left_ms, owner,
                        skip_only, with_ttl, keep_ttl, with_version, keep_value, existing, whole,
                        lease_id, all_ids, with_progress, revision, compare, is, to, sort, new_term,
-                       schedule, epoch, peer_urls, client_urls, password_hash, access, image_bytes);
+                       schedule, epoch, peer_urls, client_urls, password_hash, access, image_bytes,
+                       confirm_ms);
 #undef RAFTBUS_REQUEST_FIELDS
 
 enum class Consistency : std::uint8_t { linearizable, lease, local };
@@ -386,6 +387,8 @@ struct QueryMachine {
     static constexpr std::string_view key = kMachineKey;
     std::string_view value;  // The question.
     Consistency consistency = Consistency::linearizable;
+    // The time for the leader's confirmation, after which the node refuses the query; 0: no limit.
+    std::uint64_t confirm_ms = 0;
 };
 // One piece of a restore (storage/machine/machine_records.hpp).
 struct LoadMachine {
@@ -425,6 +428,7 @@ enum OpFlag : unsigned {
     kLong = 2,      // its reply may be long, and cannot be postponed like that of a query
     kState = 4,     // it needs this node's state, although it is neither a write nor a query
     kInternal = 8,  // its name is for metrics and logs; clients send another operation's name
+    kMachine = 16,  // it uses the user's machine, which a mere prefix of its key does not permit
 };
 
 struct OpInfo {
@@ -503,9 +507,11 @@ inline constexpr OpTable kOperations = [] {
         Row<ListQuotas>{{"QUOTAS", query, operator_, at_apply, read, 0, kAllKeys}},
         Row<Configure>{{"CONFIG", write, operator_, at_apply, in_session, kKnowsLeases}},
         Row<Compact>{{"COMPACT", write, operator_, at_apply, in_session, kKnowsKeyVersions}},
-        Row<ApplyToMachine>{{"APPLY", write, app, at_apply, in_session, kKnowsMachines, kLong}},
-        Row<QueryMachine>{{"QUERY", query, watcher, at_apply, read}},
-        Row<LoadMachine>{{"LOAD", write, operator_, at_apply, in_session, kKnowsMachines}},
+        Row<ApplyToMachine>{
+            {"APPLY", write, app, at_apply, in_session, kKnowsMachines, kLong | kMachine}},
+        Row<QueryMachine>{{"QUERY", query, watcher, at_apply, read, 0, kMachine}},
+        Row<LoadMachine>{
+            {"LOAD", write, operator_, at_apply, in_session, kKnowsMachines, kMachine}},
     };
 }();
 using Operation = decltype(kOperations)::Variant;

@@ -100,6 +100,7 @@ void append_reply(std::string& out, const ReplyHead& head, const StatusReply& re
         map.field("machine_version", reply.counts.machine.version);
         map.field("machine_supports", reply.machine_supports);
         map.field("machine_commands", reply.counts.machine.commands);
+        if (reply.counts.machine.saving) map.field("machine_saving", true);
     }
     if (reply.diverged) map.field("diverged", *reply.diverged);
     if (!reply.damaged.empty()) map.field("damaged", reply.damaged);

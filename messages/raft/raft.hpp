@@ -351,7 +351,9 @@ struct CompareDigest {
     Term term;                 // The leader's term.
     LogIndex index;            // The last entry that was applied to the state.
     std::uint64_t digest = 0;  // The digest of the leader's state at that index.
-    RAFTBUS_FIELDS(CompareDigest, term, index, digest);
+    // Whether the result of hash() of the user's machine is compared, instead of the digest.
+    bool of_machine = false;
+    RAFTBUS_FIELDS(CompareDigest, term, index, digest, of_machine);
 };
 // state machine -> leader's replicator: Returns the digest of a node's state. The node replies only
 // if it knows its digest at that index.
@@ -360,16 +362,60 @@ struct CompareDigestReply {
     LogIndex index;            // The index of the request.
     std::uint64_t digest = 0;  // The digest of the sender's state at that index.
     bool diverged = false;     // Whether a DigestVerdict has declared the sender's state wrong.
-    RAFTBUS_FIELDS(CompareDigestReply, term, index, digest, diverged);
+    bool upheld = false;       // Whether the sender's state has prevailed in an earlier divergence.
+    bool of_machine = false;   // The value from the request.
+    RAFTBUS_FIELDS(CompareDigestReply, term, index, digest, diverged, upheld, of_machine);
 };
 // leader's replicator -> any node's state machine: Tells a node which digest is correct. The leader
-// sends it to nodes that have another digest, or that had one before.
+// sends it only while some node has another digest, or to a node that had one before.
 struct DigestVerdict {
     LogIndex index;              // The index at which the states were compared.
     std::uint64_t expected = 0;  // The correct digest.
-    // Whether a majority has that digest. Otherwise the leader's digest counts.
+    // Whether a majority has that digest. Otherwise the digest of the holder counts.
     bool by_majority = false;
-    RAFTBUS_FIELDS(DigestVerdict, index, expected, by_majority);
+    NodeId holder = {};       // A node that has the correct digest.
+    bool upheld = false;      // Whether the receiver has that digest, while another node does not.
+    bool of_machine = false;  // Whether the verdict concerns hash() of the user's machine.
+    RAFTBUS_FIELDS(DigestVerdict, index, expected, by_majority, holder, upheld, of_machine);
+};
+// state machine -> peer's state machine: Asks at which entry two states began to differ. A diverged
+// node sends it to the holder of the correct digest.
+struct FindDivergence {
+    LogIndex index;           // The index of the verdict.
+    bool of_machine = false;  // Whether the verdict concerns hash() of the user's machine.
+    SharedBytes digests;      // The sender's recent digests or hashes, each with its index.
+    SharedBytes replies;      // The checksums of the recent replies of the user's machine.
+    RAFTBUS_FIELDS(FindDivergence, index, of_machine, digests, replies);
+};
+// state machine -> peer's state machine: Answers FindDivergence with a range of entries. The first
+// unequal entry is in that range.
+struct DivergenceFound {
+    LogIndex index;         // The index of the request.
+    LogIndex from;          // The first index of the range.
+    LogIndex to;            // The last index of the range.
+    bool in_reply = false;  // Whether the user's machine gave different replies at that last index.
+    RAFTBUS_FIELDS(DivergenceFound, index, from, to, in_reply);
+};
+
+// ---- turns for saving a user's machine
+
+enum class SaveStage : std::uint8_t { waiting, saving, done };
+// state machine, follower's replicator -> replicator: Asks for a turn to save the user's machine. A
+// node applies nothing while it saves, so the leader lets one node save at a time. A follower's
+// replicator forwards the message, which is repeated until the turn ends.
+struct AskToSave {
+    // Whether the node is waiting for its turn, is saving, or is done.
+    SaveStage stage = SaveStage::waiting;
+    bool urgent = false;       // Whether an operator waits for the save.
+    bool handed_over = false;  // Whether the node has already handed over its leadership for it.
+    Duration last_save{};      // How long the node's last save took, or 0 if that is unknown.
+    RAFTBUS_FIELDS(AskToSave, stage, urgent, handed_over, last_save);
+};
+// leader's replicator -> any node's state machine: Tells a waiting node whether its turn has come.
+struct AskToSaveReply {
+    bool granted = false;     // Whether the node may save now.
+    bool hands_over = false;  // Whether the node leads, and first hands over its leadership.
+    RAFTBUS_FIELDS(AskToSaveReply, granted, hands_over);
 };
 
 }  // namespace raftbus

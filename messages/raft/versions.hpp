@@ -80,6 +80,14 @@ inline constexpr std::uint32_t kKnowsMachines = 12;
 inline constexpr std::uint32_t kKnowsRenewalPermissions = 13;
 // From this version on, a node answers pings (bus/peers/round_trips.hpp).
 inline constexpr std::uint32_t kKnowsPings = 13;
+// From this version on, a diverged node asks a peer for the first unequal entry, and nodes compare
+// the hashes of a user's machine.
+inline constexpr std::uint32_t kKnowsDivergenceSearch = 13;
+// From this version on, nodes take turns to save a user's machine, and a restore checks the replies
+// in the machine's journal.
+inline constexpr std::uint32_t kKnowsSaveTurns = 13;
+// From this version on, a user's machine has timers, events and the proposer's wall clock.
+inline constexpr std::uint32_t kKnowsMachineActions = 13;
 
 // "1", or "1..2".
 inline std::string to_text(const Versions& versions) {

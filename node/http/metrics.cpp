@@ -152,6 +152,17 @@ void add_machine(Exposition& out, const MachineCounts& counts) {
         counts.image_bytes);
     add("machine_journal_bytes", "With a user's machine: the commands stored since that save.",
         counts.journal_bytes);
+    add("machine_wakes_total", "With a user's machine: calls of wake().", counts.wakes);
+    add("machine_events_total", "With a user's machine: published events.", counts.events);
+    const auto add_time = [&](const char* name, const char* help, Duration time) {
+        out.family(name, help);
+        if (counts.version != 0) out.sample(std::chrono::duration<double>(time).count());
+    };
+    add_time("machine_replay_seconds",
+             "With a user's machine: the time of the commands since the last save.",
+             counts.replay_time);
+    add_time("machine_last_save_seconds", "With a user's machine: the duration of the last save.",
+             counts.last_save);
 }
 
 void add_backups(Exposition& out, const Observed& observed) {

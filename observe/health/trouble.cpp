@@ -11,6 +11,18 @@
 namespace raftbus::cli {
 namespace {
 
+std::string divergence_text(const Value& diverged) {
+    const std::string text = fmt::format("diverged at index {}", diverged["index"].number());
+    const std::uint64_t from = diverged["first_from"].number(), to = diverged["first_to"].number();
+    if (to == 0) return text;
+    const std::string_view cause = diverged["cause"].text();
+    return fmt::format("{} (first unequal {}: {})", text,
+                       cause == "reply"  ? "reply"
+                       : cause == "hash" ? "hash"
+                                         : "entry",
+                       from == to ? std::to_string(to) : fmt::format("{}..{}", from, to));
+}
+
 // Returns every check, the gravest first. Checks without a name do not decide readiness.
 std::vector<HealthCheck> health_checks(const Value& status) {
     constexpr std::uint64_t kBehindMax = 20'000;  // A busy node is always thousands behind.
@@ -26,9 +38,7 @@ std::vector<HealthCheck> health_checks(const Value& status) {
                  ? "kept out: the cluster has a different data directory on record for this node"
              : health.removed ? "removed from the cluster"
                               : ""},
-            {"digest", health.diverged ? fmt::format("diverged at index {}",
-                                                     status["diverged"]["index"].number())
-                                       : ""},
+            {"digest", health.diverged ? divergence_text(status["diverged"]) : ""},
             {"state", escaped(status["damaged"].text())},
             {"disk", health.disk_silent ? "disk not responding" : ""},
             {"room", health.disk_full ? "disk full" : ""},

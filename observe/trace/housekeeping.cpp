@@ -9,8 +9,8 @@ namespace raftbus::cli {
 namespace {
 
 constexpr std::string_view kHousekeepingTypes[] = {
-    "*Report", "CompareDigest*", "LongestTurn", "LogRoom", "NodeKeys", "Introduction",
-    "ClientsConnected", "PeersUnreachable",
+    "*Report", "CompareDigest*", "MachineHashed", "LongestTurn", "LogRoom", "NodeKeys",
+    "Introduction", "ClientsConnected", "PeersUnreachable",
     // These only carry frames between the bus and the gateway, whose marks describe the requests.
     "ClientRequests", "ClientReplies", "RepliesTaken", "StreamsTaken"};
 

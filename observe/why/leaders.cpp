@@ -26,7 +26,7 @@ bool explain_resignation(const Evidence& evidence, const Clue& handing, Chain& c
     const Clue* reason =
         evidence.last(handing.node,
                       {Incident::prefers, Incident::disk_hangs, Incident::disk_full,
-                       Incident::state_unfit, Incident::no_voter},
+                       Incident::state_unfit, Incident::saves_machine, Incident::no_voter},
                       handing.at, [&](const Clue& clue) { return clue.at == handing.at; });
     if (!reason) return false;
     const std::string name = to_text(handing.node);
@@ -44,6 +44,9 @@ bool explain_resignation(const Evidence& evidence, const Clue& handing, Chain& c
             return chain.end(
                 "state-wrong", reason->at,
                 fmt::format("the state of {} was damaged, or differed from the others'", name));
+        case Incident::saves_machine:
+            return chain.end("slow-save", reason->at,
+                             name + " had to save its machine, which is slow");
         default:
             return chain.end("members", reason->at, name + " was removed or demoted");
     }

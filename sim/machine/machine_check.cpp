@@ -20,7 +20,10 @@ std::string in_report(std::string_view bytes) {
 }
 
 std::string in_report(const MachineReply& reply) {
-    return (reply.rejected ? "the rejection " : "") + in_report(reply.value);
+    std::string text = (reply.rejected ? "the rejection " : "") + in_report(reply.value);
+    for (const MachineEvent& event : reply.events)
+        text += " and the event " + in_report(event.topic + " " + event.value);
+    return text;
 }
 
 }  // namespace
@@ -73,14 +76,24 @@ MachineReply MachineCheck::compare(const std::string& what, const Request& reque
 
 MachineReply MachineCheck::apply(const MachineCommand& command) {
     ++commands_;
-    MachineReply reply = compare("the command " + in_report(command.bytes), [&](Machine& machine) {
-        return apply_to_machine(type_, machine, command);
-    });
-    recent_.push_back("entry " + std::to_string(command.index) + ": " + in_report(command.bytes) +
-                      " -> " + in_report(reply));
+    const std::string shown = command.wakes ? "wake()" : in_report(command.bytes);
+    MachineReply reply =
+        compare((command.wakes ? "" : "the command ") + shown,
+                [&](Machine& machine) { return apply_to_machine(type_, machine, command); });
+    recent_.push_back("entry " + std::to_string(command.index) + ": " + shown + " -> " +
+                      in_report(reply));
     if (recent_.size() > kRecentCommands) recent_.pop_front();
     check_state();
     return reply;
+}
+
+std::optional<WallTime> MachineCheck::wake_time() {
+    std::optional<WallTime> time;
+    compare("wake_time()", [&](Machine& machine) {
+        time = wake_time_of(type_, machine);
+        return MachineReply{time ? std::to_string(time->value) + " us" : "no time"};
+    });
+    return time;
 }
 
 MachineReply MachineCheck::query(std::string_view question) {

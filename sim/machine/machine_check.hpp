@@ -35,6 +35,7 @@ public:
     ~MachineCheck();
 
     MachineReply apply(const MachineCommand& command);
+    std::optional<WallTime> wake_time();
     MachineReply query(std::string_view question);
     // These two return an empty string if the machine draws no such request now.
     std::string draw_command();

@@ -117,7 +117,7 @@ void MachineClients::check(const Client& client, const Value& reply) const {
     const MachineReply& expected =
         queries ? std::prev(client.answers.upper_bound(index))->second : executed->reply;
     const MachineReply told{std::string(reply["value"].text()), reply["rejected"].is_true()};
-    if (told != expected)
+    if (told.value != expected.value || told.rejected != expected.rejected)
         throw RuleBroken("a node answers " + what + " with \"" + client::printable(told.value) +
                          "\", but the reference machine with \"" +
                          client::printable(expected.value) + "\"");

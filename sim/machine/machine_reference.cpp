@@ -14,16 +14,31 @@ public:
     explicit Proxy(MachineReference& reference) : reference_(reference) {}
 
     Reply apply(std::string_view command, const Entry& entry) override {
-        const auto time = std::chrono::duration_cast<Duration>(entry.time.time_since_epoch());
-        MachineReply reply =
-            reference_.execute({entry.index, WallTime(time.count()), entry.version, command});
-        return {std::move(reply.value), reply.rejected};
+        return execute(command, entry, /*wakes=*/false);
     }
+    std::optional<std::chrono::system_clock::time_point> wake_time() const override {
+        const std::optional<WallTime> time = reference_.wake_time();
+        if (!time) return std::nullopt;
+        using TimePoint = std::chrono::system_clock::time_point;
+        const auto last = std::chrono::duration_cast<Duration>(TimePoint::duration::max());
+        return TimePoint(std::min(Duration(time->value), last));
+    }
+    void wake(const Entry& entry) override { execute({}, entry, /*wakes=*/true); }
     Reply query(std::string_view /*question*/) const override { return {}; }
     void save(std::ostream& /*out*/) const override {}
     void load(std::istream& /*in*/) override {}
 
 private:
+    Reply execute(std::string_view command, const Entry& entry, bool wakes) {
+        const auto wall = [](std::chrono::system_clock::time_point time) {
+            return WallTime(std::chrono::duration_cast<Duration>(time.time_since_epoch()).count());
+        };
+        MachineReply reply = reference_.execute(
+            {entry.index, wall(entry.time), entry.version, command, wall(entry.wall_time), wakes});
+        for (const MachineEvent& event : reply.events) entry.publish(event.topic, event.value);
+        return {std::move(reply.value), reply.rejected};
+    }
+
     MachineReference& reference_;
 };
 
@@ -52,6 +67,13 @@ MachineReply MachineReference::execute(const MachineCommand& command) try {
 } catch (const MachineMistake& mistake) {
     mistake_ = mistake.what();
     return {};
+}
+
+std::optional<WallTime> MachineReference::wake_time() try {
+    return mistake_.empty() ? check_.wake_time() : std::nullopt;
+} catch (const MachineMistake& mistake) {
+    mistake_ = mistake.what();
+    return std::nullopt;
 }
 
 void MachineReference::check_executed_once(const Batch& batch) {

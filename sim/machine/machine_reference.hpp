@@ -42,6 +42,7 @@ private:
     class Proxy;
 
     MachineReply execute(const MachineCommand& command);
+    std::optional<WallTime> wake_time();
     void check_executed_once(const Batch& batch);
 
     MachineCheck check_;

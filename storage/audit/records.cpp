@@ -59,7 +59,8 @@ AuditRecord BatchAudit::record_of(const Change& change) const {
     const LogIndex index(change.revision);
     const bool expired = change.event == KeyEvent::expire;
     const char* what = expired ? "expire" : change.event == KeyEvent::set ? "set" : "delete";
-    return record_by(expired ? Author() : command_at(index).author, index, what,
+    const bool has_author = !expired && !commands_.empty();  // A machine may publish at a tick.
+    return record_by(has_author ? command_at(index).author : Author(), index, what,
                      SharedBytes::copy(change.key));
 }
 

@@ -52,8 +52,7 @@ public:
     bool wants_flush() const override { return state_->wants_flush(); }
     bool flush_frees_space() const override { return state_->flush_frees_space(); }
     std::function<void()> begin_flush_some(Work&) override { return state_->begin_flush(); }
-    std::function<void()> begin_save() override { return state_->begin_save(); }
-    void end_save() override { state_->end_save(); }
+    MachineState& machine() override { return state_->machine(); }
     bool end_flush() override { return state_->end_flush(); }
     std::function<void()> leftovers() override { return state_->leftovers(); }
     std::function<void()> begin_recount() override { return state_->begin_recount(); }

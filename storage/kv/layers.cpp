@@ -238,7 +238,7 @@ void KvLayers::freeze() {
 bool KvLayers::end_flush() {
     CHECK(flushing_, "a flush was begun");
     flushing_ = false;
-    end_save();
+    parts_.machine.end_save();
     parts_.history.end_write(*std::exchange(frozen_->history, nullptr));
     if (!frozen_->written) return false;
     CHECK(frozen_->progress.applied.index >= flushed_.index, "a flush never goes back");

@@ -117,6 +117,7 @@ public:
     LargeValues& values() override { return values_; }
     KeyLookups& lookups() override { return lookups_; }
     KvHistory& history() override { return parts_.history; }
+    MachineState& machine() override { return parts_.machine; }
     std::shared_ptr<SegmentStore> segments() override;
 
     bool apply_some(const Batch& batch, std::vector<CommandOutcome>* outcomes, Work& work) override;
@@ -148,8 +149,6 @@ public:
     bool flush_frees_space() const override;
     // The job keeps the base and the frozen table alive, not this object.
     std::function<void()> begin_flush_some(Work& work) override;
-    std::function<void()> begin_save() override { return parts_.machine.begin_save(); }
-    void end_save() override { parts_.machine.end_save(); }
     bool end_flush() override;
     std::function<void()> leftovers() override;
     std::function<void()> begin_recount() override { return counter_.begin_job(); }

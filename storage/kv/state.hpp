@@ -49,6 +49,8 @@ public:
     // Returns the history, which lives as long as the state. Unless the owner runs its writes, the
     // history stays in memory until the next flush.
     virtual KvHistory& history() = 0;
+    // Returns parts().machine. An installation replaces its content.
+    virtual MachineState& machine() = 0;
     // Returns the history's segments, for jobs. No such job may overlap with an installation.
     virtual std::shared_ptr<SegmentStore> segments() = 0;
 
@@ -128,12 +130,8 @@ public:
     // Freezes the changes, and returns the job that makes them durable together with applied().
     // Reads and batches may proceed while the job runs. An empty function means that `work` ran
     // out: call again in a later turn. Entries that are applied meanwhile go into the next flush.
+    // Nothing may be applied while machine() is saving, which ends with end_flush() at the latest.
     virtual std::function<void()> begin_flush_some(Work& work) = 0;
-    // Returns a job that saves the user's machine for the flush that has just begun, or an empty
-    // function. Nothing may be applied while parts().machine is saving. That ends with end_save()
-    // if this job runs before the flush's job, and otherwise with end_flush().
-    virtual std::function<void()> begin_save() = 0;
-    virtual void end_save() = 0;
     // Call it after the flush's job has returned. False means that the disk was full and nothing
     // was written; the next flush then writes the same changes.
     virtual bool end_flush() = 0;

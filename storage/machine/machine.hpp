@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <istream>
 #include <memory>
+#include <optional>
 #include <ostream>
 #include <random>
 #include <string>
@@ -19,10 +20,19 @@ namespace raftbus {
 // must therefore follow from those commands and their entries alone: not from clocks, random
 // numbers, files, addresses or global variables. A process may hold several instances.
 //
-// The methods run on raftbus's threads, and need no locks: apply() and load() never overlap with
+// The methods run on raftbus's threads, and need no locks: the non-const methods never overlap with
 // another call on the same instance. Only the const methods may run at the same time.
 class Machine {
 public:
+    // Receives the events of one call. A unit test of a machine may implement it.
+    class Publisher {
+    public:
+        virtual bool publish(std::string_view topic, std::string_view value) = 0;
+
+    protected:
+        ~Publisher() = default;
+    };
+
     // The place of a command in the log. All nodes see the same values.
     struct Entry {
         // The index grows with each command, but not always by one.
@@ -31,6 +41,17 @@ public:
         std::chrono::system_clock::time_point time;
         // The version of the machine that all members support. It never decreases.
         unsigned version = 1;
+        // The wall clock of the node that received the command. Use it for dates: it does not fall
+        // behind during an outage, but it may be wrong, and may decrease.
+        std::chrono::system_clock::time_point wall_time = {};
+        Publisher* publisher = nullptr;  // It is valid only during the call.
+
+        // Sets the key "machine/" + topic to the value at this entry's index, so that watchers of
+        // the key receive an event. Returns false, and does nothing, if the topic exceeds 1,024
+        // bytes, or if the call would exceed 4,096 events or 1 MiB in all.
+        bool publish(std::string_view topic, std::string_view value) const {
+            return publisher == nullptr || publisher->publish(topic, value);
+        }
     };
 
     // What the client receives. The value may hold any bytes, up to 1 MiB.
@@ -53,6 +74,18 @@ public:
     // version of the machine. An exception stops the node, or fails a restore.
     virtual void load(std::istream& in) = 0;
 
+    // The following three methods are optional. An exception in one of them stops the node.
+
+    // Returns the value of Entry::time at which wake() is due, or nullopt. The result must follow
+    // from the state. Nodes ask after most commands, so the method should be fast.
+    virtual std::optional<std::chrono::system_clock::time_point> wake_time() const { return {}; }
+    // Runs at an entry of its own, soon after entry.time has reached wake_time(), even if no client
+    // sends anything. It should handle everything that is due, and has the same rules as apply().
+    virtual void wake(const Entry& /*entry*/) {}
+    // Returns a hash of the whole state, which the nodes compare to detect a divergence; 0 skips
+    // the comparison. Equal states must have equal hashes, whatever their order in memory is.
+    virtual std::uint64_t hash() const { return 0; }
+
     // Only `PROGRAM sim` calls the following methods.
 
     // These two return a request for a simulated client, or an empty string to send none.
@@ -69,7 +102,8 @@ int run(int argc, char** argv, std::string_view name, unsigned version,
 // Runs the command line of raftbus, whose nodes then replicate an M, and returns the exit code.
 // Call it once, from main(): a node handles the process's signals, and may end the process.
 // `name` has 1 to 32 lower-case letters, digits or hyphens, and never changes. `version` counts
-// from 1; raise it whenever apply() changes its results, or save() its format.
+// from 1; raise it whenever apply(), wake() or hash() change their results, or save() its
+// format.
 template <class M>
 int run(int argc, char** argv, std::string_view name, unsigned version = 1) {
     return run(argc, argv, name, version,

@@ -1,40 +1,122 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "storage/machine/machine_commands.hpp"
 
+#include "messages/crc32c.hpp"
 #include "messages/protocol/replies.hpp"
 #include "storage/kv/commands/command.hpp"
 #include "storage/kv/commands/key_writer.hpp"
+#include "storage/kv/deletion/long_deletion.hpp"
 #include "storage/kv/metadata/parts.hpp"
 
 namespace raftbus {
+namespace {
 
-CommandOutcome execute_on_machine(const Command& command, KeyWriter& keys) {
+// Stores the events of one call as keys, over as many turns as that needs, and then returns the
+// call's outcome. The machine has already changed, so no quota can refuse an event.
+class MachineExecution final : public CommandExecution {
+public:
+    // With `audited`, the audit receives a record of the command after those of its events.
+    MachineExecution(KeyWriter& keys, CommandOutcome outcome, std::vector<MachineEvent> events = {},
+                     bool audited = false)
+        : keys_(keys),
+          outcome_(std::move(outcome)),
+          events_(std::move(events)),
+          audited_(audited) {}
+
+    std::optional<CommandOutcome> go_on(Work& work) override {
+        for (; stored_ < events_.size(); ++stored_)
+            if (!work.left() || !store(events_[stored_], work)) return std::nullopt;
+        if (audited_) keys_.tell_audited_command();
+        return std::move(outcome_);
+    }
+
+private:
+    // Returns false if the event has to wait for a later turn.
+    bool store(const MachineEvent& event, Work& work) {
+        KvParts& parts = keys_.parts;
+        const std::string key = std::string(MachineEvent::kKeyPrefix) + event.topic;
+        const Command set{.kind = CommandKind::set, .key = key, .value = event.value};
+        if (parts.deletion && !parts.deletion->make_way_for(set, work)) return false;
+        if (!keys_.ready(key, work)) return false;
+        work.spend(Work::kCommand + event.value.size() / Work::kBytes);
+        keys_.set(key, event.value, crc32c(event.value), {});
+        std::string both;
+        append_sized(both, key);
+        both += event.value;
+        parts.outcome_notes.add(
+            {.index = keys_.revision(), .kind = OutcomeNote::Kind::detail, .key = both});
+        return true;
+    }
+
+    KeyWriter& keys_;
+    CommandOutcome outcome_;
+    const std::vector<MachineEvent> events_;
+    const bool audited_;
+    std::size_t stored_ = 0;  // This many events are stored.
+};
+
+MachineReply machine_reply_to(const Command& command, KvParts& parts, std::uint64_t index) {
+    const WallTime clock = parts.progress.clock;
+    if (command.kind == CommandKind::load)
+        return parts.machine.restore(MachinePiece::decode(command.value).value(), index, clock,
+                                     /*checks_replies=*/parts.version >= kKnowsSaveTurns);
+    const bool acts = parts.version >= kKnowsMachineActions;
+    MachineReply reply =
+        parts.machine.apply(command.value, index, clock, acts ? command.author.time() : WallTime());
+    if (acts) return reply;
+    reply.events.clear();
+    parts.machine.take_effects();
+    return reply;
+}
+
+CommandOutcome outcome_of_machine(const MachineReply& reply, const MachineType& type,
+                                  std::uint64_t index) {
+    if (reply.value.size() > type.reply_bytes_max)
+        return Obstructed{Obstacle::reply_too_large, type.reply_bytes_max, reply.value.size()};
+    client::TxnReplyWriter writer;
+    writer.machine_replied(index, reply.value, reply.rejected);
+    return writer.finish();
+}
+
+}  // namespace
+
+std::unique_ptr<CommandExecution> execute_on_machine(const Command& command, KeyWriter& keys) {
     KvParts& parts = keys.parts;
     MachineState& machine = parts.machine;
     const std::uint64_t index = keys.revision();
     if (!machine.exists()) {
         parts.outcome_notes.add_nothing(index);
-        return ConditionFailed{};
+        return std::make_unique<MachineExecution>(keys, ConditionFailed{});
     }
     if (command.kind == CommandKind::announce) {
         const std::vector<std::uint64_t> numbers = unpack_numbers(command.value).value();
         machine.announce(NodeId(static_cast<NodeId::rep>(numbers[0])),
                          static_cast<std::uint32_t>(numbers[1]));
         machine.follow(parts.progress.configuration);
-        return Written{index, false};
+        return std::make_unique<MachineExecution>(keys, Written{index, false});
     }
-    const MachineReply reply = command.kind == CommandKind::apply
-                                   ? machine.apply(command.value, index, parts.progress.clock)
-                                   : machine.restore(MachinePiece::decode(command.value).value());
-    if (reply.rejected)
-        parts.outcome_notes.add_nothing(index);
-    else
-        keys.tell_audited_command();
-    if (const std::uint64_t limit = machine.type().reply_bytes_max; reply.value.size() > limit)
-        return Obstructed{Obstacle::reply_too_large, limit, reply.value.size()};
-    client::TxnReplyWriter writer;
-    writer.machine_replied(index, reply.value, reply.rejected);
-    return writer.finish();
+    MachineReply reply = machine_reply_to(command, parts, index);
+    const bool changes = !reply.rejected || !reply.events.empty();
+    if (!changes) parts.outcome_notes.add_nothing(index);
+    CommandOutcome outcome = outcome_of_machine(reply, machine.type(), index);
+    return std::make_unique<MachineExecution>(keys, std::move(outcome), std::move(reply.events),
+                                              changes);
+}
+
+std::unique_ptr<CommandExecution> wake_machine_if_due(KeyWriter& keys) {
+    KvParts& parts = keys.parts;
+    if (!parts.machine.exists() || parts.version < kKnowsMachineActions) return nullptr;
+    const std::optional<WallTime> time = parts.machine.wake_time();
+    if (!time || *time > parts.progress.clock) return nullptr;
+    MachineReply reply = parts.machine.wake(keys.revision(), parts.progress.clock);
+    return std::make_unique<MachineExecution>(keys, Written{keys.revision(), false},
+                                              std::move(reply.events));
+}
+
+std::pair<std::string_view, std::string_view> published_in(const OutcomeNote& detail) {
+    VarintReader in(detail.key);
+    const std::string_view key = in.sized();
+    return {key, detail.key.substr(detail.key.size() - in.left())};
 }
 
 }  // namespace raftbus

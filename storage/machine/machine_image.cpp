@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "storage/machine/machine_image.hpp"
 
+#include <algorithm>
+
+#include "messages/crc32c.hpp"
 #include "messages/protocol/protocol.hpp"
 #include "storage/kv/numbers.hpp"
 #include "storage/machine/machine.hpp"
+#include "storage/machine/machine_host.hpp"
 
 namespace raftbus {
 namespace {
@@ -15,27 +19,54 @@ namespace {
                         client::printable(current_exception_text(), kShownBytes));
 }
 
-void replay_journal(const MachineType& type, Machine& machine, Chunks journal) {
-    std::string rest;
-    for (; !journal.empty(); journal.pop_front()) {
-        rest += journal.front();
-        VarintReader in(rest);
-        std::size_t incomplete = rest.size();
-        while (!in.done()) {
-            const MachineCommand command{in.number(),
-                                         WallTime(static_cast<std::int64_t>(in.number())),
-                                         static_cast<std::uint32_t>(in.number()), in.sized()};
-            if (!in.ok()) break;
-            apply_to_machine(type, machine, command);
-            incomplete = in.left();
-        }
-        rest.erase(0, rest.size() - incomplete);
+// Collects the events of one call, within the limits that Entry::publish() states.
+class EventCollector final : public Machine::Publisher {
+public:
+    bool publish(std::string_view topic, std::string_view value) override {
+        constexpr std::size_t kTopicBytesMax = 1'024, kEventsMax = 4'096, kBytesMax = 1 << 20;
+        const std::size_t bytes = bytes_ + topic.size() + value.size();
+        if (topic.size() > kTopicBytesMax || events_.size() == kEventsMax || bytes > kBytesMax)
+            return false;
+        bytes_ = bytes;
+        events_.push_back({std::string(topic), std::string(value)});
+        return true;
     }
-    if (!rest.empty())
-        throw MachineFailed("the journal of the machine \"" + type.name + "\" ends in a command");
+    std::vector<MachineEvent> take() { return std::move(events_); }
+
+private:
+    std::vector<MachineEvent> events_;
+    std::size_t bytes_ = 0;
+};
+
+std::chrono::system_clock::time_point time_point_of(WallTime time) {
+    return std::chrono::system_clock::time_point(Duration(time.value));
+}
+
+void load_image(const MachineType& type, Machine& machine, Chunks image) {
+    ChunkReader reader(std::move(image));
+    std::istream in(&reader);
+    try {
+        const HostedCall call(type, MachineMethod::load, 0);
+        machine.load(in);
+    } catch (const std::bad_alloc&) {
+        throw;  // Other nodes may have enough memory, so this failure must not become an outcome.
+    } catch (...) {
+        throw_machine_failed(type, "load()");
+    }
 }
 
 }  // namespace
+
+std::uint32_t MachineReply::checksum() const {
+    std::uint32_t sum = crc32c(value, rejected ? 1 : 2);
+    for (const MachineEvent& event : events) {
+        std::string head;
+        append_sized(head, event.topic);
+        append_varint(head, event.value.size());
+        sum = crc32c(event.value, crc32c(head, sum));
+    }
+    return std::max(sum, 1U);
+}
 
 std::unique_ptr<Machine> make_machine(const MachineType& type) try {
     std::unique_ptr<Machine> machine = type.make();
@@ -47,17 +78,48 @@ std::unique_ptr<Machine> make_machine(const MachineType& type) try {
 
 MachineReply apply_to_machine(const MachineType& type, Machine& machine,
                               const MachineCommand& command) try {
-    const std::chrono::system_clock::time_point time{Duration(command.time.value)};
-    Machine::Reply reply = machine.apply(command.bytes, {command.index, time, command.version});
-    return {std::move(reply.value), reply.rejected};
+    EventCollector events;
+    const Machine::Entry entry{command.index, time_point_of(command.time), command.version,
+                               time_point_of(command.wall_time ? command.wall_time : command.time),
+                               &events};
+    const HostedCall call(type, command.wakes ? MachineMethod::wake : MachineMethod::apply,
+                          command.index);
+    if (command.wakes) {
+        machine.wake(entry);
+        return {.events = events.take()};
+    }
+    Machine::Reply reply = machine.apply(command.bytes, entry);
+    return {std::move(reply.value), reply.rejected, events.take()};
 } catch (...) {
-    throw_machine_failed(type, "apply() at entry " + std::to_string(command.index));
+    throw_machine_failed(type, (command.wakes ? "wake() at entry " : "apply() at entry ") +
+                                   std::to_string(command.index));
 }
 
-Chunks save_machine(const MachineType& type, const Machine& machine) {
+// The result is rounded up, so that wake() never sees a time before the one that was asked for.
+std::optional<WallTime> wake_time_of(const MachineType& type, const Machine& machine,
+                                     std::uint64_t index) try {
+    const HostedCall call(type, MachineMethod::wake_time, index);
+    const auto time = machine.wake_time();
+    if (!time) return std::nullopt;
+    const auto exact = time->time_since_epoch();
+    const auto whole = std::chrono::duration_cast<Duration>(exact);
+    return WallTime(std::max<std::int64_t>(whole.count() + (whole < exact ? 1 : 0), 1));
+} catch (...) {
+    throw_machine_failed(type, "wake_time() after entry " + std::to_string(index));
+}
+
+std::uint64_t hash_of(const MachineType& type, const Machine& machine, std::uint64_t index) try {
+    const HostedCall call(type, MachineMethod::hash, index);
+    return machine.hash();
+} catch (...) {
+    throw_machine_failed(type, "hash() after entry " + std::to_string(index));
+}
+
+Chunks save_machine(const MachineType& type, const Machine& machine, std::uint64_t index) {
     ChunkWriter writer(type.chunk_bytes, type.saved_bytes_max);
     std::ostream out(&writer);
     try {
+        const HostedCall call(type, MachineMethod::save, index);
         machine.save(out);
     } catch (...) {
         throw_machine_failed(type, "save()");
@@ -73,26 +135,26 @@ Chunks save_machine(const MachineType& type, const Machine& machine) {
     return writer.finish();
 }
 
-std::unique_ptr<Machine> load_machine(const MachineType& type, Chunks image, Chunks journal) {
+std::unique_ptr<Machine> load_machine(const MachineType& type, Chunks image, Chunks journal,
+                                      const std::function<void(std::uint64_t)>& on_new_reply) {
     std::unique_ptr<Machine> machine = make_machine(type);
-    ChunkReader reader(std::move(image));
-    std::istream in(&reader);
-    try {
-        machine->load(in);
-    } catch (const std::bad_alloc&) {
-        throw;  // Other nodes may have enough memory, so this failure must not become an outcome.
-    } catch (...) {
-        throw_machine_failed(type, "load()");
-    }
-    replay_journal(type, *machine, std::move(journal));
+    bool begun = false;
+    const auto begin = [&](bool initial) {
+        if (!std::exchange(begun, true) && !initial)
+            load_image(type, *machine, std::exchange(image, {}));
+    };
+    const auto replay = [&](const JournalRecord& record) {
+        begin(record.initial);
+        const MachineReply reply = apply_to_machine(type, *machine, record.command);
+        if (on_new_reply && record.checksum != 0 && record.checksum != reply.checksum())
+            on_new_reply(record.command.index);
+    };
+    JournalReader reader;
+    for (; !journal.empty(); journal.pop_front()) reader.read(journal.front(), replay);
+    begin(/*initial=*/false);
+    if (!reader.complete())
+        throw MachineFailed("the journal of the machine \"" + type.name + "\" ends in a command");
     return machine;
-}
-
-void append_to_journal(std::string& journal, const MachineCommand& command) {
-    append_varint(journal, command.index);
-    append_varint(journal, static_cast<std::uint64_t>(command.time.value));
-    append_varint(journal, command.version);
-    append_sized(journal, command.bytes);
 }
 
 }  // namespace raftbus

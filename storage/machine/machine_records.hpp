@@ -3,10 +3,9 @@
 //
 // A stored machine is an image, which save() has written, and a journal of the later commands. Its
 // records are in the state's files (storage/kv/records.hpp):
-//   '|h'          -> the head: the number of commands, and the versions (MachineVersions)
-//   '|i' + number -> a chunk of the image; every state with commands has an image, possibly empty
-//   '|j' + number -> a chunk of the journal. Each command has its index, time, version and size as
-//                    varints, and then its bytes; a command may continue in the next chunk
+//   '|h'          -> the head (MachineHead)
+//   '|i' + number -> a chunk of the image, which may be empty
+//   '|j' + number -> a chunk of the journal (machine_journal.hpp)
 //   '|r' + number -> a piece of a restore that is not complete yet
 // The numbers have 8 bytes, are big-endian, and count from 0.
 #pragma once

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "storage/machine/machine_state.hpp"
 
+#include <bit>
+
 #include "storage/disk/disk.hpp"
 #include "storage/kv/table.hpp"
 #include "storage/machine/machine.hpp"
+#include "storage/machine/machine_host.hpp"
 
 namespace raftbus {
 namespace {
@@ -19,6 +22,11 @@ Chunks take_front(Chunks& chunks, std::uint64_t bytes) {
     front.push_back(chunks.front().substr(0, bytes));
     chunks.front().erase(0, bytes);
     return front;
+}
+
+std::string new_reply_text(const MachineType& type, std::uint64_t index) {
+    return "the machine \"" + type.name + "\" gives entry " + std::to_string(index) +
+           " another reply than it gave the first time";
 }
 
 }  // namespace
@@ -66,33 +74,69 @@ void MachineState::load(const std::function<void(char space, const UseNote& use)
     });
     expect_supported_version();
     instance_ = head_.commands == 0 ? make_machine(*type_)
-                                    : load_machine(*type_, std::move(image), std::move(journal));
+                                    : load_machine(*type_, std::move(image), std::move(journal),
+                                                   [this](std::uint64_t at) { on_new_reply(at); });
 }
 
 // ---- commands and queries
 
-MachineReply MachineState::apply(std::string_view command, std::uint64_t index, WallTime clock) {
+MachineReply MachineState::apply(std::string_view command, std::uint64_t index, WallTime clock,
+                                 WallTime wall_time) {
+    if (wall_time) head_.wall_offset = Duration(wall_time.value - clock.value);
+    return execute({index, clock, head_.versions.in_force(), command, wall_time});
+}
+
+MachineReply MachineState::execute(const MachineCommand& command) {
     CHECK(!saving(), "applying pauses while the machine is saved");
-    const MachineCommand entry{index, clock, head_.versions.in_force(), command};
-    MachineReply reply = apply_to_machine(*type_, *instance_, entry);
-    ++head_.commands;
-    if (!save_due_) add_to_journal(entry);
+    hash_if_due(command.time);
+    MachineReply reply = apply_to_machine(*type_, *instance_, command);
+    const std::uint32_t checksum = reply.checksum();
+    check_reply(command.index, checksum);
+    if (!save_due_) add_to_journal({command, checksum, /*initial=*/head_.commands == 0});
+    executed(command.index, command.time);
+    events_ += reply.events.size();
+    effects_ = command.wakes || !reply.events.empty() ? checksum : 0;
     return reply;
 }
 
-void MachineState::add_to_journal(const MachineCommand& command) {
+void MachineState::executed(std::uint64_t index, WallTime clock) {
+    ++head_.commands;
+    head_.last_index = index;
+    head_.last_time = clock;
+    knows_wake_time_ = false;
+}
+
+void MachineState::check_reply(std::uint64_t index, std::uint32_t checksum) {
+    constexpr std::size_t kRecentRepliesMax = 128 << 10;
+    if (type_->host != nullptr && type_->host->replied(index, checksum) != checksum)
+        on_new_reply(index);
+    replies_.emplace_back(LogIndex(index), checksum);
+    if (replies_.size() > kRecentRepliesMax) replies_.pop_front();
+}
+
+void MachineState::on_new_reply(std::uint64_t index) {
+    if (type_->host == nullptr || !type_->host->accepts_new_reply(index))
+        throw MachineFailed(
+            new_reply_text(*type_, index) + ", so this node would change acknowledged results",
+            "start the earlier program, or one that makes its changes only from a new "
+            "entry.version on. If the new replies are right, or apply() is not deterministic, "
+            "start the node once with --accept-new-replies");
+    has_new_replies_ = true;
+}
+
+void MachineState::add_to_journal(const JournalRecord& record) {
     if (journal_.added.empty() || journal_.added.back().size() >= type_->chunk_bytes)
         journal_.added.emplace_back();
     std::string& chunk = journal_.added.back();
     const std::uint64_t before = chunk.size();
-    append_to_journal(chunk, command);
+    record.append_to(chunk);
     journal_.added_bytes += chunk.size() - before;
     journal_.bytes += chunk.size() - before;
-    save_due_ = journal_.bytes >= image_.bytes;
-    if (save_due_) journal_.clear();
+    if (!defers_saves_ && journal_.bytes >= image_.bytes) save_soon();
 }
 
 MachineAnswer MachineState::query(std::string_view question) const try {
+    const HostedCall call(*type_, MachineMethod::query, head_.last_index);
     Machine::Reply reply = instance_->query(question);
     if (reply.value.size() > type_->reply_bytes_max)
         return {.bytes = reply.value.size(), .bytes_max = type_->reply_bytes_max};
@@ -103,17 +147,73 @@ MachineAnswer MachineState::query(std::string_view question) const try {
             .threw = true};
 }
 
+// ---- timers
+
+std::optional<WallTime> MachineState::wake_time() {
+    if (!std::exchange(knows_wake_time_, true))
+        wake_time_ = wake_time_of(*type_, *instance_, head_.last_index);
+    return wake_time_;
+}
+
+// A tick has no proposer, so the wall clock of the last one is extrapolated.
+MachineReply MachineState::wake(std::uint64_t index, WallTime clock) {
+    woken_for_ = wake_time().value();
+    woken_at_ = clock;
+    ++wakes_;
+    const WallTime wall_time(clock.value + head_.wall_offset.count());
+    return execute({index, clock, head_.versions.in_force(), {}, wall_time, /*wakes=*/true});
+}
+
+// Without the pause, a wake() that leaves its time unchanged would fill the log with ticks.
+std::optional<WallTime> MachineState::tick_time() {
+    constexpr Duration kPause = std::chrono::milliseconds(500);
+    const std::optional<WallTime> time = wake_time();
+    return time == woken_for_ ? WallTime(woken_at_.value + kPause.count()) : time;
+}
+
+// ---- hashes
+
+// A hash of 200 MB/s takes at most 1% of the time. Each period consists of whole shorter ones, so
+// nodes whose images differ in size still have common states.
+Duration MachineState::hash_period() const {
+    constexpr std::uint64_t kBytesPerSecond = 2 << 20;
+    return std::chrono::seconds(std::bit_ceil(1 + image_.bytes / kBytesPerSecond));
+}
+
+// A program whose version is not in force yet may have another hash function than its peers.
+void MachineState::hash_if_due(WallTime clock) {
+    if (!may_hash_ || hashed_index_ == head_.last_index) return;
+    const std::int64_t period = hash_period().count();
+    if (clock.value / period == head_.last_time.value / period ||
+        head_.versions.in_force() != type_->version)
+        return;
+    may_hash_ = false;
+    hashed_index_ = head_.last_index;
+    if (const std::uint64_t hash = hash_of(*type_, *instance_, hashed_index_))
+        hashed_ = MachineHashed{LogIndex(hashed_index_), hash};
+}
+
+// ---- restores
+
 void MachineState::drop_restore() {
     restore_.clear();
     restored_.clear();
 }
 
-MachineReply MachineState::restore(const MachinePiece& piece) {
+MachineReply MachineState::restore(const MachinePiece& piece, std::uint64_t index, WallTime clock,
+                                   bool checks_replies) {
     CHECK(!saving(), "applying pauses while the machine is saved");
+    MachineReply reply = take_piece(piece, checks_replies);
+    check_reply(index, reply.checksum());
+    if (piece.image_bytes && !reply.rejected) executed(index, clock);
+    return reply;
+}
+
+MachineReply MachineState::take_piece(const MachinePiece& piece, bool checks_replies) {
     if (piece.offset == 0) drop_restore();
     if (piece.offset != restore_.bytes) return {"another restore has begun meanwhile", true};
     const std::uint64_t bytes = restore_.bytes + piece.bytes.size();
-    // A journal is smaller than its image.
+    // A journal is not much larger than the largest image.
     if (bytes > 2 * type_->saved_bytes_max || piece.image_bytes > bytes) {
         drop_restore();
         return {"the pieces exceed the size of a saved machine, or lack a part of it", true};
@@ -128,14 +228,16 @@ MachineReply MachineState::restore(const MachinePiece& piece) {
     Chunks image = take_front(restored_, *piece.image_bytes);
     Chunks journal = std::exchange(restored_, {});
     drop_restore();
+    // The outcome is replicated, so it must not depend on the options of a node.
+    const auto refuse = [&](std::uint64_t index) {
+        if (checks_replies) throw MachineFailed(new_reply_text(*type_, index));
+    };
     try {
-        instance_ = load_machine(*type_, std::move(image), std::move(journal));
+        instance_ = load_machine(*type_, std::move(image), std::move(journal), refuse);
     } catch (const MachineFailed& failed) {
         return {failed.cause, true};
     }
-    ++head_.commands;
-    save_due_ = true;
-    journal_.clear();
+    save_soon();
     return {};
 }
 
@@ -163,21 +265,44 @@ struct MachineState::Save {
     const MachineType& type;
     std::shared_ptr<const Machine> instance;  // It is null once the machine is saved.
     Records image;
+    std::uint64_t index = 0;  // The last executed entry.
     std::uint64_t chunks = 0, bytes = 0;
 
     void run() {
         if (!instance) return;
-        image.added = save_machine(type, *std::exchange(instance, nullptr));
+        image.added = save_machine(type, *std::exchange(instance, nullptr), index);
         chunks = image.added.size();
         for (const std::string& chunk : image.added) bytes += chunk.size();
     }
 };
 
+// A journal that is already on disk may be replaced at once, but one in memory only when it is
+// large, because each save causes a flush. A slow save lengthens the permitted replay.
+bool MachineState::wants_save() const {
+    constexpr std::uint64_t kLargeJournalBytes = 32 << 20;
+    constexpr int kReplayPerSave = 5;
+    if (has_new_replies_) return true;
+    if (head_.replay_time >= std::max(type_->replay_time_max, kReplayPerSave * head_.last_save))
+        return true;
+    const std::uint64_t stored = journal_.bytes - journal_.added_bytes;
+    return (stored > 0 && stored >= image_.bytes) ||
+           journal_.bytes >= std::max(image_.bytes, kLargeJournalBytes);
+}
+
+void MachineState::save_soon() {
+    save_due_ = true;
+    journal_.clear();
+}
+
 std::function<void(KvTable&)> MachineState::freeze() {
     if (!exists()) return [](KvTable&) {};
     CHECK(!saving(), "one flush at a time");
-    if (std::exchange(save_due_, false))
-        save_ = std::make_shared<Save>(Save{*type_, instance_, {image_.kind, image_.stored}});
+    if (std::exchange(save_due_, false)) {
+        save_ = std::make_shared<Save>(
+            Save{*type_, instance_, {image_.kind, image_.stored}, head_.last_index});
+        head_.replay_time = {};
+        has_new_replies_ = false;
+    }
     return [head = head_.encode(), save = save_, journal = journal_.take(),
             restore = restore_.take()](KvTable& table) mutable {
         table.note(machine_record_name(MachineRecord::head), std::move(head));
@@ -204,7 +329,16 @@ void MachineState::end_save() {
 
 MachineCounts MachineState::counts() const {
     if (!exists()) return {};
-    return {head_.versions.in_force(), head_.commands, image_.bytes, journal_.bytes, saves_};
+    return {.version = head_.versions.in_force(),
+            .commands = head_.commands,
+            .image_bytes = image_.bytes,
+            .journal_bytes = journal_.bytes,
+            .saves = saves_,
+            .wakes = wakes_,
+            .events = events_,
+            .replay_time = head_.replay_time,
+            .last_save = head_.last_save,
+            .saving = saving()};
 }
 
 }  // namespace raftbus

@@ -5,10 +5,13 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "messages/local/reads.hpp"
 #include "messages/local/reports.hpp"
@@ -20,9 +23,14 @@ namespace raftbus {
 
 class KvTable;
 
+// Checksums in the order of their indexes.
+using Checksums = std::deque<std::pair<LogIndex, std::uint64_t>>;
+
 // Every flush stores the whole machine, but most flushes only extend its journal. A flush calls
 // save() once the commands since the last save are as large as that save, so saving never costs
-// much more than the log that it replaces.
+// much more than the log that it replaces. An owner that defers saves chooses that flush itself.
+//
+// A command that runs again, from the journal or from the Raft log, must get its first reply.
 //
 // Invariants: the stored image, the stored journal and `journal_.added` reproduce the instance,
 // unless a save is due. No command is applied while saving() is true.
@@ -41,14 +49,47 @@ public:
     using UseNote = std::function<void(std::string_view name, std::string_view content)>;
     void load(const std::function<void(char space, const UseNote& use)>& each_note);
 
-    // The following four methods require a machine.
-    MachineReply apply(std::string_view command, std::uint64_t index, WallTime clock);
+    // All further methods require a machine, except for follow(), those of flushes, and counts().
+    // `wall_time` is the proposer's wall clock, or 0 if the entry has none.
+    MachineReply apply(std::string_view command, std::uint64_t index, WallTime clock,
+                       WallTime wall_time = {});
     MachineAnswer query(std::string_view question) const;
+    // Returns the time at which wake() is due.
+    std::optional<WallTime> wake_time();
+    MachineReply wake(std::uint64_t index, WallTime clock);
+    // Returns the time for the next tick. This is wake_time(), unless wake() has not changed that.
+    std::optional<WallTime> tick_time();
+    // Returns the checksum of the last call if it was wake() or has published events, and else 0.
+    // The outcome of a command shows neither, so the state's digest needs this number too.
+    std::uint32_t take_effects() { return std::exchange(effects_, 0); }
     // Takes a piece of a restore. The last piece replaces the instance, unless it is rejected.
-    MachineReply restore(const MachinePiece& piece);
+    MachineReply restore(const MachinePiece& piece, std::uint64_t index, WallTime clock,
+                         bool checks_replies);
     void announce(NodeId node, std::uint32_t version) { head_.versions.announce(node, version); }
     // Call it after each announcement, and with each new configuration.
     void follow(const StoredConfiguration& stored);
+
+    // The cluster's time is divided into periods, and nodes hash the state after the last command
+    // of a period. They therefore hash the same states without any agreement.
+    Duration hash_period() const;
+    // Permits one call of hash(), in a later command or in hash_if_due().
+    void permit_hash() { may_hash_ = true; }
+    void hash_if_due(WallTime clock);
+    std::optional<MachineHashed> take_hash() { return std::exchange(hashed_, std::nullopt); }
+    const Checksums& recent_replies() const { return replies_; }
+
+    // From now on the size of the journal causes no save; the owner asks wants_save() instead.
+    void defer_saves() { defers_saves_ = true; }
+    bool defers_saves() const { return defers_saves_; }
+    bool wants_save() const;
+    // Returns true if a start would replay commands that the next flush does not save.
+    bool has_journal() const { return journal_.bytes > 0; }
+    // Makes the next flush save the machine.
+    void save_soon();
+    bool save_due() const { return save_due_; }
+    // The owner measures these two times.
+    void add_replay_time(Duration time) { head_.replay_time += time; }
+    void set_last_save(Duration time) { head_.last_save = time; }
 
     // Returns a function that adds the changes since the last call to a flush. That function may
     // run on another thread, and calls save() unless the job of begin_save() has done so.
@@ -81,7 +122,12 @@ private:
     };
     struct Save;
 
-    void add_to_journal(const MachineCommand& command);
+    MachineReply execute(const MachineCommand& command);
+    void executed(std::uint64_t index, WallTime clock);
+    void check_reply(std::uint64_t index, std::uint32_t checksum);
+    void on_new_reply(std::uint64_t index);
+    void add_to_journal(const JournalRecord& record);
+    MachineReply take_piece(const MachinePiece& piece, bool checks_replies);
     void drop_restore();
     void expect_supported_version() const;
 
@@ -94,7 +140,18 @@ private:
     Chunks restored_;  // All pieces of the restore under way, including the stored ones.
     bool save_due_ = false;
     std::shared_ptr<Save> save_;
-    std::uint64_t saves_ = 0;  // Since the state was opened or installed.
+    bool defers_saves_ = false;
+    bool has_new_replies_ = false;  // Since the last save, the operator has accepted a new reply.
+    std::uint64_t saves_ = 0, wakes_ = 0, events_ = 0;  // Since the state was opened or installed.
+
+    Checksums replies_;
+    std::uint32_t effects_ = 0;  // See take_effects().
+    bool knows_wake_time_ = false;
+    std::optional<WallTime> wake_time_;
+    WallTime woken_for_, woken_at_;  // The wake time and the clock of the last wake().
+    bool may_hash_ = false;
+    std::uint64_t hashed_index_ = 0;  // The head's last index at the last call of hash().
+    std::optional<MachineHashed> hashed_;
 };
 
 }  // namespace raftbus

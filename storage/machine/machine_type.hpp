@@ -13,6 +13,7 @@
 namespace raftbus {
 
 class Machine;
+class MachineHost;
 
 struct MachineType {
     std::string name;
@@ -27,16 +28,20 @@ struct MachineType {
     // Runs `call` while all clocks show `time` to this thread, and returns true if `call` has read
     // a clock. The simulator uses this function, which may be empty.
     std::function<bool(Duration time, const std::function<void()>& call)> with_clock = {};
+
+    // A node saves once the unsaved commands have taken this long, unless saving is slow too.
+    Duration replay_time_max = std::chrono::seconds(5);
+    MachineHost* host = nullptr;  // It is null outside a real node.
 };
 
 // The user's code has failed, or is too old for the state. The node must stop: the entries remain
 // in its log, and a corrected program applies them.
 class MachineFailed : public std::runtime_error {
 public:
-    explicit MachineFailed(const std::string& why)
-        : std::runtime_error(why +
-                             ". No data is lost: restart the node with a corrected or newer "
-                             "program (docs/reference/machine.md)"),
+    explicit MachineFailed(
+        const std::string& why,
+        const std::string& remedy = "restart the node with a corrected or newer program")
+        : std::runtime_error(why + ". No data is lost: " + remedy + " (docs/reference/machine.md)"),
           cause(why) {}
 
     std::string cause;  // The message without the advice.

@@ -60,13 +60,24 @@ private:
 
 // The record '|h' of a stored machine.
 struct MachineHead {
-    std::uint64_t commands = 0;  // A restore counts as one command.
+    std::uint64_t commands = 0;  // A restore and a call of wake() each count as one command.
     MachineVersions versions;
+    // Older releases neither read nor write the remaining members, which are then 0.
+    std::uint64_t last_index = 0;  // The entry of the last command, and the cluster's time there.
+    WallTime last_time;
+    Duration wall_offset{};  // How far the last proposer's wall clock was ahead of the cluster's.
+    // These two measurements differ between nodes, and only decide when a node saves.
+    Duration replay_time{};  // The time that the commands since the last save have taken.
+    Duration last_save{};
 
     std::string encode() const {
         std::string content;
         append_varint(content, commands);
         versions.append_to(content);
+        append_varint(content, last_index);
+        for (const std::int64_t us :
+             {last_time.value, wall_offset.count(), replay_time.count(), last_save.count()})
+            append_varint(content, static_cast<std::uint64_t>(us));
         return content;
     }
     // Returns false if the content is damaged.
@@ -74,6 +85,11 @@ struct MachineHead {
         VarintReader in(content);
         commands = in.number();
         versions.read(in);
+        if (in.done()) return in.ok();
+        last_index = in.number();
+        last_time = WallTime(static_cast<std::int64_t>(in.number()));
+        for (Duration* time : {&wall_offset, &replay_time, &last_save})
+            *time = Duration(static_cast<std::int64_t>(in.number()));
         return in.ok();
     }
 };

@@ -93,7 +93,7 @@ protected:
         }
     }
     void three() { cluster({{NodeId(1), NodeId(2), NodeId(3)}}, {2, 3}); }
-    DigestCheck::View view() const { return {voter_sets_, peers_, applied_}; }
+    DigestCheck::View view() const { return {voter_sets_, peers_, applied_, diverged_}; }
     // A second passes. Returns which nodes are asked.
     std::vector<std::uint32_t> ask() {
         context_.pass(1s);
@@ -115,7 +115,8 @@ protected:
     std::string told() {
         std::string text;
         for (const auto& sent : context_.sent)
-            if (const auto* verdict = sent.message.get_if<DigestVerdict>())
+            if (const auto* verdict = sent.message.get_if<DigestVerdict>();
+                verdict && !verdict->upheld)
                 text += (text.empty() ? "n" : ", n") + std::to_string(sent.to.node.value) +
                         (verdict->by_majority ? " expects " : " expects ~") +
                         std::to_string(verdict->expected);
@@ -127,6 +128,7 @@ protected:
     std::vector<std::vector<NodeId>> voter_sets_;
     std::map<NodeId, PeerProgress> peers_;
     std::optional<StateDigest> applied_ = StateDigest{LogIndex(7), 70};
+    bool diverged_ = false;
     DigestCheck comparison_{context_, Term(1)};
 };
 using Nodes = std::vector<std::uint32_t>;
@@ -182,6 +184,25 @@ TEST_F(Comparison, AMissingVoterIsWaitedForUntilTheNextQuestion) {
     answer(2, 71, true);
     answer(3, 71);
     EXPECT_EQ(told(), "n2 expects 71, n1 expects 71") << "and node 2 is sound again";
+}
+
+TEST_F(Comparison, ADivergedLeaderJudgesNobodyWithoutAMajority) {
+    three();
+    diverged_ = true;
+    ask();
+    answer(2, 71);
+    answer(3, 72, true);
+    EXPECT_EQ(told(), "");
+    EXPECT_FALSE(comparison_.differs(NodeId(2))) << "so it may lead";
+    EXPECT_TRUE(comparison_.differs(NodeId(3)));
+}
+
+TEST_F(Comparison, ANodeThatHasPrevailedOutweighsALeaderThatHasForgottenItsVerdict) {
+    cluster({{NodeId(1), NodeId(2)}}, {2});
+    ask();
+    comparison_.on({.term = Term(1), .index = LogIndex(7), .digest = 71, .upheld = true}, NodeId(2),
+                   view());
+    EXPECT_EQ(told(), "n1 expects ~71");
 }
 
 TEST_F(Comparison, LearnersAreToldAndDoNotCount) {

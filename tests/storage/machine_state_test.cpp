@@ -106,7 +106,7 @@ TEST(MachineState, ItIsSavedAgainOnlyWhenItsJournalIsAsLargeAsTheLastSave) {
         node.command("add 1");
         node.flush();
     }
-    EXPECT_GT(journal_bytes, image_bytes - 20);
+    EXPECT_GT(journal_bytes, image_bytes - 50);  // At most one record is missing.
     EXPECT_EQ(node.stored(MachineRecord::journal), "");
     node.flush();
     EXPECT_EQ(node.counts().saves, 2U);

@@ -55,6 +55,8 @@ class Requests(Scene):
         self.assertRegex(run(PROGRAM, "apply", "add 1", "--trace", cluster=cluster), "state_machine +Apply")
         self.assertRegex(run(PROGRAM, "query", "total", "--trace", cluster=cluster), "gateway +Reply")
         self.assertIn("machine counter: version 1 is in force", run(PROGRAM, "status", cluster=cluster))
+        self.assertRegex(run(PROGRAM, "top", "--every", "100ms", cluster=cluster), r"\n *n?1 +counter +1 +1 ")
+        self.assertIn("machine counter, version 1\n", run(COUNTER, "menu", cluster=cluster))
         run(PROGRAM, "set", "key", "beside the machine", cluster=cluster)
         self.assertEqual(run(PROGRAM, "get", "key", cluster=cluster), "beside the machine")
         cluster.wait_until_equal()
@@ -143,6 +145,7 @@ class Mistakes(Scene):
         MachineClient(cluster).apply("add 7")
         backup = cluster.directory / "counter.rbb"
         run(PROGRAM, "backup", backup, cluster=cluster)
+        self.assertIn("machine counter version 1", run(PROGRAM, "backup", "--verify", backup))
         node = cluster.node(3)
         node.kill()
         for node.program, own in (COUNTER, 'the machine "other"'), (PROGRAM, "no machine"):
@@ -207,15 +210,16 @@ class LargeAndSlow(Scene):
 
     def test_a_large_machine_is_saved_rarely_and_reaches_a_new_member(self):
         cluster = self.start(options=[*SMALL, "--election-timeout", "1s-2s"], spares=1)
-        leader, terms = cluster.wait_until_ready(), self.terms(cluster)
+        leader = cluster.wait_until_ready()
         with cluster.client(leader) as client:
             def apply_all(commands):
                 replies = client.ask_all([("APPLY", {"value": one, "timeout_ms": 600_000}) for one in commands], 600)
                 self.assertTrue(all(reply["ok"] for reply in replies))
-                client.done("SNAPSHOT", seconds=600, timeout_ms=600_000)
             apply_all([f"grow {LARGE_MIB * MIB}"])
+            client.done("SNAPSHOT", seconds=600, timeout_ms=600_000)
             eventually(lambda: metric(cluster.node(leader), "machine_image_bytes") > LARGE_MIB * MIB, "it is saved")
-            saves = metric(cluster.node(leader), "machine_saves_total")
+            cluster.wait_until_ready()  # The leader may have handed over for a slow save.
+            saves, terms = metric(cluster.node(leader), "machine_saves_total"), self.terms(cluster)
             for _ in range(4):
                 apply_all(["add 1".ljust(1000)] * 500)
             eventually(lambda: metric(cluster.node(leader), "machine_journal_bytes") > 2_000_000, "the journal grows")
@@ -247,7 +251,7 @@ class WithEveryFeature(unittest.TestCase):
         cluster.cli("set", "key", "value")
         cluster.add("teller", "--write", "machine")
         cluster.add("auditor", "--role", "watcher", "--read", "machine")
-        cluster.add("shop", "--write", "shop/")
+        cluster.add("shop", "--write", "shop/", "--write", "m")  # A mere prefix does not reach the machine.
         self.assertEqual(cluster.cli("apply", "add 5", key=cluster.file("teller")), "5\n")
         self.assertEqual(cluster.cli("query", "total", key=cluster.file("auditor")), "5\n")
         for verb, user in ("apply", "auditor"), ("apply", "shop"), ("query", "shop"):

@@ -16,7 +16,7 @@ std::unique_ptr<raftbus::Machine> make_counter() {
     static const std::string_view flaws[] = {
         "none",        "throws",           "replies_time",  "stores_time",   "shares_variable",
         "omits_field", "breaks_invariant", "fails_to_save", "fails_to_load", "crashes",
-        "hangs"};
+        "hangs",       "doubles"};
     const auto flaw = std::ranges::find(flaws, variable("MACHINE_FLAW", "none")) - flaws;
     return std::make_unique<raftbus::testing::CounterMachine>(
         static_cast<raftbus::testing::Flaw>(flaw),

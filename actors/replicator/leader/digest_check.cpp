@@ -23,13 +23,14 @@ void DigestCheck::ask_if_due(const View& view) {
     for (const auto& [node, peer] : view.peers)
         if (peer.connected && !agrees(node))
             context_.send({node, ActorName::state_machine},
-                          CompareDigest{term_, question_->index, question_->digest});
+                          CompareDigest{term_, question_->index, question_->digest, of_machine_});
 }
 
 void DigestCheck::on(const CompareDigestReply& reply, NodeId from, const View& view) {
     if (!question_ || reply.index != question_->index) return;  // of an earlier question
     if (!view.peers.contains(from)) return;
-    answers_[from] = {reply.digest, reply.diverged};
+    answers_[from] = {reply.digest, reply.diverged, reply.upheld};
+    if (reply.diverged) differing_.insert(from);
     const auto answered = [&](NodeId voter) {
         return voter == context_.self().node || answers_.contains(voter);
     };
@@ -41,7 +42,8 @@ void DigestCheck::on(const CompareDigestReply& reply, NodeId from, const View& v
 
 bool DigestCheck::agrees(NodeId peer) const {
     const auto said = answers_.find(peer);
-    return said != answers_.end() && said->second == Said{question_->digest, false};
+    return said != answers_.end() && said->second.digest == question_->digest &&
+           !said->second.diverged;
 }
 
 bool DigestCheck::majorities_have(std::uint64_t digest, const View& view) const {
@@ -58,33 +60,41 @@ bool DigestCheck::majorities_have(std::uint64_t digest, const View& view) const 
 
 // Without a majority the missing answers are waited for, until the question is due again.
 std::optional<DigestCheck::Verdict> DigestCheck::verdict(const View& view, bool complete) const {
-    if (majorities_have(question_->digest, view)) return Verdict{question_->digest, true};
+    const NodeId self = context_.self().node;
+    if (majorities_have(question_->digest, view)) return Verdict{question_->digest, true, self};
     for (const auto& [node, said] : answers_)
-        if (majorities_have(said.digest, view)) return Verdict{said.digest, true};
+        if (majorities_have(said.digest, view)) return Verdict{said.digest, true, node};
     if (!complete) return std::nullopt;
-    return Verdict{question_->digest, false};
+    // A leader that has restarted does not remember that it had diverged.
+    for (const auto& [node, said] : answers_)
+        if (said.upheld && !said.diverged) return Verdict{said.digest, false, node};
+    if (view.diverged) return std::nullopt;
+    return Verdict{question_->digest, false, self};
 }
 
 void DigestCheck::judge(const View& view, bool complete) {
     CHECK(question_, "a verdict answers a question");
     const auto verdict = this->verdict(view, complete);
     if (!verdict) return;
-    for (const auto& [node, said] : answers_) tell(node, said, *verdict);
-    tell(context_.self().node, {question_->digest, false}, *verdict);
+    const bool disputed = std::ranges::any_of(
+        answers_, [&](const auto& one) { return one.second.digest != question_->digest; });
+    for (const auto& [node, said] : answers_) tell(node, said, *verdict, disputed);
+    tell(context_.self().node, {question_->digest, view.diverged}, *verdict, disputed);
 }
 
-void DigestCheck::tell(NodeId node, const Said& said, const Verdict& verdict) {
+void DigestCheck::tell(NodeId node, const Said& said, const Verdict& verdict, bool disputed) {
     const bool same = said.digest == verdict.expected;
-    if (same)
+    if (same && !said.diverged)
         differing_.erase(node);
     else
         differing_.insert(node);
-    if (same && !said.diverged) return;
+    if (same && !said.diverged && (!disputed || said.upheld)) return;
     const auto told = told_.find(node);
     if (told != told_.end() && told->second == verdict) return;
     told_[node] = verdict;
     context_.send({node, ActorName::state_machine},
-                  DigestVerdict{question_->index, verdict.expected, verdict.by_majority});
+                  DigestVerdict{question_->index, verdict.expected, verdict.by_majority,
+                                verdict.holder, same && !said.diverged, of_machine_});
 }
 
 }  // namespace raftbus

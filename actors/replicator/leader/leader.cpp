@@ -40,6 +40,8 @@ Leader::Leader(Context& context, const RaftOptions& options, const BodyPolicy& p
       last_at_heartbeat_(no_op_),
       transfer_(context, options, log, term),
       digests_(context, term),
+      hashes_(context, term, /*of_machine=*/true),
+      saves_(context),
       snapshots_(context, options, term),
       queue_(context, options, log, answered),
       pacer_(context, options, log) {}
@@ -109,6 +111,7 @@ void Leader::on_heartbeat_timer() {
     last_at_heartbeat_ = log_.last().index;
     start_round();
     digests_.ask_if_due(digests_view());
+    hashes_.ask_if_due(hashes_view());
     // A transfer begins before a tick might be appended: the successor would have to wait for it.
     transfer_.yield_if_disk_fails(transfer_view());
     append_tick_if_due();
@@ -452,7 +455,9 @@ void Leader::connection_changed(NodeId node, bool connected) {
     peer->second.connected = connected;
     peer->second.probe_from_match();
     snapshots_.connection_changed(node, connected);
-    if (connected) digests_.peer_up(node);
+    if (!connected) return saves_.peer_lost(node);
+    digests_.peer_up(node);
+    hashes_.peer_up(node);
 }
 
 // A peer that answers from another data directory does not have what the previous one acknowledged.
@@ -578,7 +583,29 @@ bool Leader::could_serve(NodeId follower) const {
            context_.now() - peer.heard() <= options_.election_timeout_min;
 }
 
+void Leader::on(const CompareDigestReply& reply, NodeId from) {
+    if (reply.of_machine) return hashes_.on(reply, from, hashes_view());
+    digests_.on(reply, from, digests_view());
+}
+
+void Leader::on(const AskToSave& ask, const Envelope& envelope) {
+    const bool has_successor =
+        std::ranges::any_of(peers_, [this](const auto& one) { return could_serve(one.first); });
+    if (!saves_.on(ask, envelope, {peers_.empty(), has_successor, transfer_.under_way()})) return;
+    context_.report(LogLevel::info, {Incident::saves_machine, term_},
+                    "this node is about to save its machine, which is slow: handing over");
+    transfer_.begin(NodeId(), transfer_view());
+}
+
+// The answers show which peers have diverged too, before a successor is chosen.
+void Leader::lead_until_replaced() {
+    unfit_ = true;
+    digests_.ask_if_due(digests_view());
+    transfer_.prefer_anybody();
+}
+
 void Leader::state_became_unfit() {
+    unfit_ = true;
     transfer_.resign(Incident::state_unfit,
                      "this node's state is damaged, or differs from the others': handing over",
                      transfer_view());

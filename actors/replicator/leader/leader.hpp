@@ -5,8 +5,8 @@
 //
 // Owns: each peer's progress; the entries that it appends, and their time; removed peers that are
 // still to be told. Its parts own the rest: HeartbeatRounds, LeadershipTransfer, Reconfiguration,
-// Formation, ProposalQueue, FollowerPacer, SnapshotSender, DigestCheck. Must not know: the fence,
-// or the format of commands. The caller has made sure that messages are of this term.
+// Formation, ProposalQueue, FollowerPacer, SnapshotSender, DigestCheck, SaveTurns. Must not know:
+// the fence, or the format of commands. The caller has made sure that messages are of this term.
 // Sends: AppendEntries, Heartbeat, BodyPiece (peers' replicators); ReadIndexReply, ReadRefused
 //   (gateways); QuorumLost (election); and what its parts send.
 // Implements: Raft §5.3, §5.4.2, §6, §8; Diss. §4.2.2, §6.2, §6.4, §10.2.1.
@@ -26,6 +26,7 @@
 #include "actors/replicator/leader/proposal_queue.hpp"
 #include "actors/replicator/leader/quorum.hpp"
 #include "actors/replicator/leader/reconfiguration.hpp"
+#include "actors/replicator/leader/save_turns.hpp"
 #include "actors/replicator/leader/slow_followers.hpp"
 #include "actors/replicator/leader/snapshot_sender.hpp"
 #include "actors/replicator/leader/tick_schedule.hpp"
@@ -56,16 +57,16 @@ public:
     void on(const TransferLeadership& wish) { transfer_.begin(wish.target, transfer_view()); }
     void on(const ChangeMembers& ask, const Envelope& envelope);
     void on(const LogRead& read);
-    void on(const CompareDigestReply& reply, NodeId from) {
-        digests_.on(reply, from, digests_view());
-    }
+    void on(const CompareDigestReply& reply, NodeId from);
+    void on(const AskToSave& ask, const Envelope& envelope);
     // Returns true if that follower is a voter that responds, and has an intact state.
     bool could_serve(NodeId follower) const;
     // This node's state is damaged, or differs from the others': hands over and steps down.
     void state_became_unfit();
     // The same, but no other node could win the election: leads until one that is fit has as long a
     // log.
-    void lead_until_replaced() { transfer_.prefer_anybody(); }
+    void lead_until_replaced();
+    void state_became_fit() { unfit_ = false; }
     void on(const PeerUp& up) { connection_changed(up.peer, true); }
     void on(const PeerLost& lost) { connection_changed(lost.peer, false); }
 
@@ -132,7 +133,10 @@ private:
     LeadershipTransfer::View transfer_view() const {
         return {peers_, voter_sets_.front(), digests_, last_at_heartbeat_};
     }
-    DigestCheck::View digests_view() const { return {voter_sets_, peers_, log_.state()}; }
+    DigestCheck::View digests_view() const { return {voter_sets_, peers_, log_.state(), unfit_}; }
+    DigestCheck::View hashes_view() const {
+        return {voter_sets_, peers_, log_.machine_hash(), unfit_};
+    }
 
     void advance_commit();
     // An entry of this term is committed, so this leader knows what is (Raft §8).
@@ -175,6 +179,9 @@ private:
     HeartbeatRounds rounds_;
     LeadershipTransfer transfer_;
     DigestCheck digests_;
+    DigestCheck hashes_;  // of the user's machine
+    bool unfit_ = false;  // This node's state has diverged, or is damaged.
+    SaveTurns saves_;
     SnapshotSender snapshots_;
     SlowFollowers slow_;
     ProposalQueue queue_;
@@ -182,7 +189,7 @@ private:
     LogIndex last_huge_;  // of the entries that this leader has appended
     RAFTBUS_STATE(voter_sets_, time_, ticks_, peers_, departing_, changes_, formation_, no_op_,
                   last_at_heartbeat_, rounds_, transfer_, digests_, snapshots_, slow_, queue_,
-                  last_huge_, voter_nearly_full_, pacer_);
+                  last_huge_, voter_nearly_full_, pacer_, hashes_, unfit_, saves_);
 };
 
 template <class T, class Of>

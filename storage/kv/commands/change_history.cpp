@@ -6,6 +6,7 @@
 #include "messages/check.hpp"
 #include "storage/kv/commands/command_body.hpp"
 #include "storage/kv/commands/transaction.hpp"
+#include "storage/machine/machine_commands.hpp"
 
 namespace raftbus {
 namespace {
@@ -70,6 +71,8 @@ public:
                 return tell_transaction();
             case CommandKind::revoke:
                 return tell_erased(0);
+            case CommandKind::apply:
+                return tell_published();
             case CommandKind::no_op:
             case CommandKind::session:
             case CommandKind::keys:
@@ -78,7 +81,6 @@ public:
             case CommandKind::quota:
             case CommandKind::setting:
             case CommandKind::compact:
-            case CommandKind::apply:
             case CommandKind::announce:
             case CommandKind::load:
                 return;
@@ -118,6 +120,13 @@ private:
             case StepAction::count:
             case StepAction::nest:
                 return;
+        }
+    }
+
+    void tell_published() {
+        while (const OutcomeNote* detail = take_detail(0)) {
+            const auto [key, value] = published_in(*detail);
+            tell(KeyEvent::set, key, value);
         }
     }
 
@@ -174,6 +183,10 @@ ChangePosition tell_changes(const Batch& batch, const OutcomeNotes& outcome_note
     for (; note != notes.end() && note->kind == Kind::expired; ++note)
         if (ChangeSink* wanted = groups.next_group(header.first))
             wanted->on_change({KeyEvent::expire, note->key, {}, header.first.value});
+    if (header.kind == BatchKind::tick && header.first >= from.revision) {
+        const Command wake{.kind = CommandKind::apply};  // Its events are noted like a command's.
+        NotedCommand(wake, header.first, {note, notes.end()}, outcome_notes, groups).tell();
+    }
     CommandBody body(batch.body.view());
     const LogIndex end = header.kind == BatchKind::commands ? header.end() : header.first;
     for (LogIndex index = header.first; index < end && !groups.stopped(); index = index.next()) {

@@ -65,7 +65,10 @@ template <class Accepts>
 
 std::uint32_t fields_of(const Command& command) {
     if (!command.traceparent.empty()) return kTraceparent + 1;
-    if (!command.author.name.empty() || command.author.is_guest()) return kTime + 1;
+    const Author& author = command.author;
+    // An author that has only a time is valid only before a later field, which may be empty.
+    if ((author.name.size() | author.rotations | author.time_ms) != 0)
+        return author.name.empty() && !author.is_guest() ? kTraceparent + 1 : kTime + 1;
     if (command.value_crc) return kValueCrc + 1;
     if (command.seq) return kSeq + 1;
     if (command.ttl_ms) return kTtl + 1;

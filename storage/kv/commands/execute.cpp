@@ -98,6 +98,7 @@ public:
         if (!advanced_ && !advance(header, work)) return false;
         advanced_ = true;
         if (header.kind != BatchKind::commands) {
+            if (header.kind == BatchKind::tick && !wake_machine(work)) return false;
             execute(Command{}, header.first.value, work);
             return true;
         }
@@ -369,10 +370,24 @@ private:
             case CommandKind::apply:
             case CommandKind::announce:
             case CommandKind::load:
-                return execute_on_machine(command, keys_);
+                if (!running_) running_ = execute_on_machine(command, keys_);
+                return finish_on_machine(work);
         }
         CHECK(false, "a command of no known kind");
         return {};
+    }
+
+    // Returns false if the machine's events need another turn.
+    bool wake_machine(Work& work) {
+        if (!running_) running_ = wake_machine_if_due(keys_);
+        if (running_ && !finish_on_machine(work)) return false;
+        running_.reset();
+        return true;
+    }
+
+    std::optional<CommandOutcome> finish_on_machine(Work& work) {
+        if (const std::uint32_t effects = parts_.machine.take_effects()) digest(effects);
+        return running_->go_on(work);
     }
 
     CommandOutcome set(const Command& command, std::uint64_t index) {
