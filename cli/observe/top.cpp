@@ -33,6 +33,9 @@ struct TopTables {
     Records peers{{"leader", "peer", "lag", "credit_bytes"}, {}};
     Records clients{{"node", "client", "in_flight"}, {}};
     Records slowest{{"node", "request", "took_ms", "ago_s", "what", "keys"}, {}};
+    Records machine{
+        {"node", "machine", "version", "supports", "commands", "saving", "save_ms", "replay_ms"},
+        {}};
     Busiest busiest = {};
 
     Value lag_of(const NodeLook& peer, const Look& now) const {
@@ -68,6 +71,15 @@ struct TopTables {
                  whole(node.figures.sum("actor_queue_depth", actor)),
                  whole(1e6 * growth.quantile("actor_queue_duration_seconds", 0.99, actor))});
         }
+    }
+
+    void add_machine(const NodeLook& node) {
+        if (node["machine"].text().empty()) return;
+        const auto ms = [&](const char* name) { return std::lround(1e3 * node.figures.sum(name)); };
+        machine.rows.push_back({node.node, node["machine"], node["machine_version"],
+                                node["machine_supports"], node["machine_commands"],
+                                node["machine_saving"].is_true() ? "yes" : "no",
+                                ms("machine_last_save_seconds"), ms("machine_replay_seconds")});
     }
 
     void add_peers_and_clients(const NodeLook& node, const Look& now) {
@@ -113,6 +125,7 @@ TopReport report_of_looks(const Session& session, const Looks& looks, const Peer
     for (const NodeLook& node : looks.back().nodes) {
         if (!is_among(node, only)) continue;
         tables.add(node, before, looks.back());
+        tables.add_machine(node);
         tables.add_peers_and_clients(node, looks.back());
         loaded.push_back(&node);
         if (!node.figures.empty()) shown.push_back(static_cast<const NodeView&>(node));
@@ -132,6 +145,7 @@ TopReport report_of_looks(const Session& session, const Looks& looks, const Peer
             .peers = std::move(tables.peers),
             .connections = std::move(tables.clients),
             .slowest = std::move(tables.slowest),
+            .machine = std::move(tables.machine),
             .busiest = std::move(tables.busiest),
             .actors_first = session.options.given("actor") || session.options.given("sort")};
 }

@@ -35,6 +35,8 @@ std::vector<TopSection> top_sections(const TopReport& report, bool actors_first)
         {"Slowest requests of the last minute", &report.slowest}};
     sections.insert(sections.begin() + (actors_first ? 0 : 2),
                     {"Actors (messages: per second, busy: %, queued: messages)", &report.actors});
+    sections.insert(sections.begin() + (actors_first ? 1 : 0),
+                    {"Machine (version: in force, supports: of the program)", &report.machine});
     return sections;
 }
 
@@ -188,14 +190,16 @@ std::vector<std::string> top_frame(const Output& output, const TopReport& report
 
 void print_top_report(const Output& output, const TopReport& report) {
     if (output.format == Format::json) {
-        print_json(output, Value::Map{{"diagnosis", report.diagnosis},
-                                      {"nodes", report.nodes.as_maps()},
-                                      {"actors", report.actors.as_maps()},
-                                      {"peers", report.peers.as_maps()},
-                                      {"clients", report.connections.as_maps()},
-                                      {"slowest", report.slowest.as_maps()},
-                                      {"busiest_prefixes", report.busiest.prefixes.as_maps()},
-                                      {"busiest_clients", report.busiest.clients.as_maps()}});
+        Value::Map all{{"diagnosis", report.diagnosis},
+                       {"nodes", report.nodes.as_maps()},
+                       {"actors", report.actors.as_maps()},
+                       {"peers", report.peers.as_maps()},
+                       {"clients", report.connections.as_maps()},
+                       {"slowest", report.slowest.as_maps()},
+                       {"busiest_prefixes", report.busiest.prefixes.as_maps()},
+                       {"busiest_clients", report.busiest.clients.as_maps()}};
+        if (!report.machine.rows.empty()) all.emplace_back("machine", report.machine.as_maps());
+        print_json(output, all);
     } else if (output.rows > 0) {
         const WindowSize size{output.columns, std::max<std::size_t>(output.rows - 1, 1)};
         constexpr TopFooter kFooter{{}, "For the whole report, run raftbus top | less."};

@@ -21,6 +21,7 @@ struct TopReport {
     Records peers;
     Records connections;
     Records slowest;
+    Records machine;  // One row for each node that runs a user's machine.
     Busiest busiest;
     bool actors_first = false;  // In a frame, the actors directly follow the nodes.
 };

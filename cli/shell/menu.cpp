@@ -75,6 +75,7 @@ Result<MenuWords> menu_arguments(Shell& shell, const MenuItem& item, std::string
 
 void print_choices(const Shell& shell) {
     std::ostream& out = shell.output().out;
+    out << shell.machine_line();
     for (const MenuItem& item : menu_items())
         out << fmt::format("  {}  {}\n", item.number, item.label);
     if (shell.interactive()) out << "Press Enter to see these choices again.\n";

@@ -11,6 +11,7 @@
 #include "cli/shell/line_editor.hpp"
 #include "cli/shell/menu.hpp"
 #include "cli/shell/words.hpp"
+#include "storage/machine/machine_type.hpp"
 #include "toolkit/display.hpp"
 #include "toolkit/interrupt.hpp"
 #include "toolkit/parsing/values.hpp"
@@ -92,6 +93,11 @@ Shell::Shell(Session& session, LineSource commands, LineSource answers, bool int
       answers_(std::move(answers)),
       interactive_(interactive) {
     session_.runner.enter_shell(session.options);
+}
+
+std::string Shell::machine_line() const {
+    const MachineType* const machine = session_.runner.machine();
+    return machine ? fmt::format("machine {}, version {}\n", machine->name, machine->version) : "";
 }
 
 LineInput Shell::ask(const std::string& prompt) {

@@ -35,6 +35,8 @@ public:
     void refuse_line(std::string_view reason);
     void warn_of_ignored_words(const std::vector<std::string>& words) const;
     const Output& output() const { return session_.output; }
+    // Returns a line with the name and the version of the program's machine, if it has one.
+    std::string machine_line() const;
 
 private:
     LineInput counted(LineInput input);
