@@ -3,7 +3,8 @@
 //   add PAYLOAD     Adds a job and replies with its ID.
 //   claim SECONDS   Claims the oldest ready job for 1 to 86400 seconds and replies "ID PAYLOAD".
 //   finish ID       Removes a claimed job. If the claim expires first, the job is ready again.
-// The query "counts" reports the jobs as of the last accepted command.
+// The query "counts" reports the jobs. Workers do not poll: they watch the key machine/ready, which
+// receives the ID of each job that becomes ready, and then claim jobs until none is ready.
 #include <algorithm>
 #include <charconv>
 #include <chrono>
@@ -12,13 +13,13 @@
 #include <raftbus/machine.hpp>
 
 class Jobs : public raftbus::Machine {
+    using Time = std::chrono::system_clock::time_point;
     struct Job {
         std::string payload;
-        int64_t deadline = 0;  // The job is claimed until this time.
+        int64_t deadline = 0;  // The end of its claim in milliseconds, or 0 if the job is ready.
     };
     std::map<int64_t, Job> jobs_;
     int64_t added_ = 0, finished_ = 0;
-    int64_t now_ = 0;  // The time of the last accepted command, in milliseconds.
 
     // Returns 0 unless the whole text is a positive number.
     static int64_t number(std::string_view text) {
@@ -26,50 +27,64 @@ class Jobs : public raftbus::Machine {
         const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
         return error == std::errc() && end == text.data() + text.size() && value > 0 ? value : 0;
     }
+    static int64_t now(const Entry& entry) {
+        return entry.time.time_since_epoch() / std::chrono::milliseconds(1);
+    }
 
 public:
     Reply apply(std::string_view command, const Entry& entry) override {
-        const auto time = std::chrono::floor<std::chrono::milliseconds>(entry.time);
-        const int64_t now = std::max<int64_t>(now_, time.time_since_epoch().count());
-        std::string reply;
         if (command.starts_with("add ") && command.size() > 4) {
             jobs_[++added_].payload = command.substr(4);
-            reply = std::to_string(added_);
-        } else if (command.starts_with("claim ")) {
+            entry.publish("ready", std::to_string(added_));
+            return {std::to_string(added_)};
+        }
+        if (command.starts_with("claim ")) {
             const int64_t seconds = number(command.substr(6));
             if (seconds == 0 || seconds > 86400) return reject("SECONDS must be 1 to 86400");
             const auto job = std::ranges::find_if(
-                jobs_, [&](const auto& item) { return item.second.deadline <= now; });
+                jobs_, [](const auto& item) { return item.second.deadline == 0; });
             if (job == jobs_.end()) return reject("no job is ready");
-            job->second.deadline = now + seconds * 1000;
-            reply = std::to_string(job->first) + " " + job->second.payload;
-        } else if (command.starts_with("finish ")) {
-            const auto job = jobs_.find(number(command.substr(7)));
-            if (job == jobs_.end()) return reject("no such job");
-            if (job->second.deadline <= now) return reject("the job is not claimed");
-            jobs_.erase(job);
-            ++finished_;
-            reply = "finished";
-        } else {
-            return reject("expected add PAYLOAD, claim SECONDS or finish ID");
+            job->second.deadline = now(entry) + seconds * 1000;
+            return {std::to_string(job->first) + " " + job->second.payload};
         }
-        now_ = now;
-        return {reply};
+        if (!command.starts_with("finish "))
+            return reject("expected add PAYLOAD, claim SECONDS or finish ID");
+        const auto job = jobs_.find(number(command.substr(7)));
+        if (job == jobs_.end()) return reject("no such job");
+        if (job->second.deadline <= now(entry)) return reject("the job is not claimed");
+        jobs_.erase(job);
+        ++finished_;
+        return {"finished"};
+    }
+    // A large queue would keep its deadlines in a std::set, instead of searching all jobs.
+    std::optional<Time> wake_time() const override {
+        int64_t first = INT64_MAX;
+        for (const auto& [id, job] : jobs_)
+            if (job.deadline != 0) first = std::min(first, job.deadline);
+        if (first == INT64_MAX) return std::nullopt;
+        return Time(std::chrono::milliseconds(first));
+    }
+    void wake(const Entry& entry) override {
+        for (auto& [id, job] : jobs_) {
+            if (job.deadline == 0 || job.deadline > now(entry)) continue;
+            job.deadline = 0;
+            entry.publish("ready", std::to_string(id));
+        }
     }
     Reply query(std::string_view question) const override {
         if (question != "counts") return reject("expected counts");
         size_t claimed = 0;
-        for (const auto& [id, job] : jobs_) claimed += job.deadline > now_;
+        for (const auto& [id, job] : jobs_) claimed += job.deadline != 0;
         return {std::to_string(jobs_.size() - claimed) + " ready, " + std::to_string(claimed) +
                 " claimed, " + std::to_string(finished_) + " finished"};
     }
     void save(std::ostream& out) const override {
-        out << added_ << ' ' << finished_ << ' ' << now_;
+        out << added_ << ' ' << finished_;
         for (const auto& [id, job] : jobs_)
             out << ' ' << id << ' ' << job.deadline << ' ' << std::quoted(job.payload);
     }
     void load(std::istream& in) override {
-        in >> added_ >> finished_ >> now_;
+        in >> added_ >> finished_;
         for (int64_t id; in >> id;) in >> jobs_[id].deadline >> std::quoted(jobs_[id].payload);
     }
 
