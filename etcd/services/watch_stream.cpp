@@ -26,7 +26,9 @@ std::string as_go_error(const RpcStatus& status) {
 class WatchStream {
 public:
     explicit WatchStream(Exchange& exchange)
-        : exchange_(exchange), queued_bytes_(exchange.translator().budget()) {}
+        : exchange_(exchange), queued_bytes_(exchange.translator().budget()) {
+        exchange.on_stall_ended = [this] { resume_suspended(); };
+    }
 
     void on_request(WatchRequest request) {
         queued_bytes_.add(size_of(request));
@@ -135,6 +137,7 @@ private:
         found->second.events.flush();
         exchange_.cancel_watch(found->second.native_id);
         watchers_.erase(found);
+        suspended_.erase(id);
         exchange_.send(WatchResponse{.header = exchange_.header(),
                                      .watch_id = id,
                                      .canceled = true,
@@ -166,7 +169,8 @@ private:
     void on_event(std::int64_t id, const ValueView& event) {
         Watcher& watcher = watchers_.at(id);
         const Budget& budget = exchange_.translator().budget();
-        if (watcher.partial_revision == 0 && budget.used(Pool::events) >= 2 * budget.share())
+        if (watcher.partial_revision == 0 &&
+            (exchange_.stalled() || budget.used(Pool::events) >= 2 * budget.share()))
             return suspend(id, signed_in(event["revision"]));
         watcher.partial_revision = event["more"].is_true() ? signed_in(event["revision"]) : 0;
         watcher.parts = event["part"].number() + 1;
@@ -196,11 +200,13 @@ private:
         watcher.begun = false;
         ++subscriptions_;
         exchange_.cancel_watch(watcher.native_id);
-        exchange_.run_after(kMemoryRetry, [this, id, revision, native_id = watcher.native_id] {
-            const auto found = watchers_.find(id);
-            if (found != watchers_.end() && found->second.native_id == native_id)
-                subscribe(id, revision);
-        });
+        if (suspended_.empty()) exchange_.run_after(kMemoryRetry, [this] { resume_suspended(); });
+        suspended_[id] = revision;
+    }
+
+    void resume_suspended() {
+        if (exchange_.stalled()) return;
+        for (const auto& [id, revision] : std::exchange(suspended_, {})) subscribe(id, revision);
     }
 
     void on_failure(std::int64_t id, const ValueView& failure) {
@@ -291,6 +297,8 @@ private:
     Charge queued_bytes_;
     std::optional<std::int64_t> creating_;
     std::map<std::int64_t, Watcher> watchers_;
+    // These watches have no native watch. Each continues at its revision.
+    std::map<std::int64_t, std::int64_t> suspended_;
     std::int64_t next_id_ = 0;
     std::uint64_t subscriptions_ = 0;  // The number of native watches that were ever requested.
     std::vector<std::int64_t> due_;    // These watches have events to send at the end of the turn.

@@ -14,6 +14,8 @@ constexpr Duration kNativeTimeoutDefault = 7s, kNativeTimeoutMax = 60s;
 // A request that a limit has refused is repeated after this time.
 constexpr Duration kThrottledRetry = 100ms;
 constexpr Duration kBudgetPoll = 20ms;
+// The gateway has one limit for the events of all clients, so paused ones delay all others.
+constexpr Duration kPauseMax = 2s;
 
 // Events pause at the first number of unsent bytes, and continue at the second.
 struct FlowBounds {
@@ -100,11 +102,20 @@ void Exchange::send_bytes(std::string message) {
     leave_lists();
     translator_.meters().count_sent(*call_.method, message.size());
     responder_->send(std::move(message));
-    if (!watch_route_ || paused_ ||
-        responder_->unsent() < flow_bounds(translator_.budget()).pause_at)
-        return;
-    paused_ = true;
+    if (watch_route_ && flow_ == Flow::open &&
+        responder_->unsent() >= flow_bounds(translator_.budget()).pause_at)
+        pause_events();
+}
+
+void Exchange::pause_events() {
+    flow_ = Flow::paused;
     translator_.native().set_flow(*watch_route_, LocalFlow::paused);
+    if (!on_stall_ended) return;
+    run_after(kPauseMax, [this, pause = ++pauses_] {
+        if (flow_ != Flow::paused || pause != pauses_) return;
+        flow_ = Flow::stalled;
+        translator_.native().set_flow(*watch_route_, LocalFlow::open);
+    });
 }
 
 void Exchange::send_part(std::string part, std::uint64_t message_bytes) {
@@ -125,8 +136,9 @@ void Exchange::on_sent() {
     if (!open()) return;
     if (on_read_ && responder_->unsent() <= kUsualFlow.resume_at)
         run_after({}, std::exchange(on_read_, nullptr));
-    if (!paused_ || responder_->unsent() > flow_bounds(translator_.budget()).resume_at) return;
-    paused_ = false;
+    if (flow_ == Flow::open || responder_->unsent() > flow_bounds(translator_.budget()).resume_at)
+        return;
+    if (std::exchange(flow_, Flow::open) == Flow::stalled) return run_after({}, on_stall_ended);
     translator_.native().set_flow(*watch_route_, LocalFlow::open);
 }
 

@@ -73,6 +73,10 @@ public:
     // exchange ends in any other way than with Code::ok.
     std::function<void(std::string_view request)> on_request;
     std::function<void()> on_requests_end, on_failure;
+    // If a method sets this handler, the gateway holds the events of a slow client only for a short
+    // time. The call is then stalled: events flow again, and the method must not send them. The
+    // handler is called once the client has read most of what was sent.
+    std::function<void()> on_stall_ended;
     // If a method sets this function, the client gets its result in place of the call's status.
     RpcStatus (*reword)(const RpcStatus& status) = nullptr;
 
@@ -144,6 +148,7 @@ public:
     void cancel_watch(std::uint64_t id);
     // Asks for the revision that all watches have reached. The reply is in line with their events.
     void ask_progress(OnReply on_reply);
+    bool stalled() const { return flow_ == Flow::stalled; }
 
     void run_after(Duration delay, std::function<void()> work);
     Translator& translator() { return translator_; }
@@ -158,6 +163,7 @@ private:
     void persist(NativeRequest request, OnReply on_reply, OnReply on_any_reply, Moment until);
     void send_native(NativeRequest request, OnReply on_reply, OnReply on_any_reply);
     void await_budget(std::function<void()> then);
+    void pause_events();
     void close(Code code);
     OnReply while_open(OnReply on_reply);
 
@@ -176,7 +182,13 @@ private:
 
     std::optional<LocalRoute> watch_route_;
     std::set<std::uint64_t> watches_;
-    bool paused_ = false;  // The gateway holds events back, because the client reads too slowly.
+    enum class Flow : std::uint8_t {
+        open,
+        paused,   // The gateway holds events back, because the client reads too slowly.
+        stalled,  // See on_stall_ended.
+    };
+    Flow flow_ = Flow::open;
+    std::uint64_t pauses_ = 0;  // The number of pauses that have begun.
 };
 
 }  // namespace raftbus::etcd

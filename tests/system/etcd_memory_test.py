@@ -132,6 +132,19 @@ class LittleMemory(unittest.TestCase):
             self.assertEqual([one["kv"]["mod_revision"] for one in next(responses)["events"]], [revision])
             self.assertLess(figure(self.node, "etcd_memory_bytes"), 3 * SHARE)
 
+    def test_a_few_stalled_watchers_block_nobody_and_miss_nothing(self):
+        streams = []
+        for _ in range(5):
+            reader = self.enterContext(JsonClient(self.node.etcd))
+            streams.append(reader.stream("watch", {"create_request": {"key": "shared"}}))
+            self.assertTrue(next(streams[-1])["created"])
+        stalled, healthy, revisions = streams[0], streams[-1], []
+        for _ in range(30):  # These events fill the gateway's queues, but not the port's share.
+            revisions.append(self.client.put("shared", VALUE * 5))
+            self.assertEqual([one["kv"]["mod_revision"] for one in next(healthy)["events"]], revisions[-1:])
+        events = (event for response in stalled for event in response["events"])
+        self.assertEqual([next(events)["kv"]["mod_revision"] for _ in revisions], revisions)
+
 
 if __name__ == "__main__":
     unittest.main()
