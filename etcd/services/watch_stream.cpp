@@ -12,6 +12,8 @@ using namespace std::chrono_literals;
 constexpr std::int64_t kNoWatch = -1;  // The id of a refusal, and of the whole stream's progress.
 // Progress is asked for again after this time if a watch is still reading the past.
 constexpr Duration kProgressRetry = 20ms;
+// The periodic reports wait this long if a watch is still reading the past.
+constexpr Duration kReportRetry = 100ms;
 // A watch that finds no memory for an event continues after this time.
 constexpr Duration kMemoryRetry = 100ms;
 // Several revisions share a response up to this size.
@@ -43,6 +45,7 @@ private:
         std::uint64_t native_id = 0;
         std::int64_t subscribed_from = 0;  // The native watch begins at this revision.
         bool begun = false;                // The gateway has confirmed the native watch.
+        bool idle = true;                  // It has had no event since the last periodic report.
         // The last event was this part of this revision, and further parts follow; 0: none follow.
         std::int64_t partial_revision = 0;
         std::uint64_t parts = 0;
@@ -92,6 +95,7 @@ private:
         const std::int64_t id = request.watch_id != 0 ? request.watch_id : next_id_++;
         const std::int64_t from = std::min<std::int64_t>(request.start_revision, kIndexEnd - 1);
         const bool fragments = request.fragment;
+        if (request.progress_notify && !std::exchange(reporting_, true)) report_later();
         watchers_.emplace(id, Watcher{std::move(request), EventBatch(exchange_, id, fragments)});
         creating_ = id;
         subscribe(id, from);
@@ -107,9 +111,6 @@ private:
         watcher.subscribed_from = from;
         watcher.begun = false;
         ++subscriptions_;
-        if (request.progress_notify)
-            watch.add("progress_ms",
-                      native_number(exchange_.translator().options().progress_interval / 1ms));
         if (watcher.filters(FilterType::no_put))
             watch.add("only", "delete");
         else if (watcher.filters(FilterType::no_delete))
@@ -158,10 +159,6 @@ private:
             if (creating_ != id) return;
             confirm(id, from_now ? std::max<std::uint64_t>(message["revision"].number(), 1) : 0);
             creating_.reset();
-        } else if (Watcher& watcher = watchers_.at(id);
-                   watcher.has_reached(signed_in(message["revision"]))) {
-            watcher.events.flush();
-            send_progress(id, message["revision"].number());
         }
         serve_queue();
     }
@@ -180,6 +177,7 @@ private:
         EventBatch& events = watcher.events;
         const bool was_due = events.has_complete_revision();
         events.add(event);
+        watcher.idle = false;
         if (events.bytes() >= kBatchBytes) events.flush();
         if (events.bytes() > budget.share())
             return cancel(id, "raftbus: the events of one revision have more than " +
@@ -265,6 +263,31 @@ private:
             exchange_.send(WatchResponse{.header = exchange_.header(revision), .watch_id = id});
     }
 
+    void report_later() {
+        exchange_.run_after(exchange_.translator().options().progress_interval,
+                            [this] { report_idle_watches(); });
+    }
+
+    // One question serves all watches with progress_notify. The answer is in line with the
+    // gateway's other messages, so it covers each watch that has begun by then.
+    void report_idle_watches() {
+        reporting_ = std::ranges::any_of(
+            watchers_, [](const auto& entry) { return entry.second.request.progress_notify; });
+        if (!reporting_) return;
+        if (exchange_.stalled()) return report_later();
+        exchange_.ask_progress([this](const ValueView& reply) {
+            const ValueView& revision = reply["revision"];
+            if (revision.empty())
+                return exchange_.run_after(kReportRetry, [this] { report_idle_watches(); });
+            flush();
+            for (auto& [id, watcher] : watchers_)
+                if (watcher.request.progress_notify && std::exchange(watcher.idle, true) &&
+                    watcher.begun && watcher.has_reached(signed_in(revision)))
+                    send_progress(id, revision.number());
+            report_later();
+        });
+    }
+
     // Requests that arrive while one is under way share the next answer.
     void request_progress() {
         progress_wanted_ = true;
@@ -303,6 +326,7 @@ private:
     std::uint64_t subscriptions_ = 0;  // The number of native watches that were ever requested.
     std::vector<std::int64_t> due_;    // These watches have events to send at the end of the turn.
     bool progress_wanted_ = false, asking_progress_ = false;
+    bool reporting_ = false;  // A periodic report is scheduled or under way.
 };
 
 }  // namespace

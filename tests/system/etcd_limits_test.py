@@ -2,6 +2,7 @@
 """The limits of `raftbus etcd`: those that its flags set, and those that only memory sets."""
 
 import concurrent.futures
+import itertools
 import json
 import math
 import os
@@ -111,6 +112,17 @@ class Flags(WithMembers):
             # At the default interval, these reports would take longer than the test waits.
             reports = pool.submit(lambda: [next(responses) for _ in range(PATIENCE // 5 + 2)]).result(PATIENCE)
         self.assertEqual({tuple(report) for report in reports}, {("header",)})
+
+    def test_the_idle_watches_of_a_stream_are_reported_together_if_they_ask_for_it(self):
+        member = self.one("--watch-progress-notify-interval=100ms")
+        watches = ({"create_request": {"key": f"k{n}", "watch_id": n, "progress_notify": n != 7}} for n in range(1, 301))
+        with JsonClient(address_of(member)) as client:
+            responses = client.stream("watch", *watches)
+            next(one for one in responses if one.get("created") and one["watch_id"] == 300)
+            revision = ask(member, "kv/put", key="elsewhere")["header"]["revision"]
+            first = next(one for one in responses if one["header"]["revision"] >= revision)
+            reported = [one["watch_id"] for one in [first, *itertools.islice(responses, 2 * 299 - 1)]]
+        self.assertEqual(reported, 2 * [n for n in range(1, 301) if n != 7])
 
     def test_a_connection_learns_its_limit_on_streams(self):
         with GrpcClient(address_of(self.one("--max-concurrent-streams=3"))) as client:

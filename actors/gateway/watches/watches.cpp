@@ -503,6 +503,8 @@ void GatewayWatches::end_silent(ByNumber::iterator at) {
 void GatewayWatches::schedule(WatchNumber number, Watched& watched) {
     const Duration speak = watched.progress.value_or(kLookAfter);
     Moment due = watched.spoke + speak;
+    // No client waits for this moment, so the watches of one second share a wake-up.
+    if (!watched.progress) due = Moment() + std::chrono::ceil<std::chrono::seconds>(due - Moment());
     if (watched.keepalive) due = std::min(due, last_heard(watched) + *watched.keepalive);
     watched.due = std::max(due, context_.now() + Duration(1));
     due_.insert({watched.due, number});
