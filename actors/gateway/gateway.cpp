@@ -94,7 +94,8 @@ Gateway::Gateway(Context& context, const GatewayOptions& options)
               {kRetryWrites, kMoreAnswers, kPieces, kBatchDelay}),
       reads_(context, in_flight_, replies_, kRetryReads, options),
       renewals_(context,
-                {in_flight_, replies_, writes_, reads_, std::bind_front(&Gateway::author, this)},
+                {in_flight_, replies_, writes_, reads_, std::bind_front(&Gateway::author, this),
+                 applied_},
                 kRenewals),
       status_(context, options_, in_flight_, replies_, versions_),
       log_(context, options_, in_flight_, replies_),
@@ -284,7 +285,9 @@ void Gateway::begin_other(RequestKey key, const client::Operation& operation, au
             [&](const client::Renew& renew) {
                 const LeaseForm form =
                     renew.many ? LeaseForm::renewed_many : LeaseForm::renewed_one;
-                renewals_.add(key, asked_by(caller, {form, client::read_renewal(renew)}));
+                renewals_.add(key, asked_by(caller, {.form = form,
+                                                     .leases = client::read_renewal(renew),
+                                                     .with_version = renew.with_version}));
             },
             [&](const client::Heartbeat&) { reads_.add_heartbeat(key); },
             [&](const client::Status&) { status_.add(key); },

@@ -465,7 +465,7 @@ void GatewayReads::give(RequestKey key, const StateRead& state, const Answer& an
     else if (const auto* history = std::get_if<HistoryAnswer>(&answer))
         replies_.give(key, client::HistoryReply{*history});
     else if (const auto* leases = std::get_if<LeaseAnswer>(&answer))
-        give_leases(key, *leases);
+        give_leases(key, *leases, state.applied);
     else if (const auto* quotas = std::get_if<QuotaAnswer>(&answer))
         replies_.give(key, client::QuotasReply{*quotas});
     else if (const auto* machine = std::get_if<MachineAnswer>(&answer))
@@ -483,7 +483,7 @@ void GatewayReads::give_query(RequestKey key, const client::QueryReply& reply) {
     replies_.give(key, reply);
 }
 
-void GatewayReads::give_leases(RequestKey key, const LeaseAnswer& answer) {
+void GatewayReads::give_leases(RequestKey key, const LeaseAnswer& answer, LogIndex applied) {
     if (answer.denied) {
         const char* const needs = answer.form == LeaseForm::list ? "read the keys of all leases"
                                                                  : "write the lease's keys";
@@ -494,7 +494,7 @@ void GatewayReads::give_leases(RequestKey key, const LeaseAnswer& answer) {
     if (answer.form == LeaseForm::renewed_one && answer.leases.at(0).ttl_ms == 0)
         replies_.give(key, write_failures::not_done(lease_is_gone(answer.leases[0].lease)));
     else
-        replies_.give(key, client::LeasesReply{answer});
+        replies_.give(key, client::LeasesReply{answer, applied});
 }
 
 // Drops the reads that were answered at their deadlines.

@@ -62,7 +62,7 @@ public:
 
     // These two answer a QUERY, and LEASES or a RENEW.
     void give_query(RequestKey key, const client::QueryReply& reply);
-    void give_leases(RequestKey key, const LeaseAnswer& answer);
+    void give_leases(RequestKey key, const LeaseAnswer& answer, LogIndex applied);
 
     // A read's deadline has passed. Returns the failure, with which the caller answers. `local`: it
     // did not have to be confirmed.

@@ -66,7 +66,7 @@ void GatewayRenewals::answer(const Entry& entry, const Outcome& outcome) {
     forget_old();
     auto ttl_ms = ttls.begin();
     for (const Waiting& waiting : entry.requests) {
-        LeaseAnswer answer{waiting.query.form};
+        LeaseAnswer answer{.form = waiting.query.form, .with_version = waiting.query.with_version};
         for (const std::uint64_t lease : waiting.query.leases) {
             answer.leases.push_back({lease, *ttl_ms++});
             answer.denied = answer.denied || std::ranges::binary_search(denied, lease);
@@ -75,7 +75,7 @@ void GatewayRenewals::answer(const Entry& entry, const Outcome& outcome) {
             covered_until_[lease] = until;
             to_forget_.emplace_back(until, lease);
         }
-        parts_.reads.give_leases(waiting.key, answer);
+        parts_.reads.give_leases(waiting.key, answer, parts_.applied);
     }
 }
 

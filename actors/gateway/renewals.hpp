@@ -29,6 +29,7 @@ public:
         GatewayWrites& writes;
         GatewayReads& reads;
         std::function<Author(auth::Caller)> author;
+        const LogIndex& applied;  // The gateway has the outcomes of all entries up to here.
     };
     GatewayRenewals(Context& context, Parts parts, TimerId pause)
         : context_(context), parts_(std::move(parts)), pause_(context, pause) {}

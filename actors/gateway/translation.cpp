@@ -221,6 +221,7 @@ struct QueryMaker {
     }
     Query operator()(const client::ListLeases& list) {
         LeaseQuery query{LeaseForm::list, {}, 0, list.after, list.limit, list.all_ids};
+        query.with_version = list.with_version;
         if (list.lease) query.leases = {list.lease};
         if (list.span)
             query.keys = range_query_of({.keys = *list.span, .limit = list.limit}, options).scan;

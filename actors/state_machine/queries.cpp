@@ -130,7 +130,7 @@ TtlAnswer Queries::with_ttl(std::string_view key, Work& work) {
 LeaseAnswer Queries::leases(const LeaseQuery& query, Work& work) const {
     const Leases& leases = state_.parts().leases;
     const WallTime time = now();
-    LeaseAnswer answer{query.form};
+    LeaseAnswer answer{.form = query.form, .with_version = query.with_version};
     const auto add = [&](std::uint64_t id, const Leases::Lease* lease) {
         work.spend(Work::kItem);
         if (lease && lease->usable_by(query.owner) && lease->expires_at > state_.clock()) {

@@ -14,7 +14,7 @@ std::int64_t seconds_in(const ValueView& ms) {
     return signed_in(ms) / kMsPerSecond;
 }
 
-// The native replies about leases have no revision.
+// The native reply to LEASE has no revision.
 template <class Response>
 void reply_with_current_header(Exchange& exchange, Response response) {
     exchange.with_status([&exchange, response = std::move(response)](const ValueView&) mutable {
@@ -26,15 +26,13 @@ void reply_with_current_header(Exchange& exchange, Response response) {
 using LeaseReport = std::shared_ptr<LeaseTimeToLiveResponse>;
 
 NativeRequest lease_request(const LeaseReport& report, NativeRequest span) {
-    span.add("op", "LEASES");
-    span.add("lease", native_number(report->id));
+    span.add({{"op", "LEASES"}, {"lease", native_number(report->id)}, {"with_version", true}});
     return span;
 }
 
 // Sends the report once the user has been permitted to read each of its keys from `checked` on.
 void reply_if_readable(Exchange& exchange, const LeaseReport& report, std::size_t checked) {
-    if (checked == report->keys.size())
-        return reply_with_current_header(exchange, std::move(*report));
+    if (checked == report->keys.size()) return exchange.reply(*report);
     const Bytes& key = report->keys[checked];
     exchange.ask(lease_request(report, {{"start", Binary{key}}, {"end", Binary{key + '\0'}}}),
                  [&exchange, report, checked](const ValueView&) {
@@ -55,8 +53,9 @@ void read_lease(Exchange& exchange, const LeaseReport& report, const std::option
             });
         if (!succeeded(reply)) return exchange.finish(status_of(reply));
         const ValueView& lease = reply["leases"][0];
+        report->header = exchange.header(reply["applied"].number());
         if (lease.empty())
-            return reply_with_current_header(exchange, LeaseTimeToLiveResponse{{}, report->id, -1});
+            return exchange.reply(LeaseTimeToLiveResponse{report->header, report->id, -1});
         for (const ValueView& key : reply["keys"].list()) report->keys.emplace_back(key.text());
         if (reply["more"].is_true())
             return read_lease(exchange, report, report->keys.back() + '\0', as_node);
@@ -98,18 +97,16 @@ public:
     void renew(const LeaseId& lease) {
         const std::uint64_t number = answered_ + renewals_.size();
         renewals_.push_back({lease.id});
-        NativeRequest renewal{{"op", "RENEW"}};
+        NativeRequest renewal{{"op", "RENEW"}, {"with_version", true}};
         renewal.fields().add_list("leases").add(native_number(lease.id));
         exchange_.try_to(std::move(renewal), [this, number](const ValueView& reply) {
             if (!succeeded(reply)) {
                 renewals_.at(number - answered_).failure = status_of(reply);
                 return answer();
             }
-            const std::int64_t ttl = seconds_in(reply["leases"][0]["ttl_ms"]);
-            exchange_.with_status([this, number, ttl](const ValueView&) {
-                renewals_.at(number - answered_).ttl = ttl;
-                answer();
-            });
+            exchange_.translator().view().note_applied(reply["applied"].number());
+            renewals_.at(number - answered_).ttl = seconds_in(reply["leases"][0]["ttl_ms"]);
+            answer();
         });
     }
     void end() {

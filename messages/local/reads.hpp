@@ -108,7 +108,9 @@ struct LeaseQuery {
     // The place in the keyring of the user with a password who asks, or 0. Such a user needs
     // permissions for the keys of the leases that it lists or renews.
     std::uint32_t account = 0;
-    RAFTBUS_FIELDS(LeaseQuery, form, leases, owner, after, limit, all_ids, keys, account);
+    bool with_version = false;  // The client's reply has the applied index.
+    RAFTBUS_FIELDS(LeaseQuery, form, leases, owner, after, limit, all_ids, keys, account,
+                   with_version);
 };
 struct QuotaQuery {
     RAFTBUS_FIELDS(QuotaQuery);
@@ -203,7 +205,8 @@ struct LeaseAnswer {
     bool more = false;
     std::optional<std::vector<SharedBytes>> keys = {};  // If it is set, `more` is about these keys.
     bool denied = false;  // The user lacks a permission, so the other fields must not be sent.
-    RAFTBUS_FIELDS(LeaseAnswer, form, leases, more, keys, denied);
+    bool with_version = false;  // It repeats the query's field.
+    RAFTBUS_FIELDS(LeaseAnswer, form, leases, more, keys, denied, with_version);
 };
 // How much there may be under a prefix, and how much is. Bytes are those of keys and values.
 struct Quota {

@@ -41,6 +41,7 @@ struct HistoryReply {
 // Of LeaseForm::renewed_one only if that lease lives.
 struct LeasesReply {
     const LeaseAnswer& answer;
+    LogIndex applied;
 };
 struct QuotasReply {
     const QuotaAnswer& answer;

@@ -287,7 +287,8 @@ private:
             bad("RENEW takes either 'lease' or 'leases', not both");
         const std::vector<std::uint64_t> leases = renewed();
         return {body_, fields_.has(Field::leases), static_cast<std::uint32_t>(leases.size()),
-                leases.empty() ? 0 : version_for_lease(std::ranges::max(leases))};
+                leases.empty() ? 0 : version_for_lease(std::ranges::max(leases)),
+                flag(Field::with_version)};
     }
     Revoke read(As<Revoke>) { return {needed_lease()}; }
     ListLeases read(As<ListLeases>) {
@@ -296,6 +297,7 @@ private:
                         flag(Field::all_ids)};
         if (list.lease && has_span()) list.span = span();
         if (fields_.text(Field::consistency) == "local") list.consistency = Consistency::local;
+        list.with_version = flag(Field::with_version);
         return list;
     }
     Compact read(As<Compact>) { return {needed(Field::revision)}; }

@@ -180,6 +180,7 @@ struct Renew {
     bool many = false;        // it has a list
     std::uint32_t count = 0;  // of its leases
     std::uint32_t version = 0;
+    bool with_version = false;  // The reply to a list has `applied`.
     std::uint32_t min_version() const { return version; }
 };
 inline constexpr std::size_t kRenewedMax = 100'000;  // leases in that list
@@ -194,6 +195,7 @@ struct ListLeases {
     bool all_ids = false;              // The list includes the ids from 2^53 on.
     std::optional<KeySpan> span = {};  // The reply lists the lease's keys in this span.
     Consistency consistency = Consistency::linearizable;
+    bool with_version = false;  // The reply has `applied`.
 };
 // Raises the compaction floor, below which revisions can be neither read nor watched.
 struct Compact {

@@ -172,6 +172,7 @@ void append_reply(std::string& out, const ReplyHead& head, const LeasesReply& re
     }
     if (answer.keys) map.field("keys", *answer.keys);
     if (listed) map.field("more", answer.more);
+    if (answer.with_version) map.field("applied", reply.applied);
 }
 
 void append_reply(std::string& out, const ReplyHead& head, const QuotasReply& reply) {
