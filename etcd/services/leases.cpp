@@ -90,54 +90,6 @@ void list_leases(Exchange& exchange, const std::shared_ptr<std::vector<ListedLea
                  });
 }
 
-class KeepAliveStream {
-public:
-    explicit KeepAliveStream(Exchange& exchange) : exchange_(exchange) {}
-
-    void renew(const LeaseId& lease) {
-        const std::uint64_t number = answered_ + renewals_.size();
-        renewals_.push_back({lease.id});
-        NativeRequest renewal{{"op", "RENEW"}, {"with_version", true}};
-        renewal.fields().add_list("leases").add(native_number(lease.id));
-        exchange_.try_to(std::move(renewal), [this, number](const ValueView& reply) {
-            if (!succeeded(reply)) {
-                renewals_.at(number - answered_).failure = status_of(reply);
-                return answer();
-            }
-            exchange_.translator().view().note_applied(reply["applied"].number());
-            renewals_.at(number - answered_).ttl = seconds_in(reply["leases"][0]["ttl_ms"]);
-            answer();
-        });
-    }
-    void end() {
-        ended_ = true;
-        answer();
-    }
-
-private:
-    struct Renewal {
-        std::int64_t id;
-        std::optional<std::int64_t> ttl = {};  // It is 0 if the lease is gone.
-        std::optional<RpcStatus> failure = {};
-    };
-
-    // A failure ends the stream only after the earlier renewals are answered. The client would
-    // otherwise give up their leases too.
-    void answer() {
-        for (; !renewals_.empty() && renewals_.front().ttl; renewals_.pop_front(), ++answered_)
-            exchange_.send(
-                LeaseResponse{exchange_.header(), renewals_.front().id, *renewals_.front().ttl});
-        if (!renewals_.empty() && renewals_.front().failure)
-            return exchange_.finish(*renewals_.front().failure);
-        if (ended_ && renewals_.empty()) exchange_.finish();
-    }
-
-    Exchange& exchange_;
-    std::deque<Renewal> renewals_;  // These requests are not answered yet.
-    std::uint64_t answered_ = 0;
-    bool ended_ = false;
-};
-
 }  // namespace
 
 void serve_grant(Exchange& exchange, const LeaseGrantRequest& grant) {
@@ -171,14 +123,6 @@ void serve_time_to_live(Exchange& exchange, const LeaseTimeToLiveRequest& reques
 
 void serve_leases(Exchange& exchange, const Empty&) {
     list_leases(exchange, std::make_shared<std::vector<ListedLease>>());
-}
-
-void begin_keep_alive(Exchange& exchange) {
-    const auto stream = std::make_shared<KeepAliveStream>(exchange);
-    exchange.on_request = [&exchange, stream](std::string_view request) {
-        stream->renew(exchange.decode<LeaseId>(request));
-    };
-    exchange.on_requests_end = [stream] { stream->end(); };
 }
 
 }  // namespace raftbus::etcd

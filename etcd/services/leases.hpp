@@ -10,7 +10,5 @@ void serve_grant(Exchange& exchange, const LeaseGrantRequest& grant);
 void serve_revoke(Exchange& exchange, const LeaseId& lease);
 void serve_time_to_live(Exchange& exchange, const LeaseTimeToLiveRequest& request);
 void serve_leases(Exchange& exchange, const Empty& request);
-// The stream answers its requests in their order, and ends after the client has ended its half.
-void begin_keep_alive(Exchange& exchange);
 
 }  // namespace raftbus::etcd

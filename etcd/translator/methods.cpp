@@ -6,6 +6,7 @@
 #include "etcd/services/cluster/hashes.hpp"
 #include "etcd/services/cluster/members.hpp"
 #include "etcd/services/health.hpp"
+#include "etcd/services/keep_alive_stream.hpp"
 #include "etcd/services/leases.hpp"
 #include "etcd/services/locks.hpp"
 #include "etcd/services/range_stream.hpp"

@@ -76,15 +76,18 @@ class GrpcClient:
     def send(self, kind, flags, stream, payload=b""):
         self.socket.sendall(len(payload).to_bytes(3) + bytes([kind, flags]) + stream.to_bytes(4) + payload)
 
-    def begin(self, method, request):
-        """Sends the only request of a call, and returns its stream."""
+    def begin(self, method, request, last=True):
+        """Sends the first request of a call, and returns its stream."""
         self.last_stream += 2
         headers = {b":method": b"POST", b":path": method.encode(), b"content-type": b"application/grpc"}
         self.send(HEADERS, END_HEADERS, self.last_stream,
                   b"".join(bytes([0, len(name)]) + name + bytes([len(text)]) + text for name, text in headers.items()))
-        message = encode(request)
-        self.send(DATA, END_STREAM, self.last_stream, b"\0" + len(message).to_bytes(4) + message)
+        self.write(self.last_stream, request, last)
         return self.last_stream
+
+    def write(self, stream, request, last):
+        message = encode(request)
+        self.send(DATA, END_STREAM if last else 0, stream, b"\0" + len(message).to_bytes(4) + message)
 
     def await_data(self, stream):
         while not self.bodies[stream]:
