@@ -46,7 +46,10 @@ struct PacingOptions {
     std::uint32_t burst_messages = 16;
     // A follower that lacks this many bytes is not deferred, because a larger batch saves little.
     std::uint64_t bytes_max = 256 << 10;
-    RAFTBUS_STATE(delay, burst_messages, bytes_max);
+    // A follower is told of a commit after this time, unless entries have carried it by then. With
+    // nullopt, which only scripted tests use, it waits for the next heartbeat round.
+    std::optional<Duration> commit_delay = 2500us;
+    RAFTBUS_STATE(delay, burst_messages, bytes_max, commit_delay);
 };
 
 // For election and replicator.

@@ -132,6 +132,17 @@ TEST_F(BusyLeader, CommitsWithAQuorumAndSendsTheRestAfterTheDelay) {
     EXPECT_EQ(received_[3].index, last());
 }
 
+TEST_F(BusyLeader, TellsACommitOnceIfNoEntriesCarryIt) {
+    lead();
+    options_.pacing.commit_delay = 2ms;
+    answer(write());
+    EXPECT_EQ(pass(1ms), Nodes{});
+    answer(write());
+    EXPECT_EQ(pass(1500us), Nodes{}) << "the second write has carried the first commit";
+    EXPECT_EQ(pass(1ms), (Nodes{2, 3}));
+    EXPECT_EQ(pass(10ms), Nodes{});
+}
+
 TEST_F(BusyLeader, DefersNobodyWithoutADelay) {
     lead(3, 0ms);
     become_busy();

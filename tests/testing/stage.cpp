@@ -29,6 +29,7 @@ bool is_quiet(ActorName actor) {
 RaftOptions stage_options(std::size_t nodes) {
     RaftOptions options;
     options.pacing.delay = 0s;
+    options.pacing.commit_delay.reset();
     for (std::size_t n = 1; n <= nodes; ++n)
         options.members.push_back({NodeId(static_cast<std::uint32_t>(n)), true, "", ""});
     return options;

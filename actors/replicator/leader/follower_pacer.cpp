@@ -45,6 +45,20 @@ void FollowerPacer::choose(Peers& peers, bool urgent,
     }
 }
 
+// The peer's watches and local reads see a write only after its commit.
+bool FollowerPacer::commit_is_due(PeerProgress& peer, LogIndex commit) {
+    CHECK(commit > peer.commit_told);
+    PeerPace& pace = peer.pace;
+    if (pace.deferred || !options_.commit_delay) return false;
+    if (pace.untold_commit <= peer.commit_told) {
+        pace.untold_commit = commit;
+        pace.commit_due = context_.now() + *options_.commit_delay;
+    }
+    if (context_.now() >= pace.commit_due) return true;
+    wake_at(pace.commit_due);
+    return false;
+}
+
 // Each message moves `due` on by one delay, as in a token bucket that holds one burst.
 void FollowerPacer::end_burst(Peers& peers, Round newest) {
     const Moment now = context_.now();

@@ -36,6 +36,9 @@ public:
     // Sets `pace.deferred` of every peer for this burst; none is deferred if `urgent`.
     // `prompt_quorum` returns whether the leader and the peers with `pace.prompt` are a quorum.
     void choose(Peers& peers, bool urgent, absl::FunctionRef<bool()> prompt_quorum) const;
+    // The peer has not been told `commit`. Returns true once the leader has waited long enough for
+    // entries that would carry it, and otherwise causes a burst at that time.
+    bool commit_is_due(PeerProgress& peer, LogIndex commit);
     // Call it once the burst's messages are sent. `newest` is the newest heartbeat round.
     void end_burst(Peers& peers, Round newest);
 

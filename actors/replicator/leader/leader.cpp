@@ -74,13 +74,14 @@ void Leader::drained() {
     for (auto& [node, peer] : peers_)
         if (peer.pace.round_owed && !peer.pace.deferred) heartbeat(node, peer, reader);
     confirm_reads();
-    // Answered reads wait for a commit index at their nodes. Entries carry it; a heartbeat does
-    // where none are sent.
+    // Answered reads and watches wait for a commit index at their nodes. Entries carry it; a
+    // heartbeat does where none are sent.
     for (auto& [node, peer] : peers_) {
         if (!peer.pace.deferred) replicate_to(node, peer);
         send_body_ahead(node, peer);
         const LogIndex commit = std::min(log_.commit(), peer.match());
-        if (commit > peer.commit_told && peer.commit_wanted > peer.commit_told)
+        if (commit > peer.commit_told &&
+            (peer.commit_wanted > peer.commit_told || pacer_.commit_is_due(peer, commit)))
             heartbeat(node, peer);
     }
     pacer_.end_burst(peers_, rounds_.newest());

@@ -32,8 +32,11 @@ struct PeerPace {
     LogIndex awaited_index;
     Round awaited_round;
     Moment awaited_since;
+    // Unless the peer has been told this commit index, it is told at `commit_due`.
+    LogIndex untold_commit;
+    Moment commit_due;
     RAFTBUS_STATE(round_owed, lacked, prompt, deferred, due, reads_until, sent_bytes, awaited_index,
-                  awaited_round, awaited_since);
+                  awaited_round, awaited_since, untold_commit, commit_due);
 };
 
 class PeerProgress {
