@@ -7,7 +7,7 @@ namespace raftbus {
 
 std::shared_ptr<const Vitals> VitalsExchange::ask(Duration patience,
                                                   const std::function<void()>& wake) {
-    constexpr auto kBetweenQuestions = std::chrono::milliseconds(50);
+    constexpr auto kBetweenQuestions = std::chrono::milliseconds(4);
     std::unique_lock lock(mutex_);
     const std::uint64_t question = asked_ + 1;
     const auto is_answered = [&] { return newest_ && newest_->gateway.ask >= question; };

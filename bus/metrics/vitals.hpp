@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 // vitals: what only a node's main thread knows about it, and how other threads get to see that.
 //
-// Owns: that any number of readers cost the main thread at most twenty reports a second, and that
+// Owns: that any number of readers cost the main thread at most 250 reports a second, and that
 // it never waits for one. Must not know: who reads.
 #pragma once
 
