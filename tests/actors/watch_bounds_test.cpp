@@ -169,6 +169,30 @@ TEST(WatchBounds, PreviousValuesComeFromTheHistoryWhereTheLogOverlapsIt) {
     EXPECT_EQ(store.told[1].at(0)["previous"]["value"].text(), "old");
 }
 
+TEST(WatchBounds, AResumedWatchReadsOnlyThePagesWithItsKeys) {
+    Replica replica;
+    replica.run({CommandKind::setting, "history-revisions", pack_numbers({{10'000}})});
+    const LogIndex from = replica.next();
+    for (int i = 0; i < 2'000; ++i)
+        replica.run(testing::set(i == 1'000 ? "quiet/key" : "busy/" + std::to_string(i),
+                                 std::string(200, 'v')));
+    const HistoryView view = replica->history().view(from, replica->applied().index);
+    const auto pages_for = [&](const KeyInterval& keys) {
+        std::size_t pages = 0;
+        for (ChangePosition at{from}; at < view.end;) {
+            const HistoryPiece piece =
+                read_piece(view, *replica->segments(), at, 1 << 20, {{keys}});
+            pages += piece.pages.size();
+            at = piece.end;
+        }
+        return pages;
+    };
+    EXPECT_GT(pages_for(KeyInterval::of_prefix("busy/")), 4U);
+    EXPECT_EQ(pages_for(KeyInterval::of_key("quiet/key")), 1U);
+    EXPECT_EQ(pages_for(KeyInterval::of_prefix("quiet/")), 1U);
+    EXPECT_EQ(pages_for(KeyInterval::of_key("absent")), 0U);
+}
+
 // The parameter is the length of the history. Without one, a pin keeps the previous values.
 class WatchOfAppends : public ::testing::TestWithParam<std::uint64_t> {};
 INSTANTIATE_TEST_SUITE_P(History, WatchOfAppends, ::testing::Values(0, 100));

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "messages/crc32c.hpp"
+
 namespace raftbus {
 namespace {
 
@@ -13,6 +15,50 @@ std::size_t index_at(const Range& range, const ChangePosition& position, StartOf
     return after == range.begin() ? 0 : static_cast<std::size_t>(after - range.begin()) - 1;
 }
 
+bool wants_all_keys(const std::vector<WantedChanges>& wanted) {
+    return std::ranges::any_of(
+        wanted, [](const WantedChanges& one) { return one.keys.contains(KeyInterval()); });
+}
+
+// Decides which pages in memory may hold wanted changes. It never rejects a page that holds one.
+class PageFilter {
+public:
+    // `wanted` must outlive the filter.
+    explicit PageFilter(const std::vector<WantedChanges>& wanted) : all_(wants_all_keys(wanted)) {
+        for (const WantedChanges& one : wanted) {
+            if (one.keys.end == successor(one.keys.start))
+                key_hashes_.push_back(crc32c(one.keys.start));
+            else
+                ranges_.push_back(&one.keys);
+        }
+    }
+
+    bool admits(const HistoryPage& page) const {
+        return all_ || has_key(page) || (!ranges_.empty() && has_key_in_range(page));
+    }
+    // Returns the cost of rejecting the page, as the size of records that take as long to serve.
+    std::uint64_t cost_of(const HistoryPage& page) const {
+        return page.key_hashes.size() * (key_hashes_.size() / 16 + 4 * ranges_.size() + 1);
+    }
+
+private:
+    bool has_key(const HistoryPage& page) const {
+        return std::ranges::any_of(key_hashes_, [&](std::uint32_t hash) {
+            return std::ranges::find(page.key_hashes, hash) != page.key_hashes.end();
+        });
+    }
+    bool has_key_in_range(const HistoryPage& page) const {
+        return !page.each([this](const ChangeRecord& record, std::size_t) {
+            return std::ranges::none_of(
+                ranges_, [&](const KeyInterval* keys) { return keys->contains(record.key); });
+        });
+    }
+
+    const bool all_;
+    std::vector<std::uint32_t> key_hashes_;  // The hashes of the single keys.
+    std::vector<const KeyInterval*> ranges_;
+};
+
 // Collects the pages of a piece, and the large values that have to be read for them.
 class PieceBuilder {
 public:
@@ -22,6 +68,8 @@ public:
     }
 
     bool full() const { return bytes_ >= bytes_max_; }
+    // Counts work that has added no page.
+    void spend(std::uint64_t bytes) { bytes_ += bytes; }
 
     void add(SharedPage page) {
         bytes_ += page->records.size();
@@ -93,10 +141,9 @@ ChangePosition add_from_segment(const HistoryView& view, SegmentSource& source, 
                                 const ChangePosition& from,
                                 const std::vector<WantedChanges>& wanted, PieceBuilder& piece) {
     SegmentReader reader(source, view.segments[index].end_page);
+    const auto needed = wants_all_keys(wanted) ? std::nullopt : pages_with(wanted, reader);
+    if (needed && needed->empty()) return view.end_of_segment(index);
     const std::vector<ChangePosition> starts = reader.page_starts();
-    const bool all_keys = std::ranges::any_of(
-        wanted, [](const WantedChanges& one) { return one.keys.contains(KeyInterval()); });
-    const auto needed = all_keys ? std::nullopt : pages_with(wanted, reader);
     std::size_t next = index_at(starts, from, std::identity());
     for (; next < starts.size() && !piece.full(); ++next) {
         if (needed && !needed->contains(next)) continue;
@@ -108,9 +155,15 @@ ChangePosition add_from_segment(const HistoryView& view, SegmentSource& source, 
 }
 
 ChangePosition add_from_memory(const HistoryView& view, const ChangePosition& from,
-                               PieceBuilder& piece) {
+                               const std::vector<WantedChanges>& wanted, PieceBuilder& piece) {
+    const PageFilter filter(wanted);
     std::size_t next = view.page_at(from);
-    while (next < view.pages.size() && !piece.full()) piece.add(view.pages[next++]);
+    for (; next < view.pages.size() && !piece.full(); ++next) {
+        if (const SharedPage& page = view.pages[next]; filter.admits(*page))
+            piece.add(page);
+        else
+            piece.spend(filter.cost_of(*page));
+    }
     return next < view.pages.size() ? view.pages[next]->start : view.end;
 }
 
@@ -139,7 +192,7 @@ HistoryPiece read_piece(const HistoryView& view, SegmentSource& source, const Ch
     const std::size_t segment = view.segment_at(from);
     const ChangePosition end = segment < view.segments.size()
                                    ? add_from_segment(view, source, segment, from, wanted, piece)
-                                   : add_from_memory(view, from, piece);
+                                   : add_from_memory(view, from, wanted, piece);
     source.load(piece.unread());
     return piece.finish(from, end);
 }
@@ -149,7 +202,7 @@ std::optional<HistoryPiece> piece_in_memory(const HistoryView& view, const Chang
                                             const std::vector<WantedChanges>& wanted) {
     if (view.segment_at(from) < view.segments.size()) return std::nullopt;
     PieceBuilder piece(bytes_max, wanted);
-    const ChangePosition end = add_from_memory(view, from, piece);
+    const ChangePosition end = add_from_memory(view, from, wanted, piece);
     if (!piece.unread().empty()) return std::nullopt;
     return piece.finish(from, end);
 }
