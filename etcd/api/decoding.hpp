@@ -23,7 +23,7 @@ struct Malformed : std::runtime_error {
 // Bounds the memory and the stack that decoding one request takes.
 class DecodingLimits {
 public:
-    static constexpr std::size_t kDepthMax = 32, kElementsMax = 8'192;
+    static constexpr std::size_t kDepthMax = 64, kElementsMax = 8'192;
 
     // Admits more elements if the three lists of a Txn may be that long.
     explicit DecodingLimits(std::size_t txn_ops_max = 0)

@@ -264,6 +264,7 @@ private:
         if (std::ranges::any_of(parts.conditions, &TxnCondition::extended))
             version = kKnowsKeyVersions;
         if (size > kTxnPartsMax) version = kKnowsLargeTransactions;
+        if (parts.depth > kShallowTxnNestingMax) version = kKnowsDeepTransactions;
         for (const auto* steps : {&parts.then, &parts.otherwise})
             for (const TxnStep& step : *steps)
                 std::visit(

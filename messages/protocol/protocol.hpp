@@ -296,7 +296,8 @@ struct Nested {
     bool operator==(const Nested&) const = default;
 };
 // Clients decode replies to a limited depth, and each level adds two to the depth of the reply.
-inline constexpr std::size_t kTxnNestingMax = 5;
+inline constexpr std::size_t kTxnNestingMax = 16;
+inline constexpr std::size_t kShallowTxnNestingMax = 5;  // The limit before kKnowsDeepTransactions.
 // The operations that a transaction may contain. Their conditions and consistency are ignored.
 using TxnStep = std::variant<Set, Delete, Get, Scan, DeleteRange, Count, Increment, Append, Nested>;
 // If all conditions hold the steps of `then` are carried out, or else those of `otherwise`.
@@ -304,6 +305,7 @@ struct TxnParts {
     std::vector<TxnCondition> conditions;
     std::vector<TxnStep> then;
     std::vector<TxnStep> otherwise;
+    std::size_t depth = 0;  // The levels of nested transactions.
 };
 // A valid transaction. Its parts are on the heap, because they would make every request larger.
 struct Txn {

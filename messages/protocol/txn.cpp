@@ -75,6 +75,7 @@ private:
         if (level.depth > kTxnNestingMax)
             return bad(place_ + ": transactions may be nested at most " +
                        std::to_string(kTxnNestingMax) + " levels deep");
+        txn_.depth = std::max(txn_.depth, level.depth);
         const std::size_t position = steps.size() - 1;
         add_conditions(level);
         const Nested nested{level.group, add_steps(level, "then", steps),

@@ -85,7 +85,8 @@ std::string pack(const Value& value) {
 
 Result<Value> unpack(std::string_view bytes) {
     const std::size_t most = bytes.size();
-    const msgpack::unpack_limit limit(most, most, most, most, 0, 16);
+    constexpr std::size_t kDepthMax = 40;  // It admits the reply to the deepest transaction.
+    const msgpack::unpack_limit limit(most, most, most, most, 0, kDepthMax);
     const auto by_reference = [](msgpack::type::object_type, std::size_t, void*) { return true; };
     try {
         std::size_t used = 0;

@@ -88,6 +88,8 @@ inline constexpr std::uint32_t kKnowsDivergenceSearch = 13;
 inline constexpr std::uint32_t kKnowsSaveTurns = 13;
 // From this version on, a user's machine has timers, events and the proposer's wall clock.
 inline constexpr std::uint32_t kKnowsMachineActions = 13;
+// From this version on, transactions nest more than five levels deep.
+inline constexpr std::uint32_t kKnowsDeepTransactions = 13;
 
 // "1", or "1..2".
 inline std::string to_text(const Versions& versions) {

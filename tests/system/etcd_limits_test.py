@@ -142,6 +142,18 @@ class Flags(WithMembers):
         self.assertLessEqual(after - before - len(others), 2 * intervals + 4)
         self.assertGreaterEqual(decode(answers[-1][1][0])[3][0], before + len(others))
 
+    def test_a_chain_of_transactions_finds_the_first_free_slot(self):
+        member = self.one()
+
+        def claim(slot, end):
+            return {"compare": [{"key": f"slot/{slot}", "target": "CREATE"}],
+                    "success": [{"request_put": {"key": f"slot/{slot}"}}],
+                    "failure": [{"request_txn": claim(slot + 1, end)}] if slot + 1 < end else []}
+        for _ in range(17):
+            self.assertIn("header", ask(member, "kv/txn", **claim(0, 17)))
+        self.assertEqual(ask(member, "kv/range", key="slot/", range_end="slot0", count_only=True)["count"], 17)
+        self.assertIn("at most 16 levels", ask(member, "kv/txn", **claim(0, 18))["error"])
+
     def test_a_connection_learns_its_limit_on_streams(self):
         with GrpcClient(address_of(self.one("--max-concurrent-streams=3"))) as client:
             self.assertEqual(client.settings[MAX_CONCURRENT_STREAMS], 3)

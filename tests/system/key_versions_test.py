@@ -114,12 +114,12 @@ class KeyVersions(OnThreeNodes):
         self.client.done("WATCH", prefix=self.key(""), **{"from": reply["revision"]})
         self.assertEqual([self.client.receive()["key"] for _ in range(3)], [self.key(name) for name in "acd"])
 
-    def test_transactions_nest_five_levels_deep(self):
+    def test_transactions_nest_sixteen_levels_deep(self):
         steps = [{"op": "SCAN", "prefix": self.key("")}]
-        for _ in range(5):
+        for _ in range(16):
             steps = [{"op": "TXN", "then": steps}]
         self.client.done("TXN", then=steps)
-        self.assert_refused(self.client.ask("TXN", then=[{"op": "TXN", "then": steps}]), "BAD_REQUEST", naming=[5])
+        self.assert_refused(self.client.ask("TXN", then=[{"op": "TXN", "then": steps}]), "BAD_REQUEST", naming=[16])
 
     def test_a_set_can_keep_the_value_of_an_existing_key(self):
         self.assert_refused(self.client.ask("SET", key=self.key("k"), keep_value=True), "CONDITION_FAILED")

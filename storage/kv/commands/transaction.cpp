@@ -39,16 +39,16 @@ bool has_valid_ttl_field(const TransactionStep& step) {
 }
 
 // True if each nested transaction lies within the branch around it, and they are numbered in order
-// after `groups`, which is updated.
+// after `groups`, which is updated, and have at most `levels` levels.
 bool nests_properly(std::span<const TransactionStep> steps, std::uint32_t& groups,
-                    std::size_t depth = 0) {
+                    std::size_t levels) {
     for (std::size_t i = 0; i < steps.size();) {
         if (steps[i++].kind != StepKind::nested) continue;
         const client::Nested& nested = steps[i - 1].nested;
-        if (depth == client::kTxnNestingMax || nested.group != ++groups) return false;
+        if (levels == 0 || nested.group != ++groups) return false;
         for (const std::size_t size : {nested.then, nested.otherwise}) {
             if (size > steps.size() - i ||
-                !nests_properly(steps.subspan(i, size), groups, depth + 1))
+                !nests_properly(steps.subspan(i, size), groups, levels - 1))
                 return false;
             i += size;
         }
@@ -56,10 +56,11 @@ bool nests_properly(std::span<const TransactionStep> steps, std::uint32_t& group
     return true;
 }
 
-bool nests_properly(const Transaction& transaction) {
+bool nests_properly(const Transaction& transaction, std::size_t levels = client::kTxnNestingMax) {
     std::uint32_t groups = 0;
-    return nests_properly(transaction.then, groups) &&
-           nests_properly(transaction.otherwise, groups) && (groups == 0 || !transaction.alone) &&
+    return nests_properly(transaction.then, groups, levels) &&
+           nests_properly(transaction.otherwise, groups, levels) &&
+           (groups == 0 || !transaction.alone) &&
            std::ranges::all_of(transaction.conditions, [&](const TransactionCondition& one) {
                return one.group <= groups;
            });
@@ -293,6 +294,9 @@ std::string sequence_key(std::string_view key, std::uint64_t revision) {
 }
 
 std::uint32_t Transaction::min_version() const {
+    if (then.size() + otherwise.size() > client::kShallowTxnNestingMax &&
+        !nests_properly(*this, client::kShallowTxnNestingMax))
+        return kKnowsDeepTransactions;
     if (std::max({conditions.size(), then.size(), otherwise.size()}) > client::kTxnPartsMax)
         return kKnowsLargeTransactions;
     if (std::ranges::any_of(conditions, &TransactionCondition::extended) ||

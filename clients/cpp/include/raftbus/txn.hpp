@@ -102,7 +102,7 @@ struct Op {
     // Reads a key's remaining time and its lease. The result is an optional<Lifetime>.
     RAFTBUS_EXPORT static Op ttl(std::string_view key);
     // Runs a nested transaction, whose conditions see the state before the outermost transaction.
-    // The result is an ExtendedTxnResult. Transactions nest at most five levels deep.
+    // The result is an ExtendedTxnResult. Transactions nest at most 16 levels deep.
     RAFTBUS_EXPORT static Op txn(const Txn& nested);
 
     // The following functions return a modified copy, as in Op::set("a", "1").if_existing().
