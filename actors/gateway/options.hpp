@@ -44,6 +44,7 @@ struct GatewayOptions {
     std::uint64_t batch_bytes_max = 1 << 20;  // of one batch's body; one command may exceed it
     std::uint64_t scan_items_max = 10'000;    // of one SCAN reply, whatever `limit` says
     std::uint64_t scan_bytes_max = 4 << 20;   // of one SCAN or LOG reply
+    std::uint64_t txn_bytes_max = 0;          // A TXN may return this much, or scan_bytes_max.
     // Groups of plain reads of one kind that the state machine has not looked at yet. Confirmed
     // reads wait for a state that lags, and must not take the places of local reads.
     std::uint64_t read_groups_max = 256;

@@ -44,8 +44,9 @@ public:
     Command operator()(const client::NoOp&) { return {}; }
     Command operator()(const client::Txn& txn) {
         const client::TxnParts& parts = *txn.parts;
-        return packed({options_.scan_items_max, options_.scan_bytes_max, parts.conditions,
-                       steps_of(parts.then), steps_of(parts.otherwise)});
+        const std::uint64_t bytes_max = std::max(options_.scan_bytes_max, options_.txn_bytes_max);
+        return packed({options_.scan_items_max, bytes_max, parts.conditions, steps_of(parts.then),
+                       steps_of(parts.otherwise)});
     }
 
     // A session with a lease must not end of itself while the lease lives.

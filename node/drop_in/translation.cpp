@@ -476,6 +476,7 @@ private:
     void derive_limits_from_memory(NodeSettings& settings) {
         const MemoryBudget budget(settings.memory);
         settings.gateway.watch_bytes_max = budget.member_watch_bytes();
+        settings.gateway.txn_bytes_max = find_tunable("value-bytes-max")->most;
         member_.connections_max =
             options_.given("connections-max")
                 ? settings.connections_max

@@ -35,7 +35,7 @@ RAFTBUS_PARTS(GatewayOptions, cluster, version, versions, client, trace, moved, 
               proxied_silence_max, proxied_silence_scarce, watch_leaderless_max, streams, pieces,
               timeout_default, timeout_max, history, collect_rate, catches_up, key_versions, etcd,
               page, common_options, txn_parts_max, machine_version, batching, confirmation_lasts,
-              read_patience, read_groups_max);
+              read_patience, read_groups_max, txn_bytes_max);
 
 RAFTBUS_PARTS(client::Limits, key_bytes_max, value_bytes_max, leases, key_versions, txn_parts_max,
               machine);

@@ -154,6 +154,13 @@ class Flags(WithMembers):
         self.assertEqual(ask(member, "kv/range", key="slot/", range_end="slot0", count_only=True)["count"], 17)
         self.assertIn("at most 16 levels", ask(member, "kv/txn", **claim(0, 18))["error"])
 
+    def test_a_transaction_with_writes_returns_many_large_values(self):
+        member, value = self.one(), "v" * 1_000_000
+        for number in range(6):
+            ask(member, "kv/put", key=f"big/{number}", value=value)
+        response = ask(member, "kv/txn", success=[{"request_delete_range": {"key": "big/", "range_end": "big0", "prev_kv": True}}])
+        self.assertEqual([one["value"] for one in response["responses"][0]["response_delete_range"]["prev_kvs"]], [value] * 6)
+
     def test_a_connection_learns_its_limit_on_streams(self):
         with GrpcClient(address_of(self.one("--max-concurrent-streams=3"))) as client:
             self.assertEqual(client.settings[MAX_CONCURRENT_STREAMS], 3)
