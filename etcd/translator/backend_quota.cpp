@@ -11,6 +11,8 @@ namespace {
 
 // The flag's quota has this `keys_max` plus State::refused_at.
 constexpr std::uint64_t kFlagMark = BackendQuota::kBytesMax + 1;
+// No store has this size, so as State::refused_at it marks an alarm that was raised by hand.
+constexpr std::uint64_t kByHand = BackendQuota::kBytesMax;
 // Probes wait for the state, and a long deletion can delay it.
 constexpr std::uint64_t kRefreshTimeoutMs = 200;
 constexpr Duration kCheckAlarmEvery = std::chrono::seconds(1);
@@ -65,7 +67,17 @@ void BackendQuota::write(std::uint64_t bytes_max, std::uint64_t refused_at, OnRe
         });
 }
 
-void BackendQuota::take(const State& state) {
+void BackendQuota::remove(OnReply then) {
+    translator_.native().send(
+        {}, {{"op", "QUOTA"}, {"prefix", Binary{}}, {"bytes_max", std::uint64_t{0}}},
+        [this, then = std::move(then)](const ValueView& reply) {
+            if (succeeded(reply)) take({});
+            then(reply);
+        });
+}
+
+void BackendQuota::take(State state) {
+    if (state.refused_at == kByHand) state = {flag_bytes_, state.bytes, 0, true};
     state_ = state;
     translator_.meters().quota_bytes = state.bytes_max;
     translator_.meters().live_bytes = state.bytes;
@@ -73,7 +85,12 @@ void BackendQuota::take(const State& state) {
 }
 
 void BackendQuota::refresh(Then then) {
-    if (!has_flag_ && state_.bytes_max == 0) return then();
+    if (flag_bytes_ == 0 && state_.bytes_max == 0 && !state_.by_hand) return then();
+    reread(std::move(then));
+}
+
+void BackendQuota::reread(Then then) {
+    if (!translator_.options().peer_schemes) return then();
     read({{"consistency", "local"}, {"timeout_ms", kRefreshTimeoutMs}},
          [then = std::move(then)](const ValueView&) { then(); });
 }
@@ -81,16 +98,14 @@ void BackendQuota::refresh(Then then) {
 // ---- the flag
 
 void BackendQuota::apply_flag(std::uint64_t bytes_max, OnOutcome then) {
-    has_flag_ = bytes_max > 0;
+    flag_bytes_ = bytes_max;
     read(NativeRequest(), [this, bytes_max, then = std::move(then)](const ValueView& reply) {
         const auto report = [then](const ValueView& last) { then(outcome_of(last)); };
         const ValueView& quota = quota_on_all_keys(reply);
-        if (!succeeded(reply) || (!has_flag_ && !is_of_flag(quota))) return report(reply);
-        if (!has_flag_) {
-            take({});
-            translator_.native().send(
-                {}, {{"op", "QUOTA"}, {"prefix", Binary{}}, {"bytes_max", std::uint64_t{0}}},
-                report);
+        if (!succeeded(reply) || state_.by_hand || (bytes_max == 0 && !is_of_flag(quota)))
+            return report(reply);
+        if (bytes_max == 0) {
+            remove(report);
         } else if (!quota.empty() && !is_of_flag(quota)) {
             then({.warning = "--quota-backend-bytes has no effect, because raftbus quota has set "
                              "another quota on all keys; remove that quota, and restart a member"});
@@ -122,7 +137,7 @@ void BackendQuota::limit_first(std::uint64_t bytes_max, const OnOutcome& then) {
 // ---- the alarm
 
 void BackendQuota::on_refusal(std::uint64_t request_bytes, Then then) {
-    if (!has_flag_ && state_.bytes_max == 0) return then();
+    if (!translator_.options().peer_schemes) return then();
     refused_bytes_ = std::max(refused_bytes_, request_bytes);
     refused_.push_back(std::move(then));
     if (refused_.size() == 1) raise_alarm();
@@ -159,11 +174,21 @@ void BackendQuota::check_alarm_later() {
     });
 }
 
+void BackendQuota::raise_by_hand(OnReply then) {
+    read(NativeRequest(), [this, then = std::move(then)](const ValueView& reply) {
+        const ValueView& quota = quota_on_all_keys(reply);
+        if (!succeeded(reply) || (!quota.empty() && !is_of_flag(quota))) return then(reply);
+        write(1, kByHand, then);
+    });
+}
+
 // Each write follows a linearizable read, so that it does not restore an earlier limit.
 void BackendQuota::disarm(OnReply then) {
     read(NativeRequest(), [this, then = std::move(then)](const ValueView& reply) {
-        if (!succeeded(reply) || state_.refused_at == 0) return then(reply);
-        write(state_.bytes_max, 0, then);
+        if (!succeeded(reply) || (state_.refused_at == 0 && !state_.by_hand)) return then(reply);
+        if (state_.bytes_max == 0) return remove(then);
+        // As at a start, the flag does not begin to limit a store that has outgrown it.
+        write(state_.by_hand && state_.bytes > flag_bytes_ ? 0 : state_.bytes_max, 0, then);
     });
 }
 

@@ -85,6 +85,22 @@ class Quota(WithMembers):
         self.assertEqual((error_of_put(member, "k4"), alarms_of(member)), (None, []))
         self.assertNotIn("keys_max", member.tool("quota", "-o", "json"))
 
+    def test_an_alarm_that_a_client_raises_lasts_until_it_is_disarmed(self):
+        member = self.one()
+        for flags in [], ["--quota-backend-bytes=35000"]:
+            raised = ask(member, "maintenance/alarm", action="ACTIVATE", alarm="NOSPACE")
+            self.assertEqual([one["alarm"] for one in raised["alarms"]], ["NOSPACE"])
+            self.assertEqual(fetch(f"{member.url}/health")[0], 503)
+            member.stop()
+            member.options = flags
+            member.start(f"{member.name}={member.peer_url}")
+            eventually(lambda: fetch(f"{member.url}/health?exclude=NOSPACE")[0] == 200, "the member serves")
+            self.assertEqual((error_of_put(member, f"k{len(flags)}"), alarms_of(member)), (NO_SPACE, ["NOSPACE"]))
+            self.assertIn("alarm:NOSPACE", member.ctl("alarm", "disarm"))
+            self.assertEqual((error_of_put(member, f"k{len(flags)}"), alarms_of(member)), (None, []))
+        self.fill(member)
+        self.assertIn("only the alarm NOSPACE", ask(member, "maintenance/alarm", action="ACTIVATE", alarm="CORRUPT")["error"])
+
     def test_a_store_that_has_outgrown_its_first_quota_only_warns(self):
         member = self.one()
         self.assertEqual([error_of_put(member, key) for key in ("k0", "k1")], [None, None])

@@ -14,9 +14,11 @@ constexpr Duration kRecoveryPoll = std::chrono::milliseconds(20);
 
 // Passes a STATUS reply to `then`, and makes the state of the quota current.
 void with_alarms(Exchange& exchange, Audience audience, OnReply then) {
-    exchange.with_quota([&exchange, audience, then = std::move(then)] {
-        with_guarded_status(exchange, audience, then);
-    });
+    exchange.translator().quota().reread(
+        [waiting = exchange.weak_from_this(), audience, then = std::move(then)] {
+            if (const std::shared_ptr<Exchange> asker = waiting.lock(); asker && asker->open())
+                with_guarded_status(*asker, audience, then);
+        });
 }
 
 // Tools compare these two sizes, and divide by them.
@@ -88,6 +90,25 @@ void disarm(Exchange& exchange, const AlarmMember& alarm) {
     });
 }
 
+void raise_alarm(Exchange& exchange, const AlarmMember& alarm) {
+    if (alarm.alarm != AlarmType::no_space || !exchange.translator().options().peer_schemes)
+        return exchange.finish(own_error(Code::unimplemented,
+                                         "only the alarm NOSPACE of raftbus etcd can be raised by "
+                                         "hand: to limit writes, use raftbus quota"));
+    BackendQuota& quota = exchange.translator().quota();
+    quota.raise_by_hand([waiting = exchange.weak_from_this(), &quota,
+                         alarm](const ValueView& reply) {
+        const std::shared_ptr<Exchange> asker = waiting.lock();
+        if (!asker) return;
+        if (!succeeded(reply)) return asker->finish(status_of(reply));
+        if (!quota.state().by_hand)
+            return asker->finish(own_error(
+                Code::failed_precondition,
+                "raftbus quota has set a quota on all keys: lower that quota, or remove it first"));
+        asker->reply(AlarmResponse{asker->header(), {alarm}});
+    });
+}
+
 void transfer_leadership(Exchange& exchange, std::uint64_t target) {
     exchange.try_to({{"op", "ELECT"}, {"node", target}}, [&exchange,
                                                           target](const ValueView& reply) {
@@ -112,9 +133,7 @@ void serve_alarm(Exchange& exchange, const AlarmRequest& request) {
     const Audience audience = request.action == AlarmAction::get ? Audience::users : Audience::root;
     with_alarms(exchange, audience, [&exchange, request](const ValueView& status) {
         if (request.action == AlarmAction::activate)
-            return exchange.finish(
-                own_error(Code::unimplemented,
-                          "an alarm cannot be raised by hand: to limit writes, use raftbus quota"));
+            return raise_alarm(exchange, {status["node"].number(), request.alarm});
         if (request.action == AlarmAction::deactivate)
             return disarm(exchange, {status["node"].number(), request.alarm});
         const AlarmType type = request.alarm;
