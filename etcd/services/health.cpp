@@ -75,6 +75,8 @@ void report_checks(Exchange& exchange, const std::vector<ProbeCheck>& checks) {
 
 void check_health(Exchange& exchange, const ValueView& status) {
     const auto report = [&exchange](bool healthy, std::string reason = {}) {
+        Meters& meters = exchange.translator().meters();
+        ++(healthy ? meters.health_successes : meters.health_failures);
         exchange.send(HealthPage{{healthy ? "true" : "false"}, {std::move(reason)}});
         exchange.finish({healthy ? Code::ok : Code::unavailable});
     };

@@ -50,6 +50,7 @@ public:
     std::atomic<std::uint64_t> connections{0}, memory_bytes{0};
     // The value of --quota-backend-bytes that is in force, or 0, and the size that it limits.
     std::atomic<std::uint64_t> quota_bytes{0}, live_bytes{0};
+    std::atomic<std::uint64_t> health_successes{0}, health_failures{0};  // The answers of /health.
     std::atomic<bool> ready{false};  // The port has started, and serves.
 
 private:

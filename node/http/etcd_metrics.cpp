@@ -109,6 +109,10 @@ void add_etcd_calls(Exposition& out, const etcd::Meters& meters) {
     for (const auto& [started, durations] : totals)
         if (started.count > 0 || started.method == "Range")
             out.sample(durations, labels_of(started));
+    out.family("etcd_server_health_success", "Requests for /health that have succeeded.", "counter")
+        .sample(meters.health_successes.load());
+    out.family("etcd_server_health_failures", "Requests for /health that have failed.", "counter")
+        .sample(meters.health_failures.load());
     out.family("etcd_network_client_grpc_received_bytes_total", "Bytes of requests, also in JSON.")
         .sample(meters.received_bytes());
     out.family("etcd_network_client_grpc_sent_bytes_total", "Bytes of responses, also in JSON.")

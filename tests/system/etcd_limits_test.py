@@ -60,7 +60,10 @@ class Quota(WithMembers):
         for member in members:
             eventually(lambda: alarms_of(member) == ["NOSPACE"], f"{member.name} has the alarm")
         self.assertEqual(fetch(f"{second.url}/health"), (503, '{"health":"false","reason":"ALARM NOSPACE"}'))
-        self.assertEqual(fetch(f"{second.url}/health?exclude=NOSPACE")[0], 200)
+        before = [metric(second, f"etcd_server_health_{name}") for name in ("success", "failures")]
+        self.assertEqual([fetch(f"{second.url}/health{query}")[0] for query in ("?exclude=NOSPACE", "", "")], [200, 503, 503])
+        self.assertEqual([metric(second, f"etcd_server_health_{name}") for name in ("success", "failures")],
+                         [before[0] + 1, before[1] + 2])
         status = ask(third, "maintenance/status")
         self.assertEqual((status["dbSize"], status["dbSizeQuota"]), (30_000, 35_000))
         self.assertIn("alarm:NOSPACE", status["errors"][0])
