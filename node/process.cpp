@@ -617,6 +617,13 @@ Exit run_node_process(const Options& options, NodeSettings settings, const ReadO
     if (backups)
         parts.recorder->gateway().on_backup_wanted(
             std::bind_front(&BackupScheduler::back_up_soon, backups.get()));
+    if (etcd_member)
+        parts.recorder->gateway().on_removed([&log, &etcd_port] {
+            log->warn(
+                "this member was removed from the cluster, and stops; to run it again, delete its "
+                "data directory, and add it with etcdctl member add");
+            etcd_port.drain();
+        });
     etcd_port.start(&NodeSignals::stop_node);
     const bool clean =
         run_until_stopped(*node, inspector, settings, parts, etcd_port, backups.get(), logger,

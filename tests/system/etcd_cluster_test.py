@@ -60,7 +60,10 @@ class Members(WithMembers):
         self.assertEqual(first.members()[second.peer_url]["name"], second.name)
 
         first.ctl("member", "remove", second_id)
-        second.kill()
+        self.assertEqual(second.process.wait(PATIENCE), 0)
+        second.start("")
+        self.assertEqual(second.process.wait(PATIENCE), 0)
+        second.logs("this member was removed from the cluster, and stops")
         self.assertEqual(eventually(first.healthy, "the first member leads") and first.value("k"), "moved")
         first.ctl("member", "add", second.name, "--peer-urls", second.peer_url)
         self.assertNotEqual(first.id_of(second), second_id)
