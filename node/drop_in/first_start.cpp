@@ -68,7 +68,8 @@ UrlsByName initial_members(const EtcdMemberSettings& settings) {
     const auto own = members.find(self.name);
     if (own == members.end())
         refuse(listed, "has no member with the name " + self.name, "correct the list, or --name");
-    if (own->second != self.peer_urls)
+    // A member that joins has announced its URLs to the cluster, so only the list counts.
+    if (own->second != self.peer_urls && !settings.initial.exists)
         refuse(listed,
                fmt::format("gives {} the URLs {}, but --initial-advertise-peer-urls is {}",
                            self.name, etcd::list_of(own->second), etcd::list_of(self.peer_urls)),
@@ -173,7 +174,12 @@ Identity joining_identity(const EtcdMemberSettings& settings, PeerDialer& dialer
                           std::uint64_t own_disk, spdlog::logger& log) {
     constexpr Duration kJoinWithinMin = 10s, kAskAgainAfter = 200ms;
     UrlsByName others = initial_members(settings);
-    others.erase(settings.self.name);
+    const std::vector<etcd::Url> own_urls = others.extract(settings.self.name).mapped();
+    if (own_urls != settings.self.peer_urls)
+        log.warn(
+            "--initial-advertise-peer-urls is {}, but the other members will connect to {}, which "
+            "--initial-cluster lists for this member",
+            etcd::list_of(settings.self.peer_urls), etcd::list_of(own_urls));
     if (others.empty())
         throw Failure(Exit::refused,
                       "--initial-cluster-state is existing, but the data directory is empty and "
@@ -186,8 +192,7 @@ Identity joining_identity(const EtcdMemberSettings& settings, PeerDialer& dialer
             const auto cluster =
                 inquire_at(urls.front().address, dialer, settings.link.address_timeout);
             const Result<Identity> identity =
-                cluster ? identity_in(*cluster, settings.self.peer_urls.front(), own_disk)
-                        : cluster.error();
+                cluster ? identity_in(*cluster, own_urls.front(), own_disk) : cluster.error();
             if (identity) {
                 log.info("joining cluster \"{}\" as node {}", identity->cluster,
                          identity->node.value);

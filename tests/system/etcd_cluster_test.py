@@ -37,6 +37,16 @@ class Members(WithMembers):
         self.assertEqual({(one["name"], *one["clientURLs"]) for one in members[0].wait().members().values()},
                          {(member.name, member.url) for member in members})
 
+    def test_a_member_that_joins_has_the_peer_url_of_the_initial_cluster(self):
+        first, second = self.one(), self.member()
+        first.ctl("member", "add", second.name, "--learner", "--peer-urls", second.peer_url)
+        second.arguments = second.command(cluster_of(first, second), EXISTING)
+        flag = second.arguments.index("--initial-advertise-peer-urls")
+        del second.arguments[flag:flag + 2]
+        second.start("")
+        second.wait().logs(f"the other members will connect to {second.peer_url}")
+        self.assertEqual(first.members()[second.peer_url]["name"], second.name)
+
     def test_a_learner_joins_over_tls_and_is_promoted_moved_and_removed(self):
         first, second = self.tls_peer(), self.tls_peer()
         self.start(first)
