@@ -9,8 +9,6 @@
 namespace raftbus::etcd {
 namespace {
 
-// The flag's quota has this `keys_max` plus State::refused_at.
-constexpr std::uint64_t kFlagMark = BackendQuota::kBytesMax + 1;
 // No store has this size, so as State::refused_at it marks an alarm that was raised by hand.
 constexpr std::uint64_t kByHand = BackendQuota::kBytesMax;
 // Probes wait for the state, and a long deletion can delay it.
@@ -24,7 +22,7 @@ const ValueView& quota_on_all_keys(const ValueView& reply) {
 }
 
 bool is_of_flag(const ValueView& quota) {
-    return quota["keys_max"].number() >= kFlagMark;
+    return quota["keys_max"].number() >= BackendQuota::kFlagMark;
 }
 
 BackendQuota::Outcome outcome_of(const ValueView& reply) {

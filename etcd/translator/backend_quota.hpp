@@ -20,6 +20,8 @@ class Translator;
 class BackendQuota {
 public:
     static constexpr std::uint64_t kBytesMax = kIndexEnd / 2 - 1;
+    // The flag's quota has this `keys_max` plus State::refused_at.
+    static constexpr std::uint64_t kFlagMark = kBytesMax + 1;
 
     struct State {
         std::uint64_t bytes_max = 0;  // It is 0 if no quota of the flag limits writes.

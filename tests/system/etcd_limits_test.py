@@ -104,6 +104,14 @@ class Quota(WithMembers):
         self.fill(member)
         self.assertIn("only the alarm NOSPACE", ask(member, "maintenance/alarm", action="ACTIVATE", alarm="CORRUPT")["error"])
 
+    def test_a_restore_keeps_the_quota_of_the_new_cluster(self):
+        old, new = self.one("--quota-backend-bytes=35000"), self.one("--quota-backend-bytes=45000")
+        self.fill(old)
+        old.tool("backup", self.directory / "full.rbb")
+        new.tool("restore", self.directory / "full.rbb")
+        self.assertEqual(alarms_of(new), [])
+        self.assertEqual([error_of_put(new, key) for key in ("k3", "k4")], [None, NO_SPACE])
+
     def test_a_store_that_has_outgrown_its_first_quota_only_warns(self):
         member = self.one()
         self.assertEqual([error_of_put(member, key) for key in ("k0", "k1")], [None, None])
