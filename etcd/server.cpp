@@ -36,6 +36,7 @@ Server::Server(const ServerOptions& options, LocalClients& gateway, spdlog::logg
                 .limit_name = options.member ? "RAFTBUS_CONNECTIONS_MAX" : "--connections-max"}) {
     const auto inform = [this](const std::string& text) { log_.info("etcd port: {}", text); };
     const auto warn = std::bind_front(&Server::on_complaint, this);
+    translator_.quota().report_to([this](const std::string& text) { log_.warn("{}", text); });
     if (options.member)
         startup_.emplace<MemberStartup>(translator_, *options.member, inform, warn);
     else

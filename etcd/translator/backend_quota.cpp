@@ -25,6 +25,16 @@ bool is_of_flag(const ValueView& quota) {
     return quota["keys_max"].number() >= BackendQuota::kFlagMark;
 }
 
+std::string alarm_text(const BackendQuota::State& state) {
+    if (!state.alarm()) return "the alarm NOSPACE has ended";
+    if (state.by_hand)
+        return "a client has raised the alarm NOSPACE; end it with etcdctl alarm disarm";
+    return fmt::format(
+        "alarm NOSPACE: the keys and values have {} bytes, and a write has exceeded the quota of "
+        "{}; delete keys, or raise --quota-backend-bytes",
+        state.bytes, state.bytes_max);
+}
+
 BackendQuota::Outcome outcome_of(const ValueView& reply) {
     if (succeeded(reply)) return {};
     const std::string cause =
@@ -76,6 +86,7 @@ void BackendQuota::remove(OnReply then) {
 
 void BackendQuota::take(State state) {
     if (state.refused_at == kByHand) state = {flag_bytes_, state.bytes, 0, true};
+    if (warn_ && state.alarm() != state_.alarm()) warn_(alarm_text(state));
     state_ = state;
     translator_.meters().quota_bytes = state.bytes_max;
     translator_.meters().live_bytes = state.bytes;
@@ -99,18 +110,26 @@ void BackendQuota::apply_flag(std::uint64_t bytes_max, OnOutcome then) {
     flag_bytes_ = bytes_max;
     read(NativeRequest(), [this, bytes_max, then = std::move(then)](const ValueView& reply) {
         const auto report = [then](const ValueView& last) { then(outcome_of(last)); };
+        const auto report_change = [then, bytes_max,
+                                    before = state_.bytes_max](const ValueView& last) {
+            if (!succeeded(last) || before == 0) return then(outcome_of(last));
+            then({.warning =
+                      fmt::format("this member has changed the cluster's quota from {} bytes to "
+                                  "{}; give all members the same --quota-backend-bytes",
+                                  before, bytes_max > 0 ? std::to_string(bytes_max) : "none")});
+        };
         const ValueView& quota = quota_on_all_keys(reply);
         if (!succeeded(reply) || state_.by_hand || (bytes_max == 0 && !is_of_flag(quota)))
             return report(reply);
         if (bytes_max == 0) {
-            remove(report);
+            remove(report_change);
         } else if (!quota.empty() && !is_of_flag(quota)) {
             then({.warning = "--quota-backend-bytes has no effect, because raftbus quota has set "
                              "another quota on all keys; remove that quota, and restart a member"});
         } else if (state_.bytes_max == bytes_max) {
             then({});
         } else if (state_.bytes_max > 0) {
-            write(bytes_max, 0, report);
+            write(bytes_max, 0, report_change);
         } else if (!quota.empty()) {
             limit_first(bytes_max, then);
         } else {

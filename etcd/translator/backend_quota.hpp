@@ -45,6 +45,9 @@ public:
 
     explicit BackendQuota(Translator& translator) : translator_(translator) {}
 
+    // `warn` hears when this node finds that the alarm has begun or ended.
+    void report_to(std::function<void(const std::string&)> warn) { warn_ = std::move(warn); }
+
     // Makes the cluster's quota agree with the flag, which is 0 for no quota. A store that has
     // outgrown the flag before it had any quota stays without one.
     void apply_flag(std::uint64_t bytes_max, OnOutcome then);
@@ -74,6 +77,7 @@ private:
     void check_alarm_later();
 
     Translator& translator_;
+    std::function<void(const std::string&)> warn_;
     State state_;
     std::uint64_t flag_bytes_ = 0;     // This member's flag; 0 if it has none.
     bool check_due_ = false;           // A timer for the end of the alarm is set.

@@ -79,13 +79,16 @@ class Quota(WithMembers):
     def test_the_alarm_can_be_disarmed_and_the_quota_follows_the_flag(self):
         member = self.one("--quota-backend-bytes=35000")
         self.fill(member)
+        member.logs("alarm NOSPACE: the keys and values have 30000 bytes")
         self.assertIn("alarm:NOSPACE", member.ctl("alarm", "disarm"))
+        member.logs("the alarm NOSPACE has ended")
         self.assertEqual(alarms_of(member), [])
         self.assertEqual((error_of_put(member, "k3"), alarms_of(member)), (NO_SPACE, ["NOSPACE"]))
         self.restart(member, "--quota-backend-bytes=45000")
         self.assertEqual([error_of_put(member, key) for key in ("k3", "k4")], [None, NO_SPACE])
         self.restart(member, "--quota-backend-bytes=-1")
         self.assertEqual((error_of_put(member, "k4"), alarms_of(member)), (None, []))
+        member.logs("has changed the cluster's quota from 45000 bytes to none")
         self.assertNotIn("keys_max", member.tool("quota", "-o", "json"))
 
     def test_an_alarm_that_a_client_raises_lasts_until_it_is_disarmed(self):
