@@ -1,13 +1,31 @@
 // SPDX-License-Identifier: MPL-2.0
 // etcd: runs one node with etcd's flags, in the place of an etcd server.
+#include <unistd.h>
+
 #include "cli/runner.hpp"
 #include "cli/running/node.hpp"
 #include "cli/verb.hpp"
+#include "node/drop_in/member_settings.hpp"
 #include "node/drop_in/rehearsal.hpp"
 #include "node/drop_in/translation.hpp"
+#include "node/logger.hpp"
 
 namespace raftbus::cli {
 namespace {
+
+// A pipeline that expects JSON would drop the plain text of the error that ends the member.
+Exit run_member(const drop_in::Translation& node) {
+    if (node.settings.ports.etcd.member->logs_to_stdout) ::dup2(STDOUT_FILENO, STDERR_FILENO);
+    try {
+        return run_configured_node(node.options, node.settings, [&node] { return node.options; });
+    } catch (const Failure& failure) {
+        if (node.settings.log_format != "json") throw;
+        const NodeLogger last("error", "json");
+        last.logger()->error("{}", failure.text("; "));
+        last.logger()->flush();
+        return failure.exit;
+    }
+}
 
 Exit run_etcd(Session& session) {
     if (session.runner.machine())
@@ -32,8 +50,7 @@ Exit run_etcd(Session& session) {
             throw Failure(exit, "--force-new-cluster has failed",
                           "see the error above, and try raftbus recover " + data);
     };
-    const drop_in::Translation node = drop_in::translate(flags, environment, recover);
-    return run_configured_node(node.options, node.settings, [&node] { return node.options; });
+    return run_member(drop_in::translate(flags, environment, recover));
 }
 
 }  // namespace

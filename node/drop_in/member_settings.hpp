@@ -54,6 +54,7 @@ struct EtcdMemberSettings {
     // It is set with --force-new-cluster, and takes the directory of the stopped node.
     std::function<void(const std::string& data)> recover;
 
+    bool logs_to_stdout = false;
     std::vector<std::string> notes, warnings;  // The node logs them at its start.
 
     etcd::PeerSchemes peer_schemes() const {

@@ -155,8 +155,9 @@ private:
         for (const char* option :
              {"watches-max", "watches-per-client-max", "requests-max", "requests-per-client-max"})
             defaults_.add(option, {"1000000000", "the limits"});
-        const bool logs_to_terminal = ::isatty(STDERR_FILENO) != 0 && !options_.given("log-file") &&
-                                      !variables.given("log-file");
+        const bool logs_to_terminal =
+            ::isatty(member_.logs_to_stdout ? STDOUT_FILENO : STDERR_FILENO) != 0 &&
+            !options_.given("log-file") && !variables.given("log-file");
         if (!logs_to_terminal) defaults_.add("log-format", {"json", "the format of the log"});
         for (const OptionSpec& spec : node_option_specs()) {
             const auto begins = [&](std::string_view start) {
@@ -535,9 +536,11 @@ private:
         };
         const auto file = std::ranges::find_if(outputs, is_file);
         if (file != outputs.end()) set_option("log-file", "log-outputs", *file);
-        if (outputs.size() > 1 || std::ranges::count(outputs, "stdout") > 0)
+        member_.logs_to_stdout = file == outputs.end() && std::ranges::count(outputs, "stdout") > 0;
+        const char* const stream = member_.logs_to_stdout ? "stdout" : "stderr";
+        if (outputs.size() > 1)
             member_.notes.push_back("the log goes only to " +
-                                    (file != outputs.end() ? *file : "stderr"));
+                                    (file != outputs.end() ? *file : stream));
     }
 
     static std::string choice_in(const Setting& setting,

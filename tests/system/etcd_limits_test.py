@@ -8,11 +8,13 @@ import math
 import os
 import pathlib
 import re
+import socket
+import subprocess
 import time
 import unittest
 
 from cluster import PATIENCE, eventually
-from etcd_members import WithMembers, fetch
+from etcd_members import WithMembers, cluster_of, fetch
 from etcd_port import JsonClient
 from grpc_client import MAX_CONCURRENT_STREAMS, GrpcClient, decode, encode
 
@@ -198,6 +200,14 @@ class Flags(WithMembers):
     def test_values_that_are_no_numbers_are_refused(self):
         for flag in "--quota-backend-bytes", "--max-concurrent-streams", "--watch-progress-notify-interval":
             self.assertRegex(self.refusal_of(flag, "much"), f"{flag}.* is not a")
+
+    def test_the_log_can_go_to_stdout_and_has_a_fatal_error_as_json(self):
+        member = self.member("--log-outputs", "stdout")
+        with socket.create_server(("127.0.0.1", member.peer_port)):
+            done = subprocess.run(member.command(cluster_of(member)), capture_output=True, text=True, timeout=PATIENCE, check=False)
+        last = [json.loads(line) for line in done.stdout.splitlines()][-1]
+        self.assertEqual((done.returncode, done.stderr, last["level"]), (2, "", "error"))
+        self.assertIn("Address already in use", last["msg"])
 
     def test_the_log_is_json_except_on_a_terminal(self):
         member = self.one()
