@@ -69,8 +69,14 @@ std::vector<Member> ConfigurationNews::connections(const Partners& partners) con
     for (std::size_t i = first; i < entries.size(); ++i)
         for (const Member& member : entries[i]->configuration.everybody())
             members.insert_or_assign(member.node, member);
+    // A former member is gone if a new one has its address.
+    const auto is_taken = [&](const std::string& address) {
+        return std::ranges::any_of(members,
+                                   [&](const auto& entry) { return entry.second.peer == address; });
+    };
     for (const Member& member : connections_)
-        if (partners.contain(member.node)) members.try_emplace(member.node, member);
+        if (partners.contain(member.node) && (member.peer.empty() || !is_taken(member.peer)))
+            members.try_emplace(member.node, member);
     members.erase(context_.self().node);
     std::vector<Member> list;
     for (auto& [node, member] : members) list.push_back(std::move(member));

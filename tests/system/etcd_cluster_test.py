@@ -47,6 +47,19 @@ class Members(WithMembers):
         second.wait().logs(f"the other members will connect to {second.peer_url}")
         self.assertEqual(first.members()[second.peer_url]["name"], second.name)
 
+    def test_the_leader_forgets_a_dead_member_whose_url_a_new_one_takes(self):
+        members = self.start(*(self.member("--election-timeout", "1000") for _ in range(3)))
+        leader = next(one for one in members if "etcd_server_is_leader 1" in fetch(f"{one.url}/metrics")[1])
+        lost = next(one for one in members if one is not leader)
+        lost.kill()
+        leader.ctl("member", "remove", leader.id_of(lost))
+        shutil.rmtree(lost.data)
+        leader.ctl("member", "add", lost.name, "--peer-urls", lost.peer_url)
+        lost.start(cluster_of(*members), EXISTING)
+        lost.wait()
+        self.assertNotIn("refused node", lost.log.read_text())
+        self.assertNotIn("cannot reach", leader.tool("status"))
+
     def test_a_learner_joins_over_tls_and_is_promoted_moved_and_removed(self):
         first, second = self.tls_peer(), self.tls_peer()
         self.start(first)
