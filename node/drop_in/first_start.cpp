@@ -87,6 +87,14 @@ Result<Identity> identity_in(const ClusterDescription& cluster, const etcd::Url&
     const std::vector<Member> members = cluster.configuration.everybody();
     const auto self = std::ranges::find(members, own_url.peer_endpoint(), &Member::peer);
     if (self == members.end()) return Error{"it has no member with the peer URL " + own_url.text()};
+    const auto listed = etcd::parse_urls(self->labels.peer_urls, etcd::UrlUse::advertise);
+    if (listed && !own_url.tls && std::ranges::all_of(*listed, &etcd::Url::tls) && self->disk == 0)
+        throw Failure(
+            Exit::refused,
+            fmt::format(
+                "the cluster has this member with the peer URL {}, but the flags give it {}",
+                self->labels.peer_urls, own_url.text()),
+            "use TLS in --listen-peer-urls and --initial-cluster, or run etcdctl member update");
     // The member has forgotten its votes and acknowledgements, which others may have counted.
     if (self->disk != 0 && self->disk != own_disk)
         throw Failure(Exit::refused,

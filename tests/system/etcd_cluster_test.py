@@ -60,6 +60,12 @@ class Members(WithMembers):
         self.assertNotIn("refused node", lost.log.read_text())
         self.assertNotIn("cannot reach", leader.tool("status"))
 
+    def test_a_member_that_was_added_with_tls_cannot_join_without(self):
+        first, second = self.one("--peer-auto-tls"), self.member("--peer-auto-tls")
+        first.ctl("member", "add", second.name, "--learner", "--peer-urls", second.peer_url.replace("http", "https"))
+        second.start(cluster_of(first, second), EXISTING)
+        self.assertIn("the cluster has this member with the peer URL https", second.refusal())
+
     def test_a_learner_joins_over_tls_and_is_promoted_moved_and_removed(self):
         first, second = self.tls_peer(), self.tls_peer()
         self.start(first)
