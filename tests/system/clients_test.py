@@ -102,12 +102,13 @@ class Package:
             self.call(*self.command(f"limits_test.{self.SUFFIX}"), SHRINKING_PROXY=proxy,
                       RAFTBUS_ENDPOINTS=cluster.node(1).client)
 
-    def test_a_machine_applies_a_command_once_although_its_reply_is_lost(self):
+    def test_a_machine_runs_a_command_whose_reply_is_lost_and_a_slow_query_once(self):
         with with_machine(Cluster(1)) as cluster, lossy_proxy(
                 cluster.node(1).client, self.app / "machine.key", expects_parcels=False) as proxy:
             cluster.wait_until_ready()
             self.call(*self.command(f"machine_test.{self.SUFFIX}"), RAFTBUS_ENDPOINTS=proxy,
                       RAFTBUS_KEY=self.app / "machine.key")
+            self.assertEqual(cluster.node(1).log.read_text().count("a slow query begins"), 1)
 
     def test_vectors(self):
         self.call(*self.command(f"vectors_test.{self.SUFFIX}"),

@@ -187,7 +187,7 @@ class Saving(Scene):
         def all_have_saved():
             # A node that saves both before and after the others are asked has saved all the while.
             rounds = [{number: cluster.status(number, seconds=30) for number in cluster.nodes} for _ in range(2)]
-            seen.append([number for number in cluster.nodes if all(one[number].get("machine_saving") for one in rounds)])
+            seen.append([i for i in cluster.nodes if all(one[i].get("machine_saving") for one in rounds)])
             return all("saved the machine" in log_of(node) for node in cluster.nodes.values())
         eventually(all_have_saved, "each node saves", seconds=120)
         self.assertEqual(max(map(len, seen)), 1, seen)

@@ -20,5 +20,6 @@ int main(void) {
            RAFTBUS_BAD_CALL);
     assert(!raftbus_query(client, "total", 5, reply, sizeof reply, &size, &rejected, &error));
     assert(!rejected && size == 1 && reply[0] == '2');
+    assert(!raftbus_query(client, "sleep 1500", 10, reply, sizeof reply, &size, &rejected, &error));
     raftbus_close(client);
 }

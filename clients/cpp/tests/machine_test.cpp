@@ -16,6 +16,7 @@ TEST(Machine, AppliesCommandsAndAnswersQueries) {
     EXPECT_EQ(total.value, "2");
     EXPECT_GT(refused.revision, added.revision);
     EXPECT_GE(total.revision, refused.revision);
+    EXPECT_EQ(client.query("sleep 1500").wait().value().value, "slept");
 }
 
 }  // namespace

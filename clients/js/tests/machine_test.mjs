@@ -13,4 +13,5 @@ const total = await client.query("total");
 deepEqual([`${total.value}`, total.rejected], ["2", false]);
 ok(total.revision >= refused.revision && refused.revision > added.revision);
 ok((await client.query("nothing", { consistency: "local" })).rejected);
+deepEqual(`${(await client.query("sleep 1500")).value}`, "slept");
 await client.close();

@@ -13,3 +13,4 @@ with SyncClient(timeout=30) as client:
     assert (total.value, total.rejected) == (b"2", False)
     assert total.revision >= refused.revision > added.revision
     assert client.query("nothing", consistency="local").rejected
+    assert client.query("sleep 1500").value == b"slept"
