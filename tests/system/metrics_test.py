@@ -101,7 +101,8 @@ class Metrics(unittest.TestCase):
         self.assertGreaterEqual(figure(self.node, "state_flushed_index"), revision)
 
     def test_the_page_has_each_metric(self):
-        rows = re.findall(r"^\| `(\w+_\w+)\S*` \| (.*) \|$", (ROOT / "docs/operations/monitoring.md").read_text(), re.M)
+        section = (ROOT / "docs/operations/monitoring.md").read_text().partition("\n## Metrics\n")[2]
+        rows = re.findall(r"^\| `(\w+_\w+)\S*` \| (.*) \|$", section, re.M)
         served = re.findall(r"^# HELP (\w+) (.*)", metrics(self.node), re.M)
         self.assertEqual(rows, served)
         used = re.findall(r"(raftbus_\w+?)(?:_bucket)?\b", (ROOT / "launch/alerts.yml").read_text())
