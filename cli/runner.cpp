@@ -127,6 +127,14 @@ void check_words(const Verb& verb, const Options& options) {
         std::move(next));
 }
 
+// Scripts read the first line, which is the same for every program.
+std::string version_text(const MachineType* machine) {
+    std::string text = "raftbus " RAFTBUS_VERSION "\n";
+    if (machine != nullptr)
+        text += fmt::format("machine {}, version {}\n", machine->name, machine->version);
+    return text;
+}
+
 Format format_from(std::string_view name) {
     if (name == "json") return Format::json;
     if (name == "table") return Format::table;
@@ -234,7 +242,7 @@ Exit Runner::run_without_verb(const std::vector<std::string>& arguments) {
     specs.insert(specs.end(), universal_options().begin(), universal_options().end());
     const Options options = parse_arguments(specs, arguments);
     if (options.on("version")) {
-        out_ << "raftbus " << RAFTBUS_VERSION << '\n';
+        out_ << version_text(machine_);
         return Exit::done;
     }
     if (options.on("help")) {
@@ -258,7 +266,7 @@ Exit Runner::run_verb(const Verb& verb, const std::vector<std::string>& argument
         return Exit::done;
     }
     if (options.on("version")) {
-        out_ << "raftbus " << RAFTBUS_VERSION << '\n';
+        out_ << version_text(machine_);
         return Exit::done;
     }
     check_words(verb, options);
