@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
-// cached_process_id: answers getpid(2) without a system call.
-//
-// libzmq calls getpid() whenever it signals or polls a socket, to detect a fork. On a quiet
-// cluster, those calls would be a quarter of all system calls. This program therefore defines the
-// function itself, and the dynamic linker binds libzmq to that definition.
+#include "bus/cached_process_id.hpp"
+
 #include <pthread.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -20,12 +17,16 @@ const bool kForgottenAtFork = ::pthread_atfork(nullptr, nullptr, [] { known_proc
 
 }  // namespace
 
-pid_t cached_process_id() noexcept __asm__("getpid");
 pid_t cached_process_id() noexcept {
     if (const pid_t known = known_process_id.load(std::memory_order_relaxed)) return known;
     const auto id = static_cast<pid_t>(::syscall(SYS_getpid));
     if (kForgottenAtFork) known_process_id.store(id, std::memory_order_relaxed);
     return id;
+}
+
+// It is weak, because a program with a user's machine has a definition for its simulator.
+extern "C" [[gnu::weak, gnu::visibility("default")]] pid_t getpid() noexcept {
+    return cached_process_id();
 }
 
 }  // namespace raftbus

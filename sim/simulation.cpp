@@ -105,7 +105,8 @@ Simulation::Simulation(const RunOptions& options)
       begin_(cluster_.now()),
       nemesis_(cluster_, plan_),
       workload_(cluster_, plan_.workload),
-      phase_end_(begin_ + options.duration) {
+      phase_end_(begin_ + options.duration),
+      machine_alone_is_due_(options.machine != nullptr) {
     cluster_.start();
     workload_.start();
 }
@@ -113,8 +114,17 @@ Simulation::Simulation(const RunOptions& options)
 void Simulation::advance(Duration time) {
     const Moment end = cluster_.now() + time;
     attempt([&] {
+        if (std::exchange(machine_alone_is_due_, false)) check_machine_alone();
         while (!done() && cluster_.now() < end) advance_to(end);
     });
+}
+
+void Simulation::check_machine_alone() {
+    const RunOptions& asked = plan_.asked;
+    result_.before_cluster = true;
+    run_machine_alone(*asked.machine, asked.machine_alone, asked.seed, commands_alone_);
+    result_.before_cluster = asked.machine_alone.only;
+    if (asked.machine_alone.only) end(Ending::passed, {});
 }
 
 void Simulation::attempt(const std::function<void()>& action) {
@@ -350,7 +360,7 @@ const RunResult& Simulation::result() {
     result_.answered = workload_.answered();
     result_.refused = workload_.refused();
     result_.unknown = workload_.unknown();
-    result_.machine_commands = workload_.machine_commands();
+    result_.machine_commands = commands_alone_ + workload_.machine_commands();
     result_.terms_led = cluster_.rules().terms_led();
     result_.committed = 0;  // a tick may cover a gap of very many indexes, and is one entry
     for (const Committed& c : cluster_.rules().committed())

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MPL-2.0
 // simulation: one run from its seed to its verdict.
 //
-// Owns: the phases of a run. First the plan's faults, under load; then everything heals, and within
-// a bounded time there must be a leader, a commit, and equal logs; then every key is read; keys
-// with a time expire; and the clients' history is judged.
+// Owns: the phases of a run. A user's machine first runs alone. Then come the plan's faults, under
+// load; then everything heals, and within a bounded time there must be a leader, a commit, and
+// equal logs; then every key is read; keys with a time expire; and the clients' history is judged.
 #pragma once
 
 #include <optional>
@@ -34,9 +34,10 @@ struct RunResult {
     std::size_t terms_led = 0;
     std::uint64_t committed = 0;
     std::size_t lives = 0;  // starts of processes
-    std::size_t machine_commands = 0;
+    std::uint64_t machine_commands = 0;
 
-    bool in_machine = false;  // The cause of the failure is a mistake of the user's machine.
+    bool before_cluster = false;  // The run has ended in the fast mode of the user's machine.
+    bool in_machine = false;      // The cause of the failure is a mistake of the user's machine.
     bool failed() const { return ending != Ending::passed; }
 };
 
@@ -69,6 +70,7 @@ public:
 private:
     enum class Phase : std::uint8_t { faults, recovery, reading, ageing, collecting, done };
 
+    void check_machine_alone();
     void advance_to(Moment end);
     void end_faults();
     bool converged() const;
@@ -100,6 +102,8 @@ private:
     unsigned extensions_ = 0;    // of the recovery phase
     std::uint64_t watched_ = 0;  // WatchClients::progress when they last got more time
     bool aged_ = false;          // something was due when all was read
+    bool machine_alone_is_due_;
+    std::uint64_t commands_alone_ = 0;  // The fast mode has checked this many.
     RunResult result_;
 };
 

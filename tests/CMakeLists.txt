@@ -8,7 +8,7 @@ function(raftbus_test name)
     gtest_discover_tests(${name} DISCOVERY_MODE PRE_TEST DISCOVERY_TIMEOUT 60
         WORKING_DIRECTORY ${CMAKE_SOURCE_DIR} PROPERTIES LABELS ${name})
 endfunction()
-foreach(floor testing messages storage actors bus sim load cli fuzz)
+foreach(floor testing messages storage actors bus sim load cli library fuzz)
     if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${floor}/CMakeLists.txt)
         add_subdirectory(${floor})
     endif()
@@ -27,11 +27,19 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT RAFTBUS_SANITIZE)
     add_subdirectory(planted EXCLUDE_FROM_ALL)  # they take many runs, which are slow in any other build
 endif()
 
-# The program with a user's machine that tests/system runs.
+# The programs with a user's machine that tests/system runs.
 if(RAFTBUS_MACHINE)
     add_executable(raftbus_test_machine EXCLUDE_FROM_ALL testing/counter_program.cpp)
     target_link_libraries(raftbus_test_machine PRIVATE raftbus::machine)
     set_target_properties(raftbus_test_machine PROPERTIES
         OUTPUT_NAME raftbus-test-machine RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
     target_compile_options(raftbus_test_machine PRIVATE -O2)  # bench/machine.py measures it.
+
+    find_package(SQLite3 QUIET)
+    if(SQLite3_FOUND)
+        add_executable(raftbus_test_bugs EXCLUDE_FROM_ALL testing/buggy_machines.cpp)
+        target_link_libraries(raftbus_test_bugs PRIVATE raftbus::machine SQLite::SQLite3)
+        set_target_properties(raftbus_test_bugs PROPERTIES
+            OUTPUT_NAME raftbus-test-bugs RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
+    endif()
 endif()

@@ -99,11 +99,11 @@ build() {
 }
 
 # build_programs SUITE...: builds what the suites' real processes run. RAFTBUS_BIN names another
-# release build, which must have raftbus-test and raftbus-test-machine beside it.
+# release build, which must have the other programs named raftbus-test… beside it.
 build_programs() {
     title "building the programs"
     if [[ -z ${RAFTBUS_BIN:-} && $* =~ sim|bats|system|interop|quick ]]; then
-        build release raftbus raftbus_test_program raftbus_test_machine || return
+        build release raftbus raftbus_test_program raftbus_test_machine raftbus_test_bugs || return
     fi
     [[ $* != *sanitizers* ]] || build dev raftbus
 }

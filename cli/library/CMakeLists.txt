@@ -1,5 +1,5 @@
 # raftbus::machine: the whole program as one static library, for users' own state machines.
-add_library(raftbus_machine_entry STATIC run.cpp fixed_clock.cpp)
+add_library(raftbus_machine_entry STATIC run.cpp fake_system.cpp)
 target_link_libraries(raftbus_machine_entry PRIVATE raftbus_cli)
 
 # The linker keeps the first copy of each inline function, so the most optimized layers come first.

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <iostream>
 
-#include "cli/library/fixed_clock.hpp"
+#include "cli/library/fake_system.hpp"
 #include "cli/runner.hpp"
 #include "storage/machine/machine.hpp"
 
@@ -40,7 +40,7 @@ int run(int argc, char** argv, std::string_view name, unsigned version,
                            .version = version,
                            .make = make,
                            .program = argc > 0 ? shell_word(argv[0]) : std::string(name),
-                           .with_clock = cli::run_with_fixed_clock};
+                           .with_system = cli::run_with_fake_system};
     return cli::run_program(argc, argv, &type);
 }
 

@@ -29,6 +29,13 @@ std::string replay_command(const sim::RunOptions& run) {
     if (run.without.any()) command += fmt::format(" --without {}", sim::to_text(run.without));
     if (run.refine) command += " --refine";
     if (run.raft_only) command += " --raft-only";
+    const sim::MachineAloneOptions usual;
+    const sim::MachineAloneOptions& alone = run.machine_alone;
+    if (alone.only) command += " --machine-only";
+    if (alone.commands != usual.commands)
+        command += fmt::format(" --machine-commands {}", alone.commands);
+    if (alone.oldest_version != usual.oldest_version)
+        command += fmt::format(" --oldest-version {}", alone.oldest_version);
     if (run.strikes)
         command += run.strikes->empty()
                        ? " --strikes none"

@@ -216,12 +216,14 @@ private:
 
     // nullopt if it is not wanted, or nothing could be left out.
     std::optional<sim::RunOptions> make_smaller(const SimReport& report) const {
-        if (!settings_.shrink) return std::nullopt;
+        if (!settings_.shrink || report.result.before_cluster) return std::nullopt;
         if (output_.out_terminal)
             output_.note("searching for a smaller run that fails in the same way …");
-        const sim::Shrunk shrunk = sim::shrink(settings_.run, report.result, kTriesMax,
-                                               [] { return interrupt_pending() == 0; });
-        if (replay_command(shrunk.options) == replay_command(settings_.run)) return std::nullopt;
+        sim::RunOptions run = settings_.run;
+        if (run.machine) run.machine_alone.commands = 0;  // That part has passed.
+        const sim::Shrunk shrunk =
+            sim::shrink(run, report.result, kTriesMax, [] { return interrupt_pending() == 0; });
+        if (replay_command(shrunk.options) == replay_command(run)) return std::nullopt;
         return shrunk.options;
     }
 

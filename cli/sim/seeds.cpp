@@ -194,18 +194,21 @@ private:
 
     void print_summary() {
         const SeedTotals& t = totals_;
+        const bool machine_only = settings_.run.machine_alone.only;
         std::string text = fmt::format(
-            "{}\n"
-            "  seeds       {} of {} ({} to {})\n"
-            "  steps       {}, {} messages\n"
-            "  operations  {} answered, {} entries committed\n"
-            "  time        {} virtual seconds in {:.2f} s: {}",
+            "{}\n  seeds       {} of {} ({} to {})",
             output_.painted(failures_text(), t.failed > 0 ? Colour::red : Colour::green),
-            grouped(t.played), grouped(t.planned), settings_.seeds->first, settings_.seeds->last,
-            grouped(t.steps), grouped(t.messages), grouped(t.answered), grouped(t.committed),
-            seconds_text(t.took), t.wall_s, speed_text(t.took, t.wall_s));
+            grouped(t.played), grouped(t.planned), settings_.seeds->first, settings_.seeds->last);
+        if (!machine_only)
+            text += fmt::format(
+                "\n  steps       {}, {} messages"
+                "\n  operations  {} answered, {} entries committed"
+                "\n  time        {} virtual seconds in {:.2f} s: {}",
+                grouped(t.steps), grouped(t.messages), grouped(t.answered), grouped(t.committed),
+                seconds_text(t.took), t.wall_s, speed_text(t.took, t.wall_s));
         if (settings_.run.machine)
             text += fmt::format("\n  machine     {} commands checked", grouped(machine_commands_));
+        if (machine_only) text += fmt::format(" in {:.2f} s", t.wall_s);
         print_record(output_,
                      {{"first", settings_.seeds->first},
                       {"last", settings_.seeds->last},

@@ -151,6 +151,17 @@ std::vector<OptionSpec> make_option_specs() {
         {.name = "raft-only",
          .value = "",
          .help = "with --refine: replay only election and replicator, which is faster"},
+        {.name = "machine-only",
+         .value = "",
+         .help = "with your own state machine: run only the fast mode, which needs no cluster"},
+        {.name = "machine-commands",
+         .value = "N",
+         .help = "with your own state machine: number of commands in the fast mode of each seed "
+                 "(default 10000; 0 skips that mode)"},
+        {.name = "oldest-version",
+         .value = "N",
+         .help = "with your own state machine: oldest version from which to simulate an upgrade "
+                 "(default 1)"},
         {.name = "jobs",
          .value = "N",
          .help = "number of seeds to run in parallel (default: one per CPU core)",
@@ -216,6 +227,24 @@ sim::Faults faults_from(std::string_view list, std::string_view where) {
     }
     if (faults.none()) refuse(where, list, "contains no fault", "use none to disable faults");
     return faults;
+}
+
+sim::MachineAloneOptions machine_alone_options(const Options& options, const MachineType* machine) {
+    sim::MachineAloneOptions alone;
+    for (const std::string_view name : {"machine-only", "machine-commands", "oldest-version"}) {
+        if (machine == nullptr && options.given(name))
+            throw Failure(Exit::refused,
+                          fmt::format("--{} needs a program with your own state machine", name),
+                          "see docs/start/tutorials/machine.md");
+        refuse_together(options, "interactive", name);
+    }
+    if (machine == nullptr) return alone;
+    alone.only = options.on("machine-only");
+    alone.commands = number_within(options, "machine-commands", alone.only ? 1 : 0, UINT32_MAX)
+                         .value_or(options.on("interactive") ? 0 : alone.commands);
+    alone.oldest_version = static_cast<std::uint32_t>(
+        number_within(options, "oldest-version", 1, machine->version).value_or(1));
+    return alone;
 }
 
 const std::vector<OptionSpec>& sim_option_specs() {

@@ -44,6 +44,9 @@ const std::vector<OptionSpec>& sim_option_specs();
 SimSettings sim_settings(const Options& options, const std::function<std::uint64_t()>& draw_seed,
                          bool watched);
 
+// `machine` is the program's, or null. Throws Failure{refused}.
+sim::MachineAloneOptions machine_alone_options(const Options& options, const MachineType* machine);
+
 // From "crash,power" or "none". Throws Failure{refused} with a suggestion; `where` names the
 // option.
 sim::Faults faults_from(std::string_view list, std::string_view where);

@@ -15,6 +15,7 @@
 #include "cli/sim/settings.hpp"
 #include "os/text_file.hpp"
 #include "sim/machine/machine_check.hpp"
+#include "sim/machine/machine_warnings.hpp"
 #include "toolkit/display.hpp"
 #include "toolkit/interrupt.hpp"
 
@@ -123,16 +124,30 @@ void expect_random_commands(const MachineType& type) try {
     throw Failure(Exit::sim_wrong, mistake.what());
 }
 
+void print_machine_warnings(const Output& output, const sim::RunOptions& run) try {
+    if (run.machine == nullptr || run.machine_alone.commands == 0) return;
+    const MachineGuard guard(run);
+    output.out.flush();
+    for (const std::string& warning :
+         sim::machine_warnings(*run.machine, run.machine_alone.oldest_version))
+        output.note("warning: " + warning);
+} catch (const sim::MachineMistake& mistake) {
+    throw Failure(Exit::sim_wrong, mistake.what());
+}
+
 Exit run_sim(Session& session) {
     const bool watched = session.output.out_terminal && session.output.format == Format::text;
     SimSettings settings = sim_settings(session.options, draw_seed, watched);
     std::optional<MachineType> machine;
     if (session.runner.machine())
         settings.run.machine = &machine.emplace(with_noted_calls(*session.runner.machine()));
+    settings.run.machine_alone = machine_alone_options(session.options, settings.run.machine);
     if (settings.run.machine && !settings.interactive)
         expect_random_commands(*settings.run.machine);
     if (settings.interactive) return run_console(session, settings);
-    return settings.seeds ? play_seeds(session, settings) : play_seed(session, settings);
+    const Exit exit = settings.seeds ? play_seeds(session, settings) : play_seed(session, settings);
+    if (exit == Exit::done) print_machine_warnings(session.output, settings.run);
+    return exit;
 }
 
 }  // namespace

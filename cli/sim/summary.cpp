@@ -76,6 +76,11 @@ std::string summary_text(const Output& output, const SimReport& report) {
     std::string text = output.painted(verdict_of(report), failed        ? Colour::red
                                                           : report.done ? Colour::green
                                                                         : Colour::yellow);
+    if (result.before_cluster)
+        return text + fmt::format(": seed {}, without a cluster\n", report.asked.seed) +
+               line("machine",
+                    fmt::format("{} checked in {:.2f} s",
+                                counted(result.machine_commands, "command"), report.wall_s));
     text += fmt::format(": seed {}, {}, {}\n", report.asked.seed, counted(report.nodes, "node"),
                         counted(report.clients, "client"));
     text += line("faults", sim::to_text(report.faults));

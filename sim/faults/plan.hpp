@@ -15,6 +15,7 @@
 
 #include "sim/clients/workload.hpp"
 #include "sim/faults/faults.hpp"
+#include "sim/machine/machine_alone.hpp"
 #include "sim/network/network.hpp"
 #include "sim/sim_node.hpp"
 
@@ -34,7 +35,8 @@ struct RunOptions {
     bool raft_only = false;          // with `refine`: the data actors are not replayed
     bool step_rules = true;          // false: to learn what the other checks find without them
     std::optional<bool> cold_cache;  // Look-ups miss the state's cache, and go to reader threads.
-    const MachineType* machine = nullptr;  // The user's machine, which outlives the run.
+    const MachineType* machine = nullptr;    // The user's machine, which outlives the run.
+    MachineAloneOptions machine_alone = {};  // It applies only with a machine.
     Observer* observer = nullptr;
     Tamper* tamper = nullptr;
 };

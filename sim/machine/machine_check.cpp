@@ -1,163 +1,184 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "sim/machine/machine_check.hpp"
 
+#include <algorithm>
+
 #include "messages/protocol/protocol.hpp"
-#include "messages/random.hpp"
-#include "storage/machine/machine.hpp"
+#include "sim/machine/heap_layout.hpp"
+#include "sim/machine/machine_diagnosis.hpp"
 
 namespace raftbus::sim {
-namespace {
 
-constexpr std::size_t kRecentCommands = 8;
-constexpr int kQueriesPerCommand = 3;
-// Up to this size a machine is saved after every command, and a larger one less often.
-constexpr std::uint64_t kSavedBytesPerCommand = 64 << 10;
-constexpr const char* kSaveAdvice = ". save() omits a field, or load() does not restore it";
-
-std::string in_report(std::string_view bytes) {
-    constexpr std::size_t kShownBytes = 120;
-    return "\"" + client::printable(bytes, kShownBytes) + "\"";
+MachineCheck::MachineCheck(const MachineType& type, std::uint64_t seed,
+                           std::uint64_t saved_bytes_per_command)
+    : type_(type),
+      saved_bytes_per_command_(saved_bytes_per_command),
+      random_(seed),
+      reference_(type, {}),
+      restarted_(type, {.restarts = true}) {
+    const HeapLayout layout({.bytes_max = 1'032, .blocks = 4}, seed, HeapLayout::kDirty);
+    twin_.emplace(
+        type,
+        MachineConditions{.other_clock = true, .other_process = true, .overwrites_commands = true});
 }
 
-std::string in_report(const MachineReply& reply) {
-    std::string text = (reply.rejected ? "the rejection " : "") + in_report(reply.value);
-    for (const MachineEvent& event : reply.events)
-        text += " and the event " + in_report(event.topic + " " + event.value);
-    return text;
-}
-
-}  // namespace
-
-MachineCheck::MachineCheck(const MachineType& type, std::uint64_t seed)
-    : type_(type), random_(seed) {
-    run(Clock::reference, "", [&] { reference_ = make_machine(type_); });
-    run(Clock::twin, "", [&] { twin_ = make_machine(type_); });
-    run(Clock::reference, "", [&] { restarted_ = make_machine(type_); });
-}
-
-MachineCheck::~MachineCheck() = default;
-
-// The clocks follow from the number of commands, so a seed fails in the same way each time. The
-// twin's clock is years ahead, runs much faster, and differs in every digit.
-void MachineCheck::run(Clock clock, const std::string& what,
-                       const std::function<void()>& call) try {
-    constexpr std::uint64_t kReferenceUs = 1'000'000'000'000'000, kTwinUs = 1'234'567'890'123'456;
-    constexpr std::uint64_t kDayUs = 86'400'000'000;
-    if (!type_.with_clock) return call();
-    const std::uint64_t us = clock == Clock::reference
-                                 ? kReferenceUs + commands_
-                                 : kTwinUs + commands_ * kDayUs + splitmix(commands_) % kDayUs;
-    const bool read = type_.with_clock(Duration(us), call);
-    read_clock_ = read_clock_ || (read && clock == Clock::twin);
-} catch (const MachineFailed& failed) {
-    fail(failed.cause + (what.empty() ? "" : ", for " + what));
-} catch (...) {
-    fail("the machine threw an exception in " + what + ": " +
-         client::printable(current_exception_text(), SIZE_MAX));
-}
-
-MachineReply MachineCheck::compare(const std::string& what, const Request& request) {
-    MachineReply expected, twin, restarted;
-    run(Clock::reference, what, [&] { expected = request(*reference_); });
-    run(Clock::twin, what, [&] { twin = request(*twin_); });
-    if (twin != expected)
-        fail_as_not_deterministic("two instances answered " + what + " with " +
-                                  in_report(expected) + " and with " + in_report(twin));
-    run(Clock::reference, what + " after save() and load()",
-        [&] { restarted = request(*restarted_); });
-    if (restarted != expected)
-        fail("the machine loses state when it is saved and loaded: it then answers " + what +
-             " with " + in_report(restarted) + " instead of " + in_report(expected) + kSaveAdvice);
-    if (expected.value.size() > type_.reply_bytes_max)
-        fail("the reply to " + what + " has " + std::to_string(expected.value.size()) +
-             " bytes; the limit is " + std::to_string(type_.reply_bytes_max));
-    return expected;
-}
-
-MachineReply MachineCheck::apply(const MachineCommand& command) {
+MachineReply MachineCheck::apply(const MachineCommand& command, bool damaged) {
+    constexpr std::size_t kRecentCommands = 8;
     ++commands_;
-    const std::string shown = command.wakes ? "wake()" : in_report(command.bytes);
-    MachineReply reply =
-        compare((command.wakes ? "" : "the command ") + shown,
-                [&](Machine& machine) { return apply_to_machine(type_, machine, command); });
-    recent_.push_back("entry " + std::to_string(command.index) + ": " + shown + " -> " +
-                      in_report(reply));
-    if (recent_.size() > kRecentCommands) recent_.pop_front();
-    check_state();
+    const Duration pause(
+        recent_.empty() ? 0 : command.time.value - recent_.back().step.entry.time.value);
+    if (recent_.size() == kRecentCommands) recent_.pop_front();
+    Applied& applied = recent_.emplace_back(Applied{
+        {MachineStep::Kind::apply, std::string(command.bytes), command}, {}, pause, damaged});
+    applied.step.entry.bytes = {};
+    MachineReply reply = compare(applied.step);
+    history_.push_back(applied.step);
+    check_invariants();
+    if (commands_ >= next_inspection_) inspect();
     return reply;
 }
 
 std::optional<WallTime> MachineCheck::wake_time() {
-    std::optional<WallTime> time;
-    compare("wake_time()", [&](Machine& machine) {
-        time = wake_time_of(type_, machine);
-        return MachineReply{time ? std::to_string(time->value) + " us" : "no time"};
-    });
-    return time;
+    const std::string time = compare({MachineStep::Kind::wake_time}).value;
+    if (time.empty()) return std::nullopt;
+    return WallTime(std::stoll(time));
 }
 
 MachineReply MachineCheck::query(std::string_view question) {
-    return compare("the query " + in_report(question), [&](Machine& machine) {
-        Machine::Reply reply = machine.query(question);
-        return MachineReply{std::move(reply.value), reply.rejected};
-    });
+    MachineStep step{MachineStep::Kind::query, std::string(question)};
+    MachineReply reply = compare(step, /*with_twin=*/history_.size() % 3 == 0);
+    history_.push_back(std::move(step));
+    return reply;
 }
 
-void MachineCheck::check_state() {
-    std::string broken;
-    run(Clock::reference, "check()", [&] { broken = reference_->check(); });
-    if (!broken.empty())
-        fail("an invariant of the machine is broken: " + client::printable(broken, SIZE_MAX));
-    if (commands_ % (1 + saved_bytes_ / kSavedBytesPerCommand) == 0) {
-        if (read_clock_ && saved(*reference_) != saved(*twin_))
-            fail_as_not_deterministic("two instances saved different states");
-        restart(saved(*restarted_));
+MachineReply MachineCheck::ask_reference(const MachineStep& step) {
+    MachineOutcome outcome = reference_.run(step);
+    const bool applies = step.kind == MachineStep::Kind::apply;
+    if (applies) recent_.back().outcome = outcome;
+    if (!outcome.thrown.empty())
+        fail(outcome.thrown + ", for " + step.text() + (applies ? advice_on_last_command() : ""));
+    return std::move(outcome.reply);
+}
+
+void MachineCheck::expect_same(MachineInstance& instance, const MachineStep& step,
+                               const MachineReply& expected) {
+    const MachineOutcome other = instance.run(step);
+    if (other.thrown.empty() && other.reply == expected) return;
+    const MachineOutcome of_reference{expected};
+    const MachineDisagreement disagreement{history_, step, of_reference, other};
+    fail(explain(diagnose(type_, disagreement), disagreement));
+}
+
+MachineReply MachineCheck::compare(const MachineStep& step, bool with_twin) {
+    MachineReply expected = ask_reference(step);
+    if (with_twin) {
+        std::optional<HeapLayout> layout;
+        if (step.kind == MachineStep::Kind::apply)
+            layout.emplace(HeapLayout::Shape{.bytes_max = 200, .blocks = 2}, commands_,
+                           HeapLayout::kDirty);
+        expect_same(twin_.value(), step, expected);
     }
-    run(Clock::reference, "check() after save() and load()", [&] { broken = restarted_->check(); });
-    if (!broken.empty())
-        fail("the machine loses state when it is saved and loaded: check() then reports " +
-             in_report(broken) + kSaveAdvice);
-    for (int i = 0; i < kQueriesPerCommand; ++i)
+    expect_same(restarted_, step, expected);
+    if (expected.value.size() > type_.reply_bytes_max)
+        fail("the reply to " + step.text() + " has " + std::to_string(expected.value.size()) +
+             " bytes; the limit is " + std::to_string(type_.reply_bytes_max));
+    return expected;
+}
+
+void MachineCheck::check_invariants() {
+    constexpr std::uint64_t kCheckedBytesPerCommand = 4 << 10;
+    const bool inspects = commands_ >= next_inspection_;
+    if (!inspects && commands_ % (1 + saved_bytes_ / kCheckedBytesPerCommand) != 0) return;
+    const std::string broken = ask_reference({MachineStep::Kind::check}).value;
+    if (broken.empty()) return;
+    std::string report =
+        "an invariant of the machine is broken: " + client::printable(broken, SIZE_MAX);
+    if (recent_.back().pause >= std::chrono::minutes(10))
+        report += ". Much time has passed before the last command, so look at what expires";
+    if (recent_.back().outcome.reply.rejected)
+        report += ". The last command was rejected, but a rejection undoes no change";
+    fail(report + advice_on_last_command());
+}
+
+void MachineCheck::inspect() {
+    const std::string image = ask_reference({MachineStep::Kind::save}).value;
+    saved_bytes_ = image.size();
+    next_inspection_ = commands_ + 1 + saved_bytes_ / saved_bytes_per_command_;
+    if (compares_images_) compare_images(image);
+
+    const MachineStep restart{MachineStep::Kind::restart};
+    if (const std::string thrown = restarted_.run(restart).thrown; !thrown.empty())
+        fail(thrown + ", for the image " + in_report(image) + advice_on_last_command());
+    history_.push_back(restart);
+    expect_same(restarted_, {MachineStep::Kind::check}, {});
+    ask_random_queries(image);
+    compare({MachineStep::Kind::hash});
+}
+
+// Finds a wrong state that no reply has shown yet. Images may also differ harmlessly, for example
+// in the padding of a struct, so only a cause with clear evidence counts.
+void MachineCheck::compare_images(const std::string& image) {
+    const MachineStep step{MachineStep::Kind::save};
+    const MachineOutcome other = twin_.value().run(step);
+    if (other.reply.value == image || sorted_bytes(other.reply.value) == sorted_bytes(image))
+        return;
+    const MachineOutcome expected{{image}};
+    const MachineDisagreement disagreement{history_, step, expected, other};
+    const MachineCause cause = diagnose(type_, disagreement);
+    const bool shows_overwritten_bytes =
+        std::ranges::count(other.reply.value, MachineInstance::kOverwritten) >
+        std::ranges::count(image, MachineInstance::kOverwritten);
+    if (cause == MachineCause::clock || cause == MachineCause::process_id ||
+        (cause == MachineCause::kept_view && shows_overwritten_bytes))
+        fail(explain(cause, disagreement));
+    compares_images_ = false;
+}
+
+void MachineCheck::ask_random_queries(const std::string& image) {
+    constexpr int kQueries = 3;
+    const std::size_t first = history_.size();
+    for (int i = 0; i < kQueries; ++i)
         if (const std::string question = draw_query(); !question.empty()) query(question);
+    if (history_.size() == first) return;
+
+    const MachineStep save{MachineStep::Kind::save};
+    const std::string after = ask_reference(save).value;
+    if (after == image || ask_reference(save).value != after) return;
+    std::string questions;
+    for (std::size_t i = first; i < history_.size(); ++i)
+        questions += (i == first ? "" : ", ") + in_report(history_[i].bytes);
+    fail(
+        "a query changes the state, but only one node runs a query: save() writes other bytes "
+        "after the queries " +
+        questions + ". Look for mutable fields, and for changes through pointers");
 }
 
-Chunks MachineCheck::saved(const Machine& machine) {
-    Chunks image;
-    run(Clock::reference, "", [&] { image = save_machine(type_, machine); });
-    return image;
-}
-
-void MachineCheck::restart(Chunks image) {
-    saved_bytes_ = 0;
-    for (const std::string& chunk : image) saved_bytes_ += chunk.size();
-    run(Clock::reference, "", [&] { restarted_ = load_machine(type_, std::move(image)); });
-}
-
-std::string MachineCheck::draw_command() {
-    std::string command;
-    run(Clock::reference, "random_command()",
-        [&] { command = reference_->random_command(random_); });
-    return command;
-}
-
-std::string MachineCheck::draw_query() {
-    std::string question;
-    run(Clock::reference, "random_query()", [&] { question = reference_->random_query(random_); });
-    return question;
-}
-
-void MachineCheck::fail_as_not_deterministic(const std::string& evidence) const {
-    if (read_clock_)
-        fail("the machine reads the system clock, which differs between nodes: " + evidence +
-             ". Use entry.time instead");
-    fail("the machine is not deterministic: after the same commands, " + evidence +
-         ". Look for random numbers, global variables, addresses and uninitialized fields");
+std::string MachineCheck::advice_on_last_command() const {
+    const Applied& last = recent_.back();
+    std::string advice;
+    if (last.damaged)
+        advice +=
+            ". The simulator has damaged the last command, as a faulty client could; reject "
+            "a command that is invalid";
+    if (last.step.entry.version < type_.version)
+        advice += ". The entry has version " + std::to_string(last.step.entry.version) +
+                  ", as during an upgrade; the program must still execute, save and load that "
+                  "version, unless you exclude it with --oldest-version";
+    return advice;
 }
 
 void MachineCheck::fail(const std::string& what) const {
     std::string text = what;
     if (!recent_.empty()) text += "\n  The last commands that were applied:";
-    for (const std::string& line : recent_) text += "\n    " + line;
+    for (const auto& [step, outcome, pause, damaged] : recent_) {
+        text += "\n    entry " + std::to_string(step.entry.index);
+        if (type_.version > 1) text += ", version " + std::to_string(step.entry.version);
+        if (pause >= std::chrono::seconds(1))
+            text += ", " + std::to_string(pause / std::chrono::seconds(1)) + " s later";
+        if (damaged) text += ", damaged";
+        text += ": " + (step.entry.wakes ? "wake()" : in_report(step.bytes)) + " -> " +
+                (outcome.thrown.empty() ? outcome.text() : "an exception");
+    }
     throw MachineMistake(text);
 }
 

@@ -5,61 +5,66 @@
 #pragma once
 
 #include <deque>
-#include <functional>
-#include <memory>
+#include <optional>
 #include <random>
-#include <stdexcept>
 #include <string>
 #include <string_view>
 
-#include "storage/machine/machine_image.hpp"
+#include "sim/machine/machine_instance.hpp"
 
 namespace raftbus::sim {
 
-// The cause of the failure is in the user's code, and not in the cluster.
-class MachineMistake : public std::runtime_error {
-public:
-    using std::runtime_error::runtime_error;
-};
-
-// The *reference* is the truth for the simulated clients. The *twin* sees other clocks, so it
-// differs if the machine is not deterministic. The *restarted* instance is saved and loaded between
-// commands, so it differs if that loses a part of the state. Saved bytes need not be equal after a
-// load, because hash tables may change their order.
+// The *reference* is the truth for the simulated clients. The *twin* has another clock, process ID
+// and heap, loses the bytes of each command, and gets fewer queries. The *restarted* instance is
+// saved and loaded between commands. All three must give equal replies. Their saved bytes need not
+// be equal, because hash tables may change their order.
 //
 // All methods throw MachineMistake. The object must not be used afterwards.
 class MachineCheck {
 public:
-    // `type` must outlive this object.
-    MachineCheck(const MachineType& type, std::uint64_t seed);
-    ~MachineCheck();
+    // `type` must outlive this object. The instances are saved and queried after every command
+    // while their image has less than `saved_bytes_per_command`, and otherwise less often.
+    MachineCheck(const MachineType& type, std::uint64_t seed,
+                 std::uint64_t saved_bytes_per_command = 64 << 10);
 
-    MachineReply apply(const MachineCommand& command);
+    // `damaged`: the machine has not drawn this command itself.
+    MachineReply apply(const MachineCommand& command, bool damaged = false);
     std::optional<WallTime> wake_time();
     MachineReply query(std::string_view question);
     // These two return an empty string if the machine draws no such request now.
-    std::string draw_command();
-    std::string draw_query();
+    std::string draw_command() { return reference_.draw_command(random_); }
+    std::string draw_query() { return reference_.draw_query(random_); }
 
 private:
-    using Request = std::function<MachineReply(Machine&)>;
-    enum class Clock : std::uint8_t { reference, twin };
+    struct Applied {
+        MachineStep step;
+        MachineOutcome outcome;
+        Duration pause{};  // The time since the previous command.
+        bool damaged = false;
+    };
 
-    void run(Clock clock, const std::string& what, const std::function<void()>& call);
-    MachineReply compare(const std::string& what, const Request& request);
-    void check_state();
-    void restart(Chunks image);
-    Chunks saved(const Machine& machine);
+    MachineReply ask_reference(const MachineStep& step);
+    void expect_same(MachineInstance& instance, const MachineStep& step,
+                     const MachineReply& expected);
+    MachineReply compare(const MachineStep& step, bool with_twin = true);
+    void check_invariants();
+    void inspect();
+    void compare_images(const std::string& image);
+    void ask_random_queries(const std::string& image);
+    std::string advice_on_last_command() const;
     [[noreturn]] void fail(const std::string& what) const;
-    [[noreturn]] void fail_as_not_deterministic(const std::string& evidence) const;
 
     const MachineType& type_;
+    const std::uint64_t saved_bytes_per_command_;
     std::mt19937_64 random_;
-    std::unique_ptr<Machine> reference_, twin_, restarted_;
+    MachineInstance reference_, restarted_;
+    std::optional<MachineInstance> twin_;  // It is always set after construction.
+    std::deque<MachineStep> history_;      // The commands, queries and restarts so far.
+    std::deque<Applied> recent_;           // The last commands, for reports.
     std::uint64_t commands_ = 0;
-    std::uint64_t saved_bytes_ = 0;   // The size of the last save.
-    bool read_clock_ = false;         // The twin has read a clock.
-    std::deque<std::string> recent_;  // The last commands and their replies, for reports.
+    std::uint64_t next_inspection_ = 0;  // It is a value of `commands_`.
+    std::uint64_t saved_bytes_ = 0;      // The size of the last image.
+    bool compares_images_ = true;        // It is false once images have differed harmlessly.
 };
 
 }  // namespace raftbus::sim

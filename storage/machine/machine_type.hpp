@@ -15,6 +15,11 @@ namespace raftbus {
 class Machine;
 class MachineHost;
 
+struct FakeSystem {
+    Duration time;  // All clocks show this time.
+    int process_id = 0;
+};
+
 struct MachineType {
     std::string name;
     std::uint32_t version = 1;  // The newest version that this program supports.
@@ -25,9 +30,9 @@ struct MachineType {
     std::uint64_t chunk_bytes = 1 << 20;  // The size of one stored record.
 
     std::string program = "raftbus";  // The word with which the user runs the program.
-    // Runs `call` while all clocks show `time` to this thread, and returns true if `call` has read
-    // a clock. The simulator uses this function, which may be empty.
-    std::function<bool(Duration time, const std::function<void()>& call)> with_clock = {};
+    // Runs `call` while the C library returns the fake values to this thread. The simulator uses
+    // this function, which may be empty.
+    std::function<void(const FakeSystem&, const std::function<void()>& call)> with_system = {};
 
     // A node saves once the unsaved commands have taken this long, unless saving is slow too.
     Duration replay_time_max = std::chrono::seconds(5);

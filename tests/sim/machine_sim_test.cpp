@@ -18,6 +18,7 @@ RunResult run_counter(Flaw flaw, RunOptions options) {
                            .make = [flaw] { return std::make_unique<CounterMachine>(flaw); },
                            .chunk_bytes = 1 + options.seed % 50};
     options.machine = &type;
+    options.machine_alone.commands = 0;  // machine_bugs_test.py tests the fast mode.
     return simulate(options);
 }
 

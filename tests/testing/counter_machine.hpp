@@ -43,6 +43,7 @@ public:
 
     Reply apply(std::string_view command, const Entry& entry) override {
         const std::uint64_t number = number_in(command);
+        if (number >> 40U != 0) return reject("the number is too large");
         if (command.starts_with("add ")) return add(number);
         if (command.starts_with("grow ")) return grow(number);
         if (command.starts_with("reply ")) return {std::string(number, 'r')};
