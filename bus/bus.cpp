@@ -129,7 +129,8 @@ Status Bus::bind() {
     Listener plain(client_port_.socket(), kPlainClientsRole);
     if (bound && !config.plain_client_bind.empty())
         bound = client_port_.bind(plain, config.plain_client_bind, {});
-    if (bound) bound = client_port_.bind(clients_at_, config.client_bind, keys_.server_secret());
+    if (bound && !config.client_bind.empty())
+        bound = client_port_.bind(clients_at_, config.client_bind, keys_.server_secret());
     if (bound && !config.trace_bind.empty())
         bound = traces_at_.bind(config.trace_bind, keys_.server_secret(), insecure);
     return bound;
@@ -211,8 +212,9 @@ void Bus::start() {
     clocks_.emplace(context_, kCheckInterval);
     context_.report(
         LogLevel::info, {Incident::started},
-        fmt::format("node {} of cluster \"{}\" serves clients at {}, peers at {}{}",
-                    shared_.config.id.value, shared_.config.cluster, listed(clients_at_),
+        fmt::format("node {} of cluster \"{}\" serves {}peers at {}{}", shared_.config.id.value,
+                    shared_.config.cluster,
+                    client_endpoint().empty() ? "" : "clients at " + listed(clients_at_) + ", ",
                     listed(peers_at_),
                     trace_endpoint().empty() ? "" : ", traces at " + listed(traces_at_)));
 }

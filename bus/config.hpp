@@ -102,7 +102,7 @@ struct NodeConfig {
     bool moved = false;              // the others may not know this node's address yet
     std::vector<Member> listed;      // other addresses of members, given by an operator
     std::string peer_bind;           // where this node listens for peers
-    std::string client_bind;         // and for clients
+    std::string client_bind;         // and for clients; empty: nowhere
     std::string trace_bind;          // and for tracers; empty: nowhere
     bool insecure_bind = false;      // may listen beyond loopback, though without keys
     std::string plain_client_bind;   // a second port for clients, without keys; empty: none

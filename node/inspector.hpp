@@ -15,8 +15,8 @@
 #include "actors/gateway/requests/request_tally.hpp"
 #include "node/black_box.hpp"
 #include "node/http/paths.hpp"
+#include "node/instance.hpp"
 #include "node/logger.hpp"
-#include "node/process.hpp"
 #include "node/value_recording.hpp"
 
 namespace raftbus::cli {

@@ -7,6 +7,7 @@
 #include <fmt/ranges.h>
 #include <spdlog/details/os.h>
 #include <spdlog/pattern_formatter.h>
+#include <spdlog/sinks/base_sink.h>
 #include <spdlog/sinks/dist_sink.h>
 #include <spdlog/sinks/ringbuffer_sink.h>
 #include <unistd.h>
@@ -147,10 +148,26 @@ private:
     LogWriter writer_;
 };
 
+class OutputSink final : public spdlog::sinks::base_sink<std::mutex> {
+public:
+    explicit OutputSink(NodeLogger::Output output) : output_(std::move(output)) {}
+
+private:
+    void sink_it_(const spdlog::details::log_msg& message) override {
+        output_(message.level, {message.payload.data(), message.payload.size()});
+    }
+    void flush_() override {}
+
+    const NodeLogger::Output output_;
+};
+
 // Needs no lock: the two sinks behind it have theirs.
 class NodeLogger::Sink : public spdlog::sinks::dist_sink_st {
 public:
-    explicit Sink(const std::string& format) : output(std::make_shared<StderrSink>(format)) {
+    Sink(const std::string& format, Output other)
+        : to_stderr(other ? nullptr : std::make_shared<StderrSink>(format)),
+          output(other ? spdlog::sink_ptr(std::make_shared<OutputSink>(std::move(other)))
+                       : to_stderr) {
         set_sinks({end, output});
     }
 
@@ -168,7 +185,8 @@ public:
 
     using Ring = spdlog::sinks::ringbuffer_sink_mt;
     const std::shared_ptr<Ring> end = std::make_shared<Ring>(1'000);
-    const std::shared_ptr<StderrSink> output;
+    const std::shared_ptr<StderrSink> to_stderr;  // It is null if the lines go elsewhere.
+    const spdlog::sink_ptr output;
     std::array<std::atomic<spdlog::level::level_enum>, kActorCount + 1> levels;
 
 private:
@@ -177,8 +195,8 @@ private:
     }
 };
 
-NodeLogger::NodeLogger(const std::string& level, const std::string& format)
-    : sink_(std::make_shared<Sink>(format)),
+NodeLogger::NodeLogger(const std::string& level, const std::string& format, Output output)
+    : sink_(std::make_shared<Sink>(format, std::move(output))),
       logger_(std::make_shared<spdlog::logger>("raftbus", sink_)) {
     set_level(level);
     sink_->end->set_formatter(std::make_unique<LineFormatter<as_logfmt>>());
@@ -216,7 +234,7 @@ std::string NodeLogger::levels() const {
 }
 
 std::uint64_t NodeLogger::dropped_lines() const {
-    return sink_->output->dropped();
+    return sink_->to_stderr ? sink_->to_stderr->dropped() : 0;
 }
 
 std::string NodeLogger::end() const {

@@ -4,6 +4,7 @@
 
 #include <spdlog/logger.h>
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -13,9 +14,12 @@ namespace raftbus::cli {
 // Thread-safe. A blocked stderr costs lines (log_writer.hpp), but does not block the caller.
 class NodeLogger {
 public:
+    // Receives one line at a time, without its time and its newline.
+    using Output = std::function<void(spdlog::level::level_enum, std::string_view line)>;
+
     // `level` is debug, info, warning or error; `format` auto, text, logfmt or json. Auto is text
-    // on a terminal and logfmt elsewhere.
-    NodeLogger(const std::string& level, const std::string& format);
+    // on a terminal and logfmt elsewhere. If `output` is set, it takes the place of stderr.
+    NodeLogger(const std::string& level, const std::string& format, Output output = {});
 
     const std::shared_ptr<spdlog::logger>& logger() const { return logger_; }
     // Of one actor; without one, of all lines. Throws Failure if there is no such level or actor.

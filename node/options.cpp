@@ -9,6 +9,7 @@
 
 #include "clients/cpp/core/endpoints.hpp"
 #include "messages/fnv.hpp"
+#include "messages/peers/machine_cluster.hpp"
 #include "node/config/table.hpp"
 #include "node/config/timing.hpp"
 #include "node/etcd_port.hpp"
@@ -291,6 +292,12 @@ NodeSettings node_settings(const Options& options, const HostMemory& host) {
     NodeSettings settings = apply_rules(options, read_rows(options), host);
     check_etcd_settings(settings);
     return settings;
+}
+
+void use_machine(NodeSettings& settings, const MachineType* machine) {
+    settings.state.machine = machine;
+    if (settings.cluster)
+        settings.cluster = cluster_with_machine(settings.machine_name(), *settings.cluster);
 }
 
 NodeSettings partial_node_settings(const Options& options) {

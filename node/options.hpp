@@ -135,6 +135,9 @@ std::string default_peer(NodeId id);
 // Throws Failure{refused} with the option, its value, the reason and the next step.
 NodeSettings node_settings(const Options& options, const HostMemory& host = host_memory());
 
+// Makes the node replicate the user's machine, which may be null and must outlive the settings.
+void use_machine(NodeSettings& settings, const MachineType* machine);
+
 // Like node_settings(), but substitutes a missing --id or --data. A file that several nodes share
 // may leave those two to the command line.
 NodeSettings partial_node_settings(const Options& options);

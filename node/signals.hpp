@@ -2,8 +2,7 @@
 // signals: what signals do to a node's process.
 #pragma once
 
-#include "node/etcd_port.hpp"
-#include "node/inspector.hpp"
+#include "node/instance.hpp"
 
 namespace raftbus::cli {
 
@@ -14,12 +13,9 @@ void survive_signals();
 // time.
 class NodeSignals {
 public:
-    NodeSignals(Node& node, Inspector& inspector, EtcdPort& etcd_port);
+    explicit NodeSignals(NodeInstance& node);
     NodeSignals(NodeSignals&&) = delete;
     ~NodeSignals();
-
-    // A stop signal first drains the etcd port, which then calls this function. Any thread may.
-    static void stop_node();
 };
 
 }  // namespace raftbus::cli

@@ -4,12 +4,11 @@
 
 #include "cli/runner.hpp"
 #include "cli/verb.hpp"
-#include "messages/peers/machine_cluster.hpp"
 #include "node/config/preflight.hpp"
 #include "node/config/printing.hpp"
 #include "node/config/sources.hpp"
+#include "node/node_process.hpp"
 #include "node/options.hpp"
-#include "node/process.hpp"
 #include "storage/disk/disk.hpp"
 #include "storage/disk/posix_calls.hpp"
 
@@ -32,9 +31,7 @@ Exit run_node(Session& session) {
         return Exit::done;
     }
     NodeSettings settings = node_settings(options);
-    settings.state.machine = session.runner.machine();
-    if (settings.cluster)
-        settings.cluster = cluster_with_machine(settings.machine_name(), *settings.cluster);
+    use_machine(settings, session.runner.machine());
     refuse_on_first_start(settings.ambiguities, settings.data);
     return run_configured_node(options, settings, read_options);
 }

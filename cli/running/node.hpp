@@ -2,7 +2,7 @@
 // node: what the commands node and etcd share.
 #pragma once
 
-#include "node/process.hpp"
+#include "node/node_process.hpp"
 
 namespace raftbus::cli {
 

@@ -1,16 +1,12 @@
 // SPDX-License-Identifier: MPL-2.0
-// process: a node put together from storage, actors and bus, and its life as a process.
+// node_process: a node that has its process to itself.
 //
-// Owns: the order in which things are opened and closed, the data directory's identity, signals.
+// Owns: signals, the allocator's tuning, the limits of the process, and the service manager.
 #pragma once
 
-#include "node/options.hpp"
-#include "toolkit/failure.hpp"
+#include "node/instance.hpp"
 
 namespace raftbus::cli {
-
-// Reads the node's options from their sources, as these are now. Throws Failure.
-using ReadOptions = std::function<Options()>;
 
 // Runs until a signal ends it. SIGINT, SIGTERM and SIGQUIT stop the node in good order, a second
 // one at once; SIGUSR1 writes the latest events of its threads to the log. Returns done or fatal;

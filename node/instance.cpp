@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: MPL-2.0
-#include "node/process.hpp"
+#include "node/instance.hpp"
 
 #include <fmt/format.h>
 #include <spdlog/logger.h>
 
 #include <algorithm>
+#include <mutex>
 #include <optional>
 
 #include "actors/gateway/gateway.hpp"
@@ -23,17 +24,15 @@
 #include "node/http/etcd_metrics.hpp"
 #include "node/http/paths.hpp"
 #include "node/http/ports.hpp"
+#include "node/inspector.hpp"
 #include "node/join.hpp"
-#include "node/listen_addresses.hpp"
+#include "node/leader_tap.hpp"
 #include "node/logger.hpp"
 #include "node/machine/hosted_machine.hpp"
 #include "node/memory_budget.hpp"
-#include "node/sd_notify.hpp"
-#include "node/signals.hpp"
 #include "node/test_hooks.hpp"
 #include "os/clock.hpp"
 #include "os/curve.hpp"
-#include "os/scheduling.hpp"
 #include "recording/data/recorder.hpp"
 #include "recording/recorder.hpp"
 #include "storage/disk/posix_disk.hpp"
@@ -44,7 +43,6 @@
 #include "storage/log/own_address.hpp"
 #include "storage/startup.hpp"
 #include "toolkit/ids.hpp"
-#include "toolkit/interrupt.hpp"
 #include "toolkit/key_files.hpp"
 
 namespace raftbus::cli {
@@ -95,7 +93,8 @@ ClientFiles files_for_clients(const NodeSettings& settings, std::size_t members,
     const ClientFiles files =
         share_files(limit, used, tables_open_max(limit) + kReserve, settings.connections_max);
     // Only the tools use the native port of `raftbus etcd`.
-    if (files.connections < settings.connections_max && !settings.ports.etcd.member)
+    if (files.connections < settings.connections_max && !settings.ports.etcd.member &&
+        !settings.client_bind.empty())
         log.warn(
             "open files are limited to {}, and the node itself needs {}, so it serves at most {} "
             "clients instead of {} (--connections-max); raise the limit with ulimit -n, or "
@@ -211,8 +210,10 @@ Identity find_identity(Disk& disk, const NodeSettings& settings,
     return identity;
 }
 
+}  // namespace
+
 // Everything that the actors use. It outlives them.
-struct Parts {
+struct InstanceParts {
     std::unique_ptr<Disk> disk;
     Identity identity;
     OwnAddress address;
@@ -227,6 +228,10 @@ struct Parts {
     std::string trace_bind;  // It is empty if the node opens no trace port.
     std::optional<AuditFiles> audit, archive;
 };
+
+namespace {
+
+using Parts = InstanceParts;
 
 std::string first_peer_endpoint(const Identity& identity) {
     for (const Member& member : identity.members) {
@@ -348,8 +353,25 @@ void open_security(Parts& parts, const NodeSettings& settings, spdlog::logger& l
     parts.archive = open_trail(settings.archive, parts, log);
 }
 
+void fail_fatally(const std::string& message, const NodeHooks& hooks, spdlog::logger& log) {
+    log.error("fatal: {}", message);
+    log.flush();
+    hooks.on_failure(message, /*of_machine=*/false);
+}
+
+// Returns true if the calling thread is handling a failure of the user's machine.
+bool handles_machine_failure() try {
+    if (const std::exception_ptr failure = std::current_exception())
+        std::rethrow_exception(failure);
+    return false;
+} catch (const MachineFailed&) {
+    return true;
+} catch (...) {
+    return false;
+}
+
 void open_state(Parts& parts, const NodeSettings& settings, std::shared_ptr<ValueFiles> values,
-                spdlog::logger& log) {
+                const NodeHooks& hooks, spdlog::logger& log) {
     KvRocksdbOptions state_options;
     state_options.versions = parts.raft.versions;
     state_options.values = parts.recorder->witnessed(std::move(values));
@@ -366,10 +388,8 @@ void open_state(Parts& parts, const NodeSettings& settings, std::shared_ptr<Valu
     state_options.make_room = [disk = parts.disk.get()](bool start) {
         return disk->release_reserve(start);
     };
-    state_options.failed = [&log](const std::string& what) {
-        log.error("fatal: {}. Check the disk before you restart the node", what);
-        log.flush();
-        std::_Exit(static_cast<int>(Exit::fatal));
+    state_options.failed = [&hooks, &log](const std::string& what) {
+        fail_fatally(what + ". Check the disk before you restart the node", hooks, log);
     };
     state_options.wrap_base = [&](auto base) { return parts.recorder->witnessed(base); };
     parts.recorder->open_state([&] {
@@ -399,7 +419,8 @@ Duration network_timeout(const RaftOptions& raft) {
     return raft.lease ? std::min(timeout, kTimeoutMaxWithLease) : timeout;
 }
 
-Parts open_parts(const NodeSettings& settings, Inspector& inspector, spdlog::logger& log) try {
+Parts open_parts(const NodeSettings& settings, Inspector& inspector, const NodeHooks& hooks,
+                 spdlog::logger& log) try {
     refuse_etcd_directory(settings.data);
     Parts parts;
     parts.keys = keys_for(settings);
@@ -416,7 +437,7 @@ Parts open_parts(const NodeSettings& settings, Inspector& inspector, spdlog::log
     parts.log = open_known_log(parts, log_options, settings.data);
     parts.recorder =
         std::make_unique<recording::DataRecorder>(std::bind_front(&Inspector::tape, &inspector));
-    open_state(parts, settings, log_options.values, log);
+    open_state(parts, settings, log_options.values, hooks, log);
     parts.disk->hold_reserve();  // again, as far as there is room
     parts.state = with_faults(std::move(parts.state), log);
     if (const Status together = bring_together(*parts.log, *parts.state); !together)
@@ -533,110 +554,177 @@ void log_start(spdlog::logger& log, const Parts& parts, const std::string& data)
                                                      recovered.torn_bytes));
 }
 
-// Until the node has stopped. False: it has failed.
-bool run_until_stopped(Node& node, Inspector& inspector, const NodeSettings& settings,
-                       const Parts& parts, EtcdPort& etcd_port, BackupScheduler* backups,
-                       const NodeLogger& logger, const net::TlsContext* peer_tls) {
-    spdlog::logger& log = *logger.logger();
-    http::Observed observed{node,
-                            inspector.syncs(),
-                            settings.data,
-                            settings,
-                            parts.rocksdb->memory(),
-                            parts.rocksdb->record_cache().meter(),
-                            parts.state->values(),
-                            backups,
-                            logger,
-                            {.etcd = etcd_port.tls(), .peer = peer_tls},
-                            etcd_port.meters()};
-    const HttpPorts ports(observed, parts.keys ? public_key_of(parts.keys->file.server_secret) : "",
-                          log);
-    const std::jthread inspecting = inspector.start(observed);
-    const std::jthread scraping = etcd_port.serve_metrics(
-        settings, std::bind_front(http::etcd_metrics_text, std::cref(observed)));
-    remember(parts, settings);
-    const NodeSignals signals(node, inspector, etcd_port);
-    log_start(log, parts, settings.data);
-    node.start();
-    if (interrupt_pending()) node.stop();  // The signal came just after the discovery.
-    const std::jthread backing_up = backups ? backups->start() : std::jthread();
-    const std::jthread watching = watch_data_directory(settings.data, [&](const std::string& loss) {
-        log.error(
-            "fatal: the data directory {} {} while the node ran. Put it back and restart the node, "
-            "or replace the node (docs/operations/membership.md)",
-            settings.data, loss);
-        log.flush();
-        std::_Exit(static_cast<int>(Exit::fatal));
-    });
-    sd_notify("READY=1");
-    const bool clean = node.wait();
-    sd_notify("STOPPING=1");
-    return clean;
-}
-
 }  // namespace
 
-Exit run_node_process(const Options& options, NodeSettings settings, const ReadOptions& reread) {
-    economize_memory(settings.memory);
-    survive_signals();
-    if (!settings.log_file.empty()) log_to_file(settings.log_file);
-    NodeLogger logger(settings.log_level, settings.log_format);
-    const std::shared_ptr<spdlog::logger>& log = logger.logger();
-    for (const Ambiguity& ambiguity : settings.ambiguities) log->warn("{}", ambiguity.warning());
-    for (const DerivedOption& option : settings.derived)
-        log->info("{} is {}, which follows from {}", option.name, option.value, option.cause);
-    if (const std::string warning = memory_warning(settings); !warning.empty())
-        log->warn("{}", warning);
-    await_listen_addresses(settings, *log);
-    warn_of_listen_names(settings, *log);
-    raise_open_files();
-    if (!ThreadScheduling(settings.threads.scheduling).begin())
-        log->warn(
-            "this process is not allowed to use SCHED_BATCH; using the default scheduling policy");
-    std::optional<drop_in::EtcdMemberProcess> etcd_member;
-    if (settings.ports.etcd.member) etcd_member.emplace(settings, *log);
-    Inspector inspector(options, settings, reread, logger);
-    std::unique_ptr<BackupScheduler> backups;
-    if (!settings.backups.directory.empty())
-        backups = std::make_unique<BackupScheduler>(settings.backups, *log);
-    Parts parts = open_parts(settings, inspector, *log);
-    NodeConfig config = config_for(settings, parts, log);
-    if (etcd_member) etcd_member->configure(config);
-    EtcdPort etcd_port(settings, options, /*new_node=*/!parts.log->last().index, *log);
-    if (etcd_port.clients()) config.local_clients.push_back(etcd_port.clients());
-    if (backups) config.local_clients.push_back(&backups->clients());
-    config.on_fatal = [&](const std::string&) {
-        inspector.dump_crash();
-        std::_Exit(static_cast<int>(Exit::fatal));
+// The members are destroyed from the bottom up, so each outlives the threads that use it.
+struct NodeInstance::Assembly {
+    // Everything that serves the operator while the node exists.
+    struct Services {
+        explicit Services(Assembly& of)
+            : observed{*of.node,
+                       of.inspector.syncs(),
+                       of.settings.data,
+                       of.settings,
+                       of.parts.rocksdb->memory(),
+                       of.parts.rocksdb->record_cache().meter(),
+                       of.parts.state->values(),
+                       of.backups.get(),
+                       of.logger,
+                       {.etcd = of.etcd_port.tls(),
+                        .peer = of.etcd_member ? of.etcd_member->peer_tls() : nullptr},
+                       of.etcd_port.meters()},
+              ports(observed, of.parts.keys ? public_key_of(of.parts.keys->file.server_secret) : "",
+                    of.log),
+              inspecting(of.inspector.start(observed)),
+              scraping(of.etcd_port.serve_metrics(
+                  of.settings, std::bind_front(http::etcd_metrics_text, std::cref(observed)))) {}
+
+        http::Observed observed;
+        const HttpPorts ports;
+        const std::jthread inspecting, scraping;
+        std::jthread backing_up, watching;
     };
-    recording::Recorder recorder(inspector.tape(recording::Part::raft), parts.raft);
-    parts.gateway.security = config.security();
-    auto node = or_refuse(Node::open(config, [&](ActorName name, Context& context) {
-        return make_actor(name, context, parts, settings, inspector, recorder);
-    }));
-    if (backups)
-        parts.recorder->gateway().on_backup_wanted(
-            std::bind_front(&BackupScheduler::back_up_soon, backups.get()));
-    if (etcd_member)
-        parts.recorder->gateway().on_removed([&log, &etcd_port] {
-            log->warn(
-                "this member was removed from the cluster, and stops; to run it again, delete its "
-                "data directory, and add it with etcdctl member add");
-            etcd_port.drain();
+
+    Assembly(const Options& options, NodeSettings given, const ReadOptions& reread,
+             NodeLogger& node_logger, NodeHooks node_hooks)
+        : settings(std::move(given)),
+          hooks(std::move(node_hooks)),
+          logger(node_logger),
+          log(*logger.logger()),
+          etcd_member(settings.ports.etcd.member
+                          ? std::make_unique<drop_in::EtcdMemberProcess>(settings, log)
+                          : nullptr),
+          inspector(options, settings, reread, logger),
+          backups(settings.backups.directory.empty()
+                      ? nullptr
+                      : std::make_unique<BackupScheduler>(settings.backups, log)),
+          parts(open_parts(settings, inspector, hooks, log)),
+          config(config_for(settings, parts, logger.logger())),
+          etcd_port(settings, options, /*new_node=*/!parts.log->last().index, log),
+          recorder(inspector.tape(recording::Part::raft), parts.raft) {
+        open_node();
+        etcd_port.start([this] {
+            const std::scoped_lock lock(closing);
+            if (node) node->stop();
         });
-    etcd_port.start(&NodeSignals::stop_node);
-    const bool clean =
-        run_until_stopped(*node, inspector, settings, parts, etcd_port, backups.get(), logger,
-                          etcd_member ? etcd_member->peer_tls() : nullptr);
+        services.emplace(*this);
+        remember(parts, settings);
+    }
+
+    void open_node() {
+        if (etcd_member) etcd_member->configure(config);
+        if (etcd_port.clients()) config.local_clients.push_back(etcd_port.clients());
+        if (backups) config.local_clients.push_back(&backups->clients());
+        if (hooks.clients) config.local_clients.push_back(hooks.clients);
+        config.on_fatal = [this](const std::string& message) {
+            inspector.dump_crash();
+            hooks.on_failure(message, handles_machine_failure());
+        };
+        parts.gateway.security = config.security();
+        node = or_refuse(Node::open(config, [this](ActorName name, Context& context) {
+            auto actor = make_actor(name, context, parts, settings, inspector, recorder);
+            if (name == ActorName::gateway && hooks.on_leader)
+                actor = std::make_unique<LeaderTap>(std::move(actor), hooks.on_leader);
+            return actor;
+        }));
+        if (backups)
+            parts.recorder->gateway().on_backup_wanted(
+                std::bind_front(&BackupScheduler::back_up_soon, backups.get()));
+        if (etcd_member)
+            parts.recorder->gateway().on_removed([this] {
+                log.warn(
+                    "this member was removed from the cluster, and stops; to run it again, delete "
+                    "its "
+                    "data directory, and add it with etcdctl member add");
+                etcd_port.drain();
+            });
+    }
+
+    NodeSettings settings;
+    const NodeHooks hooks;
+    NodeLogger& logger;
+    spdlog::logger& log;
+    const std::unique_ptr<drop_in::EtcdMemberProcess> etcd_member;
+    Inspector inspector;
+    const std::unique_ptr<BackupScheduler> backups;
+    InstanceParts parts;
+    NodeConfig config;
+    std::mutex closing;  // The etcd port's thread holds it while it uses `node`.
+    EtcdPort etcd_port;
+    recording::Recorder recorder;
+    std::unique_ptr<Node> node;
+    std::optional<Services> services;
+};
+
+NodeInstance::NodeInstance(const Options& options, NodeSettings settings, const ReadOptions& reread,
+                           NodeLogger& logger, NodeHooks hooks)
+    : assembly_(std::make_unique<Assembly>(options, std::move(settings), reread, logger,
+                                           std::move(hooks))) {}
+
+NodeInstance::~NodeInstance() = default;
+
+void NodeInstance::start() {
+    Assembly& all = *assembly_;
+    Assembly::Services& services = all.services.value();
+    log_start(all.log, all.parts, all.settings.data);
+    all.node->start();
+    if (all.backups) services.backing_up = all.backups->start();
+    services.watching = watch_data_directory(all.settings.data, [&all](const std::string& loss) {
+        fail_fatally(fmt::format("the data directory {} {} while the node ran. Put it back and "
+                                 "restart the node, or replace the node "
+                                 "(docs/operations/membership.md)",
+                                 all.settings.data, loss),
+                     all.hooks, all.log);
+    });
+}
+
+bool NodeInstance::wait() {
+    return assembly_->node->wait();
+}
+
+void NodeInstance::close() {
+    Assembly& all = *assembly_;
+    Parts& parts = all.parts;
+    const bool clean = all.node->wait();
+    all.services.reset();
     const bool caught_up = clean && parts.log->last() == parts.state->applied();
     if (clean)
-        finish_trails(parts.recorder->state_machine(), parts.audit, parts.archive, caught_up, *log);
-    node.reset();
-    if (!clean) return Exit::fatal;
+        finish_trails(parts.recorder->state_machine(), parts.audit, parts.archive, caught_up,
+                      all.log);
+    {
+        const std::scoped_lock lock(all.closing);
+        all.node.reset();
+    }
+    if (!clean) return;
     parts.log->seal();
     parts.log->note_applied(parts.state->applied());
-    log->info("stopped");
-    return Exit::done;
+    all.log.info("stopped");
+}
+
+// The etcd port first lets its clients leave, and then stops the node.
+void NodeInstance::stop() noexcept {
+    if (!assembly_->etcd_port.drain()) assembly_->node->stop();
+}
+
+void NodeInstance::dump_soon() noexcept {
+    assembly_->inspector.dump_soon();
+}
+
+void NodeInstance::reload_soon() noexcept {
+    assembly_->inspector.reload_soon();
+}
+
+void NodeInstance::report_crash() noexcept {
+    assembly_->node->silence();
+    assembly_->inspector.dump_crash();
+}
+
+void log_settings(const NodeSettings& settings, spdlog::logger& log) {
+    for (const Ambiguity& ambiguity : settings.ambiguities) log.warn("{}", ambiguity.warning());
+    for (const DerivedOption& option : settings.derived)
+        log.info("{} is {}, which follows from {}", option.name, option.value, option.cause);
+    if (const std::string warning = memory_warning(settings); !warning.empty())
+        log.warn("{}", warning);
 }
 
 }  // namespace raftbus::cli

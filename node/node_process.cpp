@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "node/node_process.hpp"
+
+#include <cstdlib>
+
+#include "bus/open_files.hpp"
+#include "node/listen_addresses.hpp"
+#include "node/sd_notify.hpp"
+#include "node/signals.hpp"
+#include "os/scheduling.hpp"
+#include "toolkit/interrupt.hpp"
+
+namespace raftbus::cli {
+namespace {
+
+// Returns false if the node has failed.
+bool run_until_stopped(NodeInstance& node) {
+    const NodeSignals signals(node);
+    node.start();
+    if (interrupt_pending() != 0) node.stop();  // The signal came just after the discovery.
+    sd_notify("READY=1");
+    const bool clean = node.wait();
+    sd_notify("STOPPING=1");
+    return clean;
+}
+
+}  // namespace
+
+Exit run_node_process(const Options& options, NodeSettings settings, const ReadOptions& reread) {
+    economize_memory(settings.memory);
+    survive_signals();
+    if (!settings.log_file.empty()) log_to_file(settings.log_file);
+    NodeLogger logger(settings.log_level, settings.log_format);
+    spdlog::logger& log = *logger.logger();
+    log_settings(settings, log);
+    await_listen_addresses(settings, log);
+    warn_of_listen_names(settings, log);
+    raise_open_files();
+    if (!ThreadScheduling(settings.threads.scheduling).begin())
+        log.warn(
+            "this process is not allowed to use SCHED_BATCH; using the default scheduling policy");
+    const auto end_process = [](const std::string& /*message*/, bool /*of_machine*/) {
+        std::_Exit(static_cast<int>(Exit::fatal));
+    };
+    NodeInstance node(options, std::move(settings), reread, logger, {.on_failure = end_process});
+    const bool clean = run_until_stopped(node);
+    node.close();
+    return clean ? Exit::done : Exit::fatal;
+}
+
+}  // namespace raftbus::cli
