@@ -61,3 +61,16 @@ function(raftbus_logs)
         target_compile_options(raftbus_${layer} PRIVATE "SHELL:-include cmake/fmt_instance.hpp")
     endforeach()
 endfunction()
+
+# raftbus_embeddable(layer...): users may link these layers into a shared library. Hidden symbols
+# are reached as directly as in an executable. objcopy cannot make GCC's unique symbols local.
+function(raftbus_embeddable)
+    foreach(layer ${ARGN})
+        set_target_properties(raftbus_${layer} PROPERTIES
+            POSITION_INDEPENDENT_CODE ON CXX_VISIBILITY_PRESET hidden)
+        target_compile_options(raftbus_${layer} PRIVATE $<$<CXX_COMPILER_ID:GNU>:-fno-gnu-unique>)
+        if(NOT layer STREQUAL "core")  # libraftbus shares that layer.
+            target_compile_options(raftbus_${layer} BEFORE PRIVATE "SHELL:-include cmake/always_threaded.hpp")
+        endif()
+    endforeach()
+endfunction()

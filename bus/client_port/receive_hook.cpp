@@ -60,7 +60,8 @@ void bind_with_budget(const std::shared_ptr<ReceiveBudget>& budget,
 }
 
 // The C++ name differs from the symbol, because <sys/socket.h> may define recv() inline.
-ssize_t budgeted_recv(int fd, void* buffer, std::size_t size, int flags) __asm__("recv");
+[[gnu::visibility("default")]] ssize_t budgeted_recv(int fd, void* buffer, std::size_t size,
+                                                     int flags) __asm__("recv");
 ssize_t budgeted_recv(int fd, void* buffer, std::size_t size, int flags) {
     if (size <= kGreetingBytes)
         on_greeting(fd);

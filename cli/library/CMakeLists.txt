@@ -8,6 +8,7 @@ set(layers actors storage messages bus recording os net translator etcd load rep
 if(RAFTBUS_SIM)
     list(APPEND layers sim)
 endif()
+raftbus_embeddable(${layers} core)
 list(TRANSFORM layers PREPEND raftbus_)
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
     # One object fixes that order. Without debug information, a user's program links it quickly.
