@@ -70,7 +70,9 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
               conda-forge's viztracer, which micromamba installs in build/)
   library     tests the C++ and C library under ASan and UBSan, and under TSan
   machine     sends a user's machine of MIB MiB (default 1024) to a new member, and builds the bank
-              with FetchContent from the last commit
+              with FetchContent from the last commit. Also tries each planted mistake of a machine
+              with 100 seeds, and links other versions of spdlog, fmt and nlohmann's JSON, which
+              micromamba installs from conda-forge in build/
   platforms   builds for Debian 13, with clang and the newest libraries, and for arm64, and compares
               those builds with build/raftbus. Needs root; --help lists the steps
   packages    builds the Debian packages in a bare Debian; installs, upgrades and purges them under
@@ -211,6 +213,10 @@ fi
 
 if [[ ${1:-} == machine ]]; then
     cd "$top"
+    [[ -d build/other-libraries ]] || micromamba create -y -q -p "$PWD/build/other-libraries" \
+        -c conda-forge --no-deps 'spdlog>=1.15' 'fmt>=11' 'nlohmann_json>=3.12' libstdcxx
+    RAFTBUS_OTHER_LIBRARIES=$PWD/build/other-libraries RAFTBUS_BUG_SEEDS=100 \
+        "$python" tests/system/run.py machine_linking_test machine_bugs_test
     RAFTBUS_MACHINE_MIB=${2:-1024} RAFTBUS_FETCH=1 exec "$python" tests/system/run.py \
         machine_test.LargeAndSlow machine_examples_test.Examples.test_the_bank_neither_loses_nor_doubles_a_transfer
 fi

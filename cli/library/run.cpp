@@ -1,20 +1,17 @@
 // SPDX-License-Identifier: MPL-2.0
 // run: the entry point of a program that replicates a user's machine.
+#include <dlfcn.h>
+
 #include <algorithm>
 #include <iostream>
 
 #include "cli/library/fake_system.hpp"
+#include "cli/library/machine_name.hpp"
 #include "cli/runner.hpp"
 #include "storage/machine/machine.hpp"
 
 namespace raftbus {
 namespace {
-
-bool is_machine_name(std::string_view name) {
-    constexpr std::size_t kBytesMax = 32;
-    return !name.empty() && name.size() <= kBytesMax &&
-           name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") == std::string::npos;
-}
 
 // Reports repeat the program's path in commands that the user may paste into a shell.
 std::string shell_word(const std::string& path) {
@@ -31,11 +28,15 @@ std::string shell_word(const std::string& path) {
 
 int run(int argc, char** argv, std::string_view name, unsigned version,
         std::unique_ptr<Machine> (*make)()) {
-    if (!is_machine_name(name) || version == 0 || make == nullptr) {
-        std::cerr << "raftbus: run() needs a name of 1 to 32 lower-case letters, digits or "
-                     "hyphens, a version from 1, and a machine\n  correct the call in main()\n";
+    if (!cli::is_valid_machine(name, version) || make == nullptr) {
+        std::cerr << "raftbus: run() needs " << cli::kMachineRule
+                  << "\n  correct the call in main()\n";
         return static_cast<int>(cli::Exit::refused);
     }
+    if (::dlsym(RTLD_DEFAULT, "recv") == ::dlsym(RTLD_NEXT, "recv"))
+        std::cerr << "raftbus: warning: this program cannot replace recv(), so a node does not "
+                     "bound the memory of partly received requests\n  link the shared library "
+                     "into the program instead of opening it, and let it export recv\n";
     const MachineType type{.name = std::string(name),
                            .version = version,
                            .make = make,

@@ -2,7 +2,7 @@
 """The machines of docs/examples and of the tutorial, built outside the checkout against the installed library.
 
 RAFTBUS_FETCH=1 builds the examples with FetchContent instead, from the last commit of the checkout. That
-build is unoptimized, because the release build links the library in another way, which the installed library shows.
+build is unoptimized, to save time.
 """
 
 import concurrent.futures
@@ -42,11 +42,13 @@ class Installed(unittest.TestCase):
 
 
 class Examples(Installed):
-    def test_the_package_has_one_header_of_standard_types(self):
-        [header] = [path for path in (self.prefix / "include").rglob("*") if not path.is_dir()]
-        self.assertFalse(header.is_symlink())
-        for included in re.findall("#include (.*)", header.read_text()):
-            self.assertRegex(included, r"^<\w+>$")
+    def test_the_package_has_two_headers_of_standard_types(self):
+        headers = sorted(path for path in (self.prefix / "include").rglob("*") if not path.is_dir())
+        self.assertEqual([header.name for header in headers], ["machine.hpp", "node.hpp"])
+        for header in headers:
+            self.assertFalse(header.is_symlink())
+            for included in re.findall("#include (.*)", header.read_text()):
+                self.assertRegex(included, r"^<(\w+|raftbus/machine\.hpp)>$")
 
     def test_the_bank_neither_loses_nor_doubles_a_transfer(self):
         bank = self.build("bank")

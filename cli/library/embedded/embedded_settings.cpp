@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "cli/library/embedded/embedded_settings.hpp"
+
+#include <algorithm>
+
+#include "node/config/sources.hpp"
+#include "os/this_process.hpp"
+#include "storage/machine/machine_type.hpp"
+#include "toolkit/failure.hpp"
+
+namespace raftbus::cli {
+namespace {
+
+bool is_switch_option(const std::string& name) {
+    const auto spec = std::ranges::find(node_option_specs(), name, &OptionSpec::name);
+    return spec != node_option_specs().end() && spec->value.empty();
+}
+
+void refuse_if_given(const Options& options, std::string_view name, const std::string& reason,
+                     const char* next) {
+    if (const Setting* setting = options.find(name)) refuse(*setting, reason, next);
+}
+
+void refuse_options_of_process(const Options& options) {
+    for (const char* name : {"print-config", "print-example"})
+        refuse_if_given(options, name, "is an action of the command line", "remove the setting");
+    refuse_if_given(options, "log-file", "would redirect the stderr of the whole process",
+                    "write the file in Options::on_log");
+    refuse_if_given(options, "discover", "could block Node::start() for ever",
+                    "list the nodes in peers, or use join");
+    if (options.text("scheduling", "normal") != "normal")
+        refuse(*options.find("scheduling"), "would affect all threads of the process",
+               "remove the setting");
+}
+
+// Returns true if the options ask for a client port.
+bool check_client_port(const Options& options, bool allowed) {
+    const bool wanted = options.given("client") || options.given("client-bind");
+    if (!allowed)
+        for (const char* name : {"client", "client-bind", "plain-client"})
+            refuse_if_given(options, name,
+                            "opens a client port, but an embedded node cannot bound the memory of "
+                            "partly received requests",
+                            "remove the setting, or set Options::allow_unbounded_client_port if "
+                            "only trusted clients can reach the port");
+    if (!wanted)
+        for (const char* name : {"http", "join", "plain-client"})
+            refuse_if_given(options, name, "needs a client port",
+                            "set client and Options::allow_unbounded_client_port");
+    return wanted;
+}
+
+}  // namespace
+
+Options embedded_options(const embedded::Node::Options& given) {
+    std::vector<std::string> flags;
+    if (!given.config_file.empty()) flags.push_back("--config=" + given.config_file);
+    Options switches;
+    for (const auto& [name, value] : given.settings) {
+        const std::string flag = "--" + name;
+        if (value.empty())
+            refuse(flag, value, "has no value", "give a value, or remove the setting");
+        if (!is_switch_option(name))
+            flags.push_back(std::string(flag).append("=").append(value));
+        else if (const std::optional<bool> on = switch_from(value))
+            switches.add(name, {*on ? "true" : "false", flag, value});
+        else
+            refuse(flag, value, "is a switch", "use true or false");
+    }
+    Options options = parse_arguments(node_option_specs(), flags);
+    for (const OptionSpec& spec : node_option_specs())
+        if (const Setting* setting = switches.find(spec.name)) options.add(spec.name, *setting);
+    // The variables RAFTBUS_… would configure all nodes of the process alike.
+    return read_node_options(std::move(options), [](const std::string& name) {
+        return name == "HOME" ? environment_variable(name) : std::nullopt;
+    });
+}
+
+NodeSettings embedded_settings(const Options& options, const MachineType& machine,
+                               bool allows_client_port) {
+    refuse_options_of_process(options);
+    const bool has_client_port = check_client_port(options, allows_client_port);
+    Options completed = options;
+    // The default client address could conflict with another port, although it is never opened.
+    if (!has_client_port) completed.add("client", {"tcp://127.0.0.1:1", "--client"});
+    NodeSettings settings = node_settings(completed);
+    if (!has_client_port) settings.client = settings.client_bind = "";
+    settings.threads.scheduling = Scheduling::normal;
+    use_machine(settings, &machine);
+    refuse_on_first_start(settings.ambiguities, settings.data);
+    return settings;
+}
+
+}  // namespace raftbus::cli

@@ -1,0 +1,190 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "cli/library/embedded/local_calls.hpp"
+
+#include <algorithm>
+#include <vector>
+
+#include "messages/protocol/errors.hpp"
+
+namespace raftbus::cli {
+namespace {
+
+using namespace std::chrono_literals;
+using CallStatus = embedded::Node::Status;
+
+// A write that a former leader has lost is repeated after this time.
+constexpr Duration kWriteAttemptTime = 1s;
+
+const char* name_of_consistency(embedded::Node::Consistency consistency) {
+    switch (consistency) {
+        case embedded::Node::Consistency::lease:
+            return "lease";
+        case embedded::Node::Consistency::local:
+            return "local";
+        case embedded::Node::Consistency::linearizable:
+            break;
+    }
+    return "linearizable";
+}
+
+LocalCall::Result refusal_in(const v1::detail::Reply& reply) {
+    return not_executed(std::string(reply["error"].bytes), std::string(reply["message"].bytes));
+}
+
+bool is_temporary(const LocalCall::Result& failure) {
+    return client::retry_after(failure.error) == client::RetryWhen::soon;
+}
+
+}  // namespace
+
+LocalCall::Result not_executed(std::string error, std::string message) {
+    return {CallStatus::not_executed, std::move(message), std::move(error)};
+}
+
+LocalCall::Result node_has_stopped() {
+    return not_executed("STOPPED", "the node has stopped");
+}
+
+LocalCalls::LocalCalls(v1::detail::Loop& loop, LocalClients& gateway)
+    : loop_(loop), gateway_(gateway) {}
+
+void LocalCalls::start(LocalCall call) {
+    constexpr std::size_t kValueBytesMax = 16 << 20;
+    if (draining_) return call.done(node_has_stopped());
+    if (call.value.size() > kValueBytesMax)
+        return call.done(not_executed("TOO_LARGE", "the request has " +
+                                                       std::to_string(call.value.size()) +
+                                                       " bytes; the limit is 16 MiB"));
+    const std::uint64_t id = ++last_id_;
+    Pending& pending = pending_.try_emplace(id, loop_, std::move(call)).first->second;
+    pending.id = id;
+    pending.deadline.start_at(pending.call.deadline, [this, &pending] { on_deadline(pending); });
+    v1::detail::Window& window = pending.call.writes ? writes_ : reads_;
+    pending.number =
+        window.enter(pending.call.value.size(), [this, &pending] { attempt(pending); });
+    window.admit();
+}
+
+// It never ends a call, so the callers' references stay valid.
+void LocalCalls::attempt(Pending& pending) {
+    const LocalCall& call = pending.call;
+    if (draining_) return;
+    if (call.writes && pending.session == 0) pending.session = session_;
+    pending.awaits_session = call.writes && pending.session == 0;
+    if (pending.awaits_session) {
+        if (pending.failure.error == "BUSY")
+            pending.failure = not_executed("TIMEOUT", "no session could be opened in time");
+        if (session_request_ != 0) return;
+        v1::detail::Body body = v1::detail::Body::of("SESSION");
+        session_request_ = ++last_id_;
+        return send(body, session_request_, kWriteAttemptTime);
+    }
+    v1::detail::Body body =
+        v1::detail::Body::of(call.writes ? "APPLY" : "QUERY", call.value.size());
+    body.add_bytes("value", call.value);
+    if (call.writes)
+        body.add("session", pending.session).add("seq", pending.number);
+    else
+        body.add_value("consistency", name_of_consistency(call.consistency));
+    // A slow query gets all the time, because each attempt would run it again.
+    const Duration left = call.deadline - steady_now();
+    pending.in_flight = true;
+    send(body, pending.id, call.writes ? std::min(left, kWriteAttemptTime) : left);
+}
+
+void LocalCalls::send(v1::detail::Body& body, std::uint64_t id, Duration timeout) {
+    body.add("id", id).add("timeout_ms", v1::detail::to_ms(timeout));
+    gateway_.send({}, std::string(body.bytes()));
+}
+
+void LocalCalls::read_replies() {
+    for (const SharedBytes& bytes : gateway_.take_replies()) {
+        const Reply reply(bytes.view());
+        const std::uint64_t id = reply["id"].number;
+        if (const auto found = pending_.find(id); found != pending_.end())
+            on_reply(found->second, reply);
+        else if (id == session_request_)
+            on_session(reply);
+    }
+}
+
+void LocalCalls::on_session(const Reply& reply) {
+    session_request_ = 0;
+    session_ = reply["ok"].boolean ? reply["session"].number : 0;
+    const LocalCall::Result failure = refusal_in(reply);
+    std::vector<Pending*> waiting;
+    for (auto& [id, pending] : pending_)
+        if (std::exchange(pending.awaits_session, false)) waiting.push_back(&pending);
+    for (Pending* const pending : waiting) {
+        if (session_ != 0)
+            attempt(*pending);
+        else
+            retry_or_fail(*pending, failure, is_temporary(failure));
+    }
+}
+
+void LocalCalls::on_reply(Pending& pending, const Reply& reply) {
+    pending.in_flight = false;
+    const bool writes = pending.call.writes;
+    if (reply["ok"].boolean)
+        return finish(pending,
+                      {.status = reply["rejected"].boolean ? CallStatus::rejected : CallStatus::ok,
+                       .value = std::string(reply["value"].bytes),
+                       .index = reply[writes ? "revision" : "at"].number});
+    pending.doubtful = pending.doubtful || (writes && reply["executed"].bytes != "no");
+    const LocalCall::Result failure = refusal_in(reply);
+    if (failure.error != "SESSION_EXPIRED")
+        return retry_or_fail(pending, failure, is_temporary(failure));
+    if (session_ == std::exchange(pending.session, 0)) session_ = 0;
+    // The next session would not know of an earlier attempt.
+    retry_or_fail(pending, failure, !pending.doubtful);
+}
+
+void LocalCalls::retry_or_fail(Pending& pending, LocalCall::Result failure, bool passes) {
+    constexpr Duration kPauseMax = 200ms;
+    if (!passes || draining_ || steady_now() + pending.pause >= pending.call.deadline)
+        return fail(pending, std::move(failure));
+    pending.failure = std::move(failure);
+    pending.retry.start(pending.pause, [this, &pending] { attempt(pending); });
+    pending.pause = std::min(2 * pending.pause, kPauseMax);
+}
+
+// The gateway answers an attempt at the deadline, and may then know that it was not executed.
+void LocalCalls::on_deadline(Pending& pending) {
+    constexpr Duration kReplyTime = 250ms;
+    if (!pending.in_flight) return fail(pending, pending.failure);
+    pending.deadline.start(kReplyTime, [this, &pending] {
+        fail(pending, not_executed("TIMEOUT", "the node did not answer in time"));
+    });
+}
+
+void LocalCalls::fail(Pending& pending, LocalCall::Result failure) {
+    if (pending.doubtful || (pending.in_flight && pending.call.writes))
+        failure.status = CallStatus::unknown;
+    finish(pending, std::move(failure));
+}
+
+void LocalCalls::finish(Pending& pending, LocalCall::Result result) {
+    v1::detail::Window& window = pending.call.writes ? writes_ : reads_;
+    window.leave(pending.number);
+    const embedded::Node::Callback done = std::move(pending.call.done);
+    pending_.erase(std::uint64_t{pending.id});
+    done(std::move(result));
+    window.admit();
+}
+
+void LocalCalls::drain() {
+    draining_ = true;
+    for (auto next = pending_.begin(); next != pending_.end();) {
+        Pending& pending = (next++)->second;
+        if (!pending.in_flight) fail(pending, node_has_stopped());
+    }
+}
+
+void LocalCalls::close() {
+    draining_ = true;
+    read_replies();
+    while (!pending_.empty()) fail(pending_.begin()->second, node_has_stopped());
+}
+
+}  // namespace raftbus::cli
