@@ -8,7 +8,7 @@
 
 #include "cli/auth/actions.hpp"
 #include "cli/data/requests.hpp"
-#include "etcd/translator/backend_quota.hpp"
+#include "messages/protocol/flag_quota.hpp"
 #include "messages/raft/versions.hpp"
 #include "storage/kv/metadata/command_limits.hpp"
 #include "toolkit/client/cluster_facts.hpp"
@@ -47,7 +47,7 @@ private:
         plan_.quotas = view_.quotas();
         // The members of the target have a --quota-backend-bytes of their own.
         std::erase_if(plan_.quotas, [](const auto& quota) {
-            return quota.first.empty() && quota.second.keys_max >= etcd::BackendQuota::kFlagMark;
+            return quota.first.empty() && quota.second.keys_max >= kFlagQuotaMark;
         });
         plan_.settings = view_.settings();
         for (const std::string& part : split_list(session_.options.text("without"))) {

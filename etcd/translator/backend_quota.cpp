@@ -22,7 +22,7 @@ const ValueView& quota_on_all_keys(const ValueView& reply) {
 }
 
 bool is_of_flag(const ValueView& quota) {
-    return quota["keys_max"].number() >= BackendQuota::kFlagMark;
+    return quota["keys_max"].number() >= kFlagQuotaMark;
 }
 
 std::string alarm_text(const BackendQuota::State& state) {
@@ -54,7 +54,7 @@ void BackendQuota::read(NativeRequest request, OnReply then) {
         {}, std::move(request), [this, then = std::move(then)](const ValueView& reply) {
             if (const ValueView& quota = quota_on_all_keys(reply); is_of_flag(quota))
                 take({quota["bytes_max"].number(), quota["bytes"].number(),
-                      quota["keys_max"].number() - kFlagMark});
+                      quota["keys_max"].number() - kFlagQuotaMark});
             else if (succeeded(reply))
                 take({});
             then(reply);
@@ -67,7 +67,7 @@ void BackendQuota::write(std::uint64_t bytes_max, std::uint64_t refused_at, OnRe
         {},
         {{"op", "QUOTA"},
          {"prefix", Binary{}},
-         {"keys_max", kFlagMark + refused_at},
+         {"keys_max", kFlagQuotaMark + refused_at},
          {"bytes_max", bytes_max}},
         [this, bytes_max, refused_at, then = std::move(then)](const ValueView& reply) {
             if (succeeded(reply)) take({bytes_max, reply["bytes"].number(), refused_at});

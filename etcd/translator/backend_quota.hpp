@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "etcd/translator/native_client.hpp"
+#include "messages/protocol/flag_quota.hpp"
 #include "messages/types.hpp"
 
 namespace raftbus::etcd {
@@ -19,9 +20,7 @@ class Translator;
 
 class BackendQuota {
 public:
-    static constexpr std::uint64_t kBytesMax = kIndexEnd / 2 - 1;
-    // The flag's quota has this `keys_max` plus State::refused_at.
-    static constexpr std::uint64_t kFlagMark = kBytesMax + 1;
+    static constexpr std::uint64_t kBytesMax = kFlagQuotaMark - 1;
 
     struct State {
         std::uint64_t bytes_max = 0;  // It is 0 if no quota of the flag limits writes.
