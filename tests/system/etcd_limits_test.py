@@ -63,7 +63,8 @@ class Quota(WithMembers):
             eventually(lambda: alarms_of(member) == ["NOSPACE"], f"{member.name} has the alarm")
         self.assertEqual(fetch(f"{second.url}/health"), (503, '{"health":"false","reason":"ALARM NOSPACE"}'))
         before = [metric(second, f"etcd_server_health_{name}") for name in ("success", "failures")]
-        self.assertEqual([fetch(f"{second.url}/health{query}")[0] for query in ("?exclude=NOSPACE", "", "")], [200, 503, 503])
+        queries = "?exclude=NOSPACE", "", ""
+        self.assertEqual([fetch(f"{second.url}/health{query}")[0] for query in queries], [200, 503, 503])
         self.assertEqual([metric(second, f"etcd_server_health_{name}") for name in ("success", "failures")],
                          [before[0] + 1, before[1] + 2])
         status = ask(third, "maintenance/status")
@@ -107,7 +108,8 @@ class Quota(WithMembers):
             self.assertIn("alarm:NOSPACE", member.ctl("alarm", "disarm"))
             self.assertEqual((error_of_put(member, f"k{len(flags)}"), alarms_of(member)), (None, []))
         self.fill(member)
-        self.assertIn("only the alarm NOSPACE", ask(member, "maintenance/alarm", action="ACTIVATE", alarm="CORRUPT")["error"])
+        refusal = ask(member, "maintenance/alarm", action="ACTIVATE", alarm="CORRUPT")
+        self.assertIn("only the alarm NOSPACE", refusal["error"])
 
     def test_a_restore_keeps_the_quota_of_the_new_cluster(self):
         old, new = self.one("--quota-backend-bytes=35000"), self.one("--quota-backend-bytes=45000")
@@ -148,7 +150,8 @@ class Flags(WithMembers):
 
     def test_the_idle_watches_of_a_stream_are_reported_together_if_they_ask_for_it(self):
         member = self.one("--watch-progress-notify-interval=100ms")
-        watches = ({"create_request": {"key": f"k{n}", "watch_id": n, "progress_notify": n != 7}} for n in range(1, 301))
+        watches = ({"create_request": {"key": f"k{n}", "watch_id": n, "progress_notify": n != 7}}
+                   for n in range(1, 301))
         with JsonClient(address_of(member)) as client:
             responses = client.stream("watch", *watches)
             next(one for one in responses if one.get("created") and one["watch_id"] == 300)
@@ -190,8 +193,9 @@ class Flags(WithMembers):
         member, value = self.one(), "v" * 1_000_000
         for number in range(6):
             ask(member, "kv/put", key=f"big/{number}", value=value)
-        response = ask(member, "kv/txn", success=[{"request_delete_range": {"key": "big/", "range_end": "big0", "prev_kv": True}}])
-        self.assertEqual([one["value"] for one in response["responses"][0]["response_delete_range"]["prev_kvs"]], [value] * 6)
+        deletion = {"request_delete_range": {"key": "big/", "range_end": "big0", "prev_kv": True}}
+        result = ask(member, "kv/txn", success=[deletion])["responses"][0]["response_delete_range"]
+        self.assertEqual([one["value"] for one in result["prev_kvs"]], [value] * 6)
 
     def test_a_connection_learns_its_limit_on_streams(self):
         with GrpcClient(address_of(self.one("--max-concurrent-streams=3"))) as client:
@@ -204,7 +208,8 @@ class Flags(WithMembers):
     def test_the_log_can_go_to_stdout_and_has_a_fatal_error_as_json(self):
         member = self.member("--log-outputs", "stdout")
         with socket.create_server(("127.0.0.1", member.peer_port)):
-            done = subprocess.run(member.command(cluster_of(member)), capture_output=True, text=True, timeout=PATIENCE, check=False)
+            done = subprocess.run(member.command(cluster_of(member)), capture_output=True, text=True,
+                                  timeout=PATIENCE, check=False)
         last = [json.loads(line) for line in done.stdout.splitlines()][-1]
         self.assertEqual((done.returncode, done.stderr, last["level"]), (2, "", "error"))
         self.assertIn("Address already in use", last["msg"])
