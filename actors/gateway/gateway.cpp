@@ -518,7 +518,7 @@ void Gateway::on(const ClusterChanged& changed, const Envelope&) {
     if (phase_ != Phase::running) return;
     phase_ = Phase::removed;
     stop_.start(kStopWithin);
-    if (on_removed_) on_removed_();
+    members_.announce_own_removal();
 }
 
 void Gateway::on(const SettingsChanged& changed, const Envelope&) {

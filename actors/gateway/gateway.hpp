@@ -69,7 +69,9 @@ public:
         backups_.on_schedule(std::move(listener));
     }
     // The listener hears once that the cluster has removed this node. It must not wait.
-    void on_removed(std::function<void()> listener) { on_removed_ = std::move(listener); }
+    void on_removed(std::function<void()> listener) {
+        members_.on_own_removal(std::move(listener));
+    }
 
     void on(const ClientRequests& requests, const Envelope& envelope);
     void on(const LeaderChanged& leader, const Envelope& envelope);
@@ -197,7 +199,6 @@ private:
     GatewayWatches watches_;
     GatewayAccess access_;
     VersionWait version_wait_;
-    std::function<void()> on_removed_;
 
     Timer deadline_;
     Moment deadline_at_;  // when it fires, if it runs

@@ -9,6 +9,7 @@
 // have been lost. A refusal is final only if no earlier request can have begun the change.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -52,6 +53,12 @@ public:
     // The change's deadline has passed. Returns the failure, with which the caller answers.
     client::Failure expired(RequestKey key);
 
+    // The listener hears once that the cluster has removed this node.
+    void on_own_removal(std::function<void()> listener) { on_own_removal_ = std::move(listener); }
+    void announce_own_removal() const {
+        if (on_own_removal_) on_own_removal_();
+    }
+
 private:
     struct Wanted {
         RequestKey key;
@@ -71,6 +78,7 @@ private:
     void prune();
 
     Context& context_;
+    std::function<void()> on_own_removal_;
     const InFlight& in_flight_;
     Replies& replies_;
     std::vector<Wanted> wanted_;
