@@ -261,7 +261,9 @@ class Memory(WithMembers):
             for stream in streams:
                 client.await_data(stream)
             self.assertEqual(decode(bytes(client.bodies[streams[-1]][5:]))[3], [True])
-        eventually(lambda: metric(member, "etcd_debugging_mvcc_watcher_total") == 0, "the watches have ended")
+        # The page omits this metric while the node is too busy to report it.
+        eventually(lambda: "\netcd_debugging_mvcc_watcher_total 0\n" in fetch(f"{member.url}/metrics")[1],
+                   "the watches have ended")
 
 
 if __name__ == "__main__":
