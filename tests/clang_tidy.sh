@@ -60,7 +60,8 @@ for source in $sources; do
     [[ $source != clients/cpp/tests/* && $source != bench/* && $source != docs/* ]] || floor=${source//\//_}
     [[ $source != tests/toolkit/core_test.cpp ]] || floor=core_test # it is compiled alone
     [[ $source != cli/library/* ]] || floor=library # Its Node is not the bus's.
-    [[ $source != */private_logging.cpp && $source != */buggy_machines.cpp ]] || floor=${source//\//_}
+    [[ $source != */private_logging.cpp && $source != */buggy_machines.cpp && $source != */machine_user/* ]] ||
+        floor=${source//\//_}
     echo "#include \"$source\"  // NOLINT" >>"$scratch/${floor%%/*}.cpp"
 done
 echo "clang-tidy: $(wc -w <<<"$sources") sources"
