@@ -33,7 +33,8 @@ void check_request(const client::Request& request) {
     CHECK(!to_text(request.operation).empty());
     const auto* txn = std::get_if<client::Txn>(&request.operation);
     if (!txn) return;
-    const auto& [conditions, then, otherwise] = *txn->parts;
+    const auto& [conditions, then, otherwise, depth] = *txn->parts;
+    CHECK(depth <= client::kTxnNestingMax);
     CHECK(conditions.size() + then.size() + otherwise.size() <= kLimits.txn_parts_max);
 }
 
