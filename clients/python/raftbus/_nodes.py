@@ -52,7 +52,8 @@ class Nodes:
     def can_lose_another(self, lost: list[int]) -> bool:
         """Whether a quorum would survive one more crash, without the `lost` nodes (0: an unknown
         one) and the unreachable ones. False if no node has reported the members."""
-        status = next((link.status for link in self._links if self._works(link) and link.status), {})
+        statuses = (link.status for link in self._links if self._works(link) and link.status)
+        status: Fields = next(statuses, {})
         voters = {member["node"] for member in status.get("members", ()) if member["kind"] == "voter"}
         unreachable = {peer["node"] for peer in status.get("unreachable", ())}
         return 2 * (len(lost) + len((voters & unreachable) - set(lost)) + 1) < len(voters)
