@@ -284,12 +284,16 @@ void change(SimConsole& console, const MemberChange& wanted,
     if (!console.run_until([&] { return cluster.leader().has_value(); }, kEffectPatience))
         throw Failure(Exit::not_executed, "there is no leader", "run 2s advances time");
     const ChangeNumber number(console.line_number() + 1);
-    console.act([&] { cluster.change_members({number, wanted}); });
     const auto is_done = [&] {
         const auto now = cluster.configuration();
         return now && !now->joint() && done(*now);
     };
-    if (console.run_until(is_done, kEffectPatience)) return;
+    // The leader refuses a change until the previous one is committed.
+    constexpr Duration kAskAgainAfter = std::chrono::milliseconds(200);
+    for (Duration waited{}; waited < kEffectPatience; waited += kAskAgainAfter) {
+        if (cluster.leader()) console.act([&] { cluster.change_members({number, wanted}); });
+        if (console.run_until(is_done, kAskAgainAfter)) return;
+    }
     const auto now = cluster.configuration();
     throw Failure(Exit::not_executed,
                   now ? fmt::format("the change is not complete: the members are {}", to_text(*now))
