@@ -58,7 +58,7 @@ class Members(WithMembers):
         lost.start(cluster_of(*members), EXISTING)
         lost.wait()
         self.assertNotIn("refused node", lost.log.read_text())
-        self.assertNotIn("cannot reach", leader.tool("status"))
+        self.assertNotIn("refuses this node", leader.tool("status"))
 
     def test_a_member_that_was_added_with_tls_cannot_join_without(self):
         first, second = self.one("--peer-auto-tls"), self.member("--peer-auto-tls")
