@@ -73,21 +73,73 @@ void report_checks(Exchange& exchange, const std::vector<ProbeCheck>& checks) {
     exchange.finish({passed ? Code::ok : Code::unavailable});
 }
 
-void check_health(Exchange& exchange, const ValueView& status) {
-    const auto report = [&exchange](bool healthy, std::string reason = {}) {
-        Meters& meters = exchange.translator().meters();
-        ++(healthy ? meters.health_successes : meters.health_failures);
-        exchange.send(HealthPage{{healthy ? "true" : "false"}, {std::move(reason)}});
-        exchange.finish({healthy ? Code::ok : Code::unavailable});
-    };
-    for (const AlarmMember& alarm : alarms_in(status, exchange.translator().quota())) {
-        const std::string_view name = names_of(alarm.alarm).at(std::size_t(alarm.alarm));
-        if (!excludes(exchange, name)) return report(false, fmt::format("ALARM {}", name));
+// Answers one request for /health. The probe sends its questions to the node together, so the read
+// of the quota and the check of the leader share one round of heartbeats. The probe reports as soon
+// as the replies decide the result.
+//
+// Invariant: the probe asks for a quorum at most once. The pending replies own the probe, and call
+// it only while the exchange is open.
+class HealthProbe : public std::enable_shared_from_this<HealthProbe> {
+public:
+    explicit HealthProbe(Exchange& exchange)
+        : exchange_(exchange), needs_quorum_(!has_parameter(exchange, "serializable=true")) {}
+
+    void start() {
+        exchange_.with_quota([self = shared_from_this()] {
+            self->has_quota_ = true;
+            self->decide();
+        });
+        exchange_.with_status(std::bind_front(&HealthProbe::on_status, shared_from_this()));
+        // Without a leader, such questions would pile up until their timeouts.
+        if (needs_quorum_ && !exchange_.translator().view().leaderless_for()) ask_quorum();
     }
-    if (has_parameter(exchange, "serializable=true")) return report(true);
-    if (!service_fault(exchange, status).empty()) return report(false);
-    check_quorum(exchange, status, report);
-}
+
+private:
+    struct NodeHealth {
+        bool storage_full, corrupt, serves_with_leader;
+    };
+
+    void on_status(const ValueView& status) {
+        node_ = {status["storage_full"].is_true(), is_corrupt(status),
+                 service_fault(exchange_, status).empty() && status["leader"].number() != 0};
+        decide();
+    }
+
+    void ask_quorum() {
+        if (std::exchange(asked_quorum_, true)) return;
+        exchange_.ask_as_node({{"op", "HEARTBEAT"}},
+                              [self = shared_from_this()](const ValueView& reply) {
+                                  self->confirmed_ = succeeded(reply);
+                                  self->decide();
+                              });
+    }
+
+    void decide() {
+        if (!has_quota_ || !node_) return;
+        const bool no_space = node_->storage_full || exchange_.translator().quota().state().alarm();
+        if (no_space && !excludes(exchange_, "NOSPACE")) return report(false, "ALARM NOSPACE");
+        if (node_->corrupt && !excludes(exchange_, "CORRUPT"))
+            return report(false, "ALARM CORRUPT");
+        if (!needs_quorum_) return report(true);
+        if (!node_->serves_with_leader) return report(false);
+        if (confirmed_) return report(*confirmed_);
+        ask_quorum();
+    }
+
+    void report(bool healthy, std::string reason = {}) {
+        Meters& meters = exchange_.translator().meters();
+        ++(healthy ? meters.health_successes : meters.health_failures);
+        exchange_.send(HealthPage{{healthy ? "true" : "false"}, {std::move(reason)}});
+        exchange_.finish({healthy ? Code::ok : Code::unavailable});
+    }
+
+    Exchange& exchange_;
+    const bool needs_quorum_;
+    bool has_quota_ = false;  // The translator's quota has the node's current state.
+    bool asked_quorum_ = false;
+    std::optional<NodeHealth> node_;  // It is set once the status has arrived.
+    std::optional<bool> confirmed_;   // Whether a quorum has confirmed the leader, once known.
+};
 
 void scrape_metrics(Exchange& exchange) {
     const auto& scrape = exchange.translator().options().scrape;
@@ -118,8 +170,7 @@ const ValueView& setting_in(const ValueView& status, std::string_view name) {
 }
 
 void serve_health(Exchange& exchange, const Empty&) {
-    exchange.with_quota(
-        [&exchange] { exchange.with_status(std::bind_front(check_health, std::ref(exchange))); });
+    std::make_shared<HealthProbe>(exchange)->start();
 }
 
 // Any reply shows that the node's main thread runs.

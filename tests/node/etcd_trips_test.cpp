@@ -2,6 +2,8 @@
 // The messages between the etcd port and the store for each kind of read, against recorded values.
 #include <gtest/gtest.h>
 
+#include <set>
+
 #include "etcd/translator/exchange.hpp"
 #include "etcd/translator/methods.hpp"
 #include "messages/protocol/value_codec.hpp"
@@ -149,6 +151,110 @@ TEST_F(EtcdTrips, OfATxnWhoseKeysChangeOrAreRefusedDuringTheBurst) {
     EXPECT_EQ(response.header.revision, 7);
     for (int i = 0; i < 6; ++i)
         EXPECT_EQ(response.responses.at(i).response_range->kvs.at(0).value, keys.at(key(i)));
+}
+
+// The test plays a member with a quota, and chooses the order of its replies.
+class EtcdHealthTrips : public ::testing::Test, public LocalSender, public etcd::Responder {
+protected:
+    static constexpr std::uint64_t kQuotaBytes = 1'000;
+    using Ops = std::multiset<std::string>;
+
+    EtcdHealthTrips() {
+        translator_.view().refresh();
+        answer_status(2);
+        translator_.quota().apply_flag(kQuotaBytes, [](const etcd::BackendQuota::Outcome&) {});
+        answer_quotas(0);
+    }
+
+    void probe(std::string query = {}) {
+        outcome.reset();
+        exchange_ = translator_.begin(
+            {.method = etcd::find_json_method("/health"), .query = std::move(query)}, *this);
+        exchange_->receive({});
+    }
+    Ops unanswered() const {
+        Ops ops;
+        for (const auto& [op, id] : requests_) ops.insert(op);
+        return ops;
+    }
+    void answer_status(int leader) {
+        const Value::Map key_versions{{"name", "key-versions"}, {"value", 1}};
+        answer("STATUS",
+               {{"ok", true}, {"leader", leader}, {"settings", Value::List{Value(key_versions)}}});
+    }
+    void answer_quotas(std::uint64_t bytes) {
+        const Value::Map quota{
+            {"keys_max", kFlagQuotaMark}, {"bytes_max", kQuotaBytes}, {"bytes", bytes}};
+        answer("QUOTAS", {{"ok", true}, {"quotas", Value::List{Value(quota)}}});
+    }
+    void answer_heartbeat(bool confirmed) { answer("HEARTBEAT", {{"ok", confirmed}}); }
+
+    std::optional<etcd::Code> outcome;
+
+private:
+    void send(const LocalRoute&, std::string bytes) override {
+        const Value request = unpack(bytes).value();
+        requests_.emplace(request["op"].text(), request["id"]);
+    }
+    void set_flow(std::uint64_t, LocalFlow) override {}
+    void send(std::string) override {}
+    void send_part(std::string, std::uint64_t) override {}
+    void finish(const etcd::RpcStatus& status) override { outcome = status.code; }
+    std::uint64_t unsent() const override { return 0; }
+
+    void answer(const std::string& op, Value::Map reply) {
+        const auto request = requests_.extract(op);
+        ASSERT_FALSE(request.empty()) << op;
+        reply.emplace_back("id", request.mapped());
+        translator_.on_reply(SharedBytes::own(pack(reply)));
+    }
+
+    std::multimap<std::string, Value> requests_;  // The ids of the unanswered requests, by op.
+    etcd::Translator translator_{*this, {.peer_schemes = etcd::PeerSchemes{}}, Moment()};
+    std::shared_ptr<etcd::Exchange> exchange_;
+};
+
+TEST_F(EtcdHealthTrips, OfAProbeThatAQuorumDecides) {
+    for (const bool confirmed : {true, false}) {
+        probe();
+        EXPECT_EQ(unanswered(), (Ops{"QUOTAS", "STATUS", "HEARTBEAT"}));
+        answer_status(2);
+        answer_quotas(0);
+        EXPECT_FALSE(outcome);
+        answer_heartbeat(confirmed);
+        EXPECT_EQ(outcome, confirmed ? etcd::Code::ok : etcd::Code::unavailable);
+    }
+}
+
+TEST_F(EtcdHealthTrips, OfAProbeWhoseLastReplyHasAnAlarm) {
+    probe();
+    answer_heartbeat(true);
+    answer_status(2);
+    answer_quotas(kQuotaBytes + 1);
+    EXPECT_EQ(outcome, etcd::Code::unavailable);
+}
+
+TEST_F(EtcdHealthTrips, OfASerializableProbe) {
+    probe("serializable=true");
+    EXPECT_EQ(unanswered().count("HEARTBEAT"), 0U);
+    answer_quotas(0);
+    answer_status(0);
+    EXPECT_EQ(outcome, etcd::Code::ok);
+}
+
+TEST_F(EtcdHealthTrips, OfProbesWhileTheLeaderIsLostAndFound) {
+    probe();
+    answer_quotas(0);
+    answer_status(0);
+    EXPECT_EQ(outcome, etcd::Code::unavailable);
+    answer_heartbeat(false);
+
+    probe();
+    EXPECT_EQ(unanswered(), (Ops{"QUOTAS", "STATUS"}));
+    answer_quotas(0);
+    answer_status(3);
+    answer_heartbeat(true);
+    EXPECT_EQ(outcome, etcd::Code::ok);
 }
 
 }  // namespace
