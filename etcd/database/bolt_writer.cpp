@@ -11,6 +11,8 @@ namespace {
 constexpr std::uint64_t kFreelistPage = 2;
 // bbolt ends its process if it has to rebalance a branch with fewer children.
 constexpr std::size_t kElementsMin = 2;
+// A leaf that has this many pages always meets the limit of its unused bytes.
+constexpr std::size_t kUnusedOneIn = 16;
 
 std::size_t pages_for(std::size_t bytes) {
     return (bytes + BoltWriter::kPageBytes - 1) / BoltWriter::kPageBytes;
@@ -48,7 +50,7 @@ std::string BoltWriter::head(const BoltLayout& layout) {
 }
 
 std::size_t BoltWriter::Node::bytes() const {
-    return kPageHeaderBytes + elements.size() * kElementBytes + content.size();
+    return kPageHeaderBytes + elements.size() * kElementBytes + content_bytes;
 }
 
 void BoltWriter::begin_bucket(std::string_view name) {
@@ -61,18 +63,22 @@ void BoltWriter::end_bucket() {
     if (!bucket_.empty()) roots_.emplace(std::exchange(bucket_, {}), end_tree());
 }
 
-// A leaf with large values has overflow pages, and later entries fill the last of them.
-void BoltWriter::add(std::string_view key, std::string_view value) {
+// A leaf ends where a further entry would need another page, unless that leaves much of the leaf
+// empty. A leaf with large values therefore has overflow pages, and later entries fill them.
+BoltWriter::Node& BoltWriter::add_to_leaf(std::string_view key, std::size_t value_bytes) {
     CHECK(key > last_key_, "the keys of a bucket ascend");
     last_key_ = key;
     const std::size_t bytes = levels_.front().bytes();
+    const std::size_t capacity = pages_for(bytes) * kPageBytes, unused = capacity - bytes;
     if (levels_.front().elements.size() >= kElementsMin &&
-        pages_for(bytes + kElementBytes + key.size() + value.size()) > pages_for(bytes))
+        kElementBytes + key.size() + value_bytes > unused && unused <= capacity / kUnusedOneIn)
         pass_up(0);
     Node& leaf = levels_.front();
     leaf.elements.push_back(
-        {static_cast<std::uint32_t>(key.size()), static_cast<std::uint32_t>(value.size())});
-    leaf.content.append(key).append(value);
+        {static_cast<std::uint32_t>(key.size()), static_cast<std::uint32_t>(value_bytes)});
+    leaf.content += key;
+    leaf.content_bytes += key.size() + value_bytes;
+    return leaf;
 }
 
 // A full branch leaves its last child to the next branch, which may get only one further child.
@@ -81,26 +87,35 @@ void BoltWriter::add_child(std::size_t level, std::string_view key, std::uint64_
     if (Node& full = levels_[level]; full.elements.size() > kElementsMin &&
                                      full.bytes() + kElementBytes + key.size() > kPageBytes) {
         const std::size_t last_key = full.content.size() - full.elements.back().key_bytes;
-        Node next{{full.elements.back()}, full.content.substr(last_key)};
+        Node next{
+            {full.elements.back()}, full.content.substr(last_key), full.elements.back().key_bytes};
         full.elements.pop_back();
         full.content.resize(last_key);
+        full.content_bytes = last_key;
         pass_up(level);
         levels_[level] = std::move(next);
     }
     levels_[level].elements.push_back({static_cast<std::uint32_t>(key.size()), 0, child});
     levels_[level].content += key;
+    levels_[level].content_bytes += key.size();
 }
 
-// Writes the node of that level, and adds it to its parent.
+// Writes the node of that level, and adds it to its parent. The next node reuses its memory.
 void BoltWriter::pass_up(std::size_t level) {
-    const Node node = std::exchange(levels_[level], {});
+    Node node = std::exchange(levels_[level], {});
     const std::string_view first_key(node.content.data(), node.elements.front().key_bytes);
     add_child(level + 1, first_key, write_page(node, level == 0));
+    node.elements.clear();
+    node.content.clear();
+    node.content_bytes = 0;
+    levels_[level] = std::move(node);
 }
 
 std::uint64_t BoltWriter::write_page(const Node& node, bool leaf) {
     const std::size_t pages = pages_for(node.bytes());
     const std::uint64_t id = std::exchange(next_page_, next_page_ + pages);
+    if (mode_ == WriterMode::measure) return id;
+    CHECK(node.content.size() == node.content_bytes, "each value has the size that was announced");
     char* const page = append_page(output_, id, leaf ? PageKind::leaf : PageKind::branch, pages);
     put_number(page + kPageCountAt, static_cast<std::uint16_t>(node.elements.size()));
     char* place = page + kPageHeaderBytes;

@@ -3,8 +3,8 @@
 // keys.
 //
 // The writer holds one unfinished page for each level of a tree. The pages at the start of the file
-// depend on its end, so the caller must either seek back, or write the same entries twice: the same
-// entries always give the same layout. Must not know: what buckets hold.
+// depend on its end, so the caller must either seek back, or measure the file first: entries with
+// the same keys and sizes always give the same layout. Must not know: what buckets hold.
 #pragma once
 
 #include <cstdint>
@@ -22,9 +22,14 @@ struct BoltLayout {
     bool operator==(const BoltLayout&) const = default;
 };
 
+// A writer that only measures finds the layout, but copies no value and produces no bytes.
+enum class WriterMode : std::uint8_t { write, measure };
+
 class BoltWriter {
 public:
     static constexpr std::size_t kPageBytes = 4096;
+
+    explicit BoltWriter(WriterMode mode = WriterMode::write) : mode_(mode) {}
 
     // Returns the first pages of the file. Everything that take() returns follows them.
     static std::string head(const BoltLayout& layout);
@@ -32,11 +37,24 @@ public:
     // Ends the previous bucket. Each name is used once, in any order.
     void begin_bucket(std::string_view name);
     // The key is not empty, and is greater than the previous key of its bucket.
-    void add(std::string_view key, std::string_view value);
+    void add(std::string_view key, std::string_view value) {
+        add(key, value.size(), [value](std::string& out) { out += value; });
+    }
+    // The same for a value of that size, which append(string) appends if its bytes are needed.
+    template <class Append>
+    void add(std::string_view key, std::size_t value_bytes, const Append& append) {
+        Node& leaf = add_to_leaf(key, value_bytes);
+        if (mode_ == WriterMode::write) append(leaf.content);
+    }
     // Nothing may be added afterwards.
     BoltLayout finish();
-    // Removes the finished pages from the writer, and returns them.
-    std::string take() { return std::exchange(output_, {}); }
+    std::size_t finished_bytes() const { return output_.size(); }
+    // Removes the finished pages from the writer, and returns them. The next pages use the memory
+    // of `spare`.
+    std::string take(std::string spare = {}) {
+        spare.clear();
+        return std::exchange(output_, std::move(spare));
+    }
 
 private:
     static constexpr std::uint64_t kHeadPages = 3;  // Two meta pages, and an empty freelist.
@@ -48,16 +66,19 @@ private:
     // An unfinished page.
     struct Node {
         std::vector<Element> elements;
-        std::string content;  // The keys and values of the elements, one after the other.
+        std::string content;            // The keys and values of the elements, one after the other.
+        std::size_t content_bytes = 0;  // It includes the values that a measuring writer omits.
         std::size_t bytes() const;
     };
 
+    Node& add_to_leaf(std::string_view key, std::size_t value_bytes);
     void add_child(std::size_t level, std::string_view key, std::uint64_t child);
     void pass_up(std::size_t level);
     std::uint64_t write_page(const Node& node, bool leaf);
     std::uint64_t end_tree();
     void end_bucket();
 
+    WriterMode mode_;
     std::vector<Node> levels_ = std::vector<Node>(1);  // The leaf comes first.
     std::string bucket_;    // The name of the current bucket; empty if no bucket has begun.
     std::string last_key_;  // The key that was added to that bucket last.

@@ -21,13 +21,18 @@ std::string name_of_revision(std::uint64_t revision, std::uint64_t change = 0) {
 
 }  // namespace
 
-DatabaseWriter::DatabaseWriter(std::uint64_t revision) : revision_(revision) {
+DatabaseWriter::DatabaseWriter(std::uint64_t revision, WriterMode mode)
+    : revision_(revision), bolt_(mode) {
     bolt_.begin_bucket(kKeyBucket);
 }
 
-void DatabaseWriter::add_key(const KeyValue& key) {
+void DatabaseWriter::add_key(const KeyView& key) {
     CHECK(!keys_ended_, "the keys come first");
-    bolt_.add(name_of_revision(revision_, keys_++), protobuf::encode(key));
+    bolt_.add(name_of_revision(revision_, keys_++), protobuf::encoded_size(key),
+              [&key](std::string& content) {
+                  protobuf::Appender out{content};
+                  protobuf::write_fields(out, key);
+              });
 }
 
 void DatabaseWriter::end_keys() {

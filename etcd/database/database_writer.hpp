@@ -17,15 +17,16 @@ namespace raftbus::etcd::database {
 class DatabaseWriter {
 public:
     // No key is newer than `revision`.
-    explicit DatabaseWriter(std::uint64_t revision);
+    explicit DatabaseWriter(std::uint64_t revision, WriterMode mode = WriterMode::write);
 
     // Each key is added once, and before the first lease.
-    void add_key(const KeyValue& key);
+    void add_key(const KeyView& key);
     // The ids ascend as unsigned numbers.
     void add_lease(const LeaseRecord& lease);
     BoltLayout finish(AuthRecords auth);
     // Returns the bytes that were finished since the last call. They follow BoltWriter::head().
-    std::string take() { return bolt_.take(); }
+    std::string take(std::string spare = {}) { return bolt_.take(std::move(spare)); }
+    std::size_t finished_bytes() const { return bolt_.finished_bytes(); }
 
 private:
     void end_keys();

@@ -4,6 +4,7 @@
 #include <absl/container/btree_map.h>
 
 #include <algorithm>
+#include <deque>
 
 #include "etcd/database/accounts.hpp"
 #include "etcd/database/database_writer.hpp"
@@ -19,7 +20,7 @@ namespace {
 struct SnapshotResponse {
     ResponseHeader header = {};
     std::uint64_t remaining_bytes = 0;
-    Bytes blob = {};
+    std::string_view blob = {};
     static void fields(auto& self, auto&& use) {
         use(1, "header", self.header);
         use(2, "remaining_bytes", self.remaining_bytes);
@@ -27,14 +28,26 @@ struct SnapshotResponse {
     }
 };
 
-// The start of the file depends on its end, so the stream writes the file twice: the first pass
-// only measures it, and the second one sends it. Each step handles one page of keys or leases, and
-// waits for the reader and for the port's budget. The waiting functions keep the stream alive.
+// The keys of one reply to a SCAN.
+struct SnapshotPage {
+    SharedBytes reply;  // The keys are views into these bytes.
+    std::vector<KeyView> keys = {};
+    bool more = false;
+
+    std::uint64_t memory() const { return reply.size() + keys.size() * sizeof(KeyView); }
+};
+
+// The start of the file depends on its end, so the stream makes two passes: the first one measures
+// the file from the sizes of its entries, and the second one sends it. The first pages of keys stay
+// in memory between the passes, as far as the port's budget allows; the others are read again.
+// Each step handles one page of keys or leases, and waits for the reader and for that budget. The
+// waiting functions keep the stream alive.
 class SnapshotStream : public std::enable_shared_from_this<SnapshotStream> {
 public:
     explicit SnapshotStream(Exchange& exchange)
         : exchange_(exchange),
           memory_(exchange.translator().budget()),
+          kept_memory_(exchange.translator().budget()),
           stepped_at_(exchange.translator().now()) {}
 
     // Only root may list the users, so this request also authorizes the call.
@@ -50,6 +63,8 @@ private:
     static constexpr std::uint64_t kPageBytes = 1 << 20;
     static constexpr std::uint64_t kFirstPageKeys = 16;
     static constexpr std::size_t kBlobBytes = 32 << 10;
+    // The file is hashed and sent in parts that are still in the CPU's cache.
+    static constexpr std::size_t kSendBytes = 4 * kBlobBytes;
     static constexpr std::uint64_t kLeaseBytes = 32;  // The memory of one lease.
     static constexpr std::int64_t kTtlOfEndedLease = 1;
     static constexpr Duration kLeaderPoll = std::chrono::milliseconds(100);
@@ -175,13 +190,20 @@ private:
     // ---- one pass
 
     void begin_pass() {
-        writer_ = std::make_unique<database::DatabaseWriter>(revision_);
+        writer_ = std::make_unique<database::DatabaseWriter>(
+            revision_, layout_ ? database::WriterMode::write : database::WriterMode::measure);
         next_key_.clear();
         last_lease_ = 0;
         next(&SnapshotStream::ask_keys);
     }
 
     void ask_keys() {
+        if (layout_ && !kept_.empty()) {
+            const SnapshotPage page = std::move(kept_.front());
+            kept_.pop_front();
+            kept_memory_.set(kept_memory_.bytes() - page.memory());
+            return write_keys(page);
+        }
         ask({{"op", "SCAN"},
              {"start", Binary{next_key_}},
              {"no_end", true},
@@ -189,22 +211,37 @@ private:
              {"with_version", true}},
             page_keys_, &SnapshotStream::on_keys);
     }
+    void on_keys(const ValueView& reply) {
+        SnapshotPage page{exchange_.translator().native().current_reply()};
+        page.more = reply["more"].is_true();
+        page.keys.reserve(reply["items"].list().size());
+        for (const ValueView& item : reply["items"].list())
+            page.keys.push_back(key_value_of<std::string_view>(item));
+        write_keys(page);
+        // A slow reader holds the pages for a long time, so they must leave room for other calls.
+        const Budget& budget = exchange_.translator().budget();
+        keeps_pages_ = keeps_pages_ && !layout_ &&
+                       budget.used(Pool::calls) + page.memory() <= budget.share() / 2;
+        if (!keeps_pages_) return;
+        kept_memory_.add(page.memory());
+        kept_.push_back(std::move(page));
+    }
     // The leases were listed after the revision. A key whose lease had ended by then gets a lease
     // that expires at once, because etcd would otherwise keep the key for ever.
-    void on_keys(const ValueView& page) {
-        const std::span<const ValueView> items = page["items"].list();
+    void write_keys(const SnapshotPage& page) {
+        const std::vector<KeyView>& keys = page.keys;
         std::uint64_t bytes = 1;
-        for (const ValueView& item : items) {
-            const KeyValue key = key_value_of(item);
+        for (const KeyView& key : keys) {
             bytes += key.key.size() + key.value.size();
             if (key.lease != 0)
                 leases_.try_emplace(static_cast<std::uint64_t>(key.lease), kTtlOfEndedLease);
             writer_->add_key(key);
+            if (writer_->finished_bytes() >= kSendBytes && !send_finished()) return;
         }
-        page_keys_ = std::clamp<std::uint64_t>(items.size() * kPageBytes / bytes, 1, kPageItems);
-        if (!items.empty()) next_key_ = Bytes(items.back()[0].text()) + '\0';
-        if (!charge_leases() || !send(writer_->take())) return;
-        next(page["more"].is_true() ? &SnapshotStream::ask_keys : &SnapshotStream::write_leases);
+        page_keys_ = std::clamp<std::uint64_t>(keys.size() * kPageBytes / bytes, 1, kPageItems);
+        if (!keys.empty()) next_key_ = Bytes(keys.back().key) + '\0';
+        if (!charge_leases() || !send_finished()) return;
+        next(page.more ? &SnapshotStream::ask_keys : &SnapshotStream::write_leases);
     }
 
     void write_leases() {
@@ -215,7 +252,7 @@ private:
             last_lease_ = lease->first;
         }
         if (lease == leases_.end()) return end_pass();
-        if (send(writer_->take())) next(&SnapshotStream::write_leases);
+        if (send_finished()) next(&SnapshotStream::write_leases);
     }
 
     void end_pass() {
@@ -227,21 +264,24 @@ private:
             return;
         }
         if (layout != *layout_) return fail_as_changed();
-        if (!send(writer_->take())) return;
-        exchange_.reply(SnapshotResponse{exchange_.header(revision_), 0, hash_.finish()});
+        if (!send_finished()) return;
+        const std::string hash = hash_.finish();
+        exchange_.reply(SnapshotResponse{exchange_.header(revision_), 0, hash});
     }
 
-    // Discards the bytes of the first pass. Returns false if the call has ended.
+    // These two methods return false if the call has ended. The first pass finishes no bytes.
+    bool send_finished() {
+        finished_ = writer_->take(std::move(finished_));
+        return send(finished_);
+    }
     bool send(std::string_view bytes) {
-        if (!layout_) return true;
         if (bytes.size() > remaining_bytes_) fail_as_changed();
         hash_.add(bytes);
         while (!bytes.empty() && exchange_.open()) {
             const std::string_view blob = bytes.substr(0, kBlobBytes);
             bytes.remove_prefix(blob.size());
             remaining_bytes_ -= blob.size();
-            exchange_.send(
-                SnapshotResponse{exchange_.header(revision_), remaining_bytes_, Bytes(blob)});
+            exchange_.send(SnapshotResponse{exchange_.header(revision_), remaining_bytes_, blob});
         }
         return exchange_.open();
     }
@@ -257,12 +297,16 @@ private:
     database::AuthRecords auth_;
     absl::btree_map<std::uint64_t, std::int64_t> leases_;  // The TTL in seconds, by the id.
     Charge memory_;                                        // The memory of the leases.
+    std::deque<SnapshotPage> kept_;  // The second pass begins with these pages.
+    Charge kept_memory_;
+    bool keeps_pages_ = true;  // No page was left out of kept_ so far.
     Moment stepped_at_;
 
     std::unique_ptr<database::DatabaseWriter> writer_;  // Each pass has its own writer.
     Bytes next_key_;                                    // The pass continues at this key.
     std::uint64_t page_keys_ = kFirstPageKeys;          // The limit of the next page.
     std::uint64_t last_lease_ = 0;                      // The pass has written this lease.
+    std::string finished_;  // The writer gets this memory back after its bytes were sent.
 
     bool awaits_quorum_ = false;  // The linearizable scan that chooses the revision is under way.
     std::optional<database::BoltLayout> layout_;  // It is set when the first pass has ended.

@@ -52,13 +52,30 @@ Entries entries_of(std::size_t count, std::size_t key_bytes = 1'200) {
 }
 
 TEST(BoltFile, TreesOfEverySizeAreReadBackAndNoBranchHasASingleChild) {
-    for (std::size_t count = 0; count < 80; ++count) {
+    for (std::size_t count = 0; count < 240; count += count < 20 ? 1 : 4) {
         const std::string bytes = bolt_file(entries_of(count));
         EXPECT_EQ(entries_in(bytes), entries_of(count));
         for (std::size_t at = 0; at < bytes.size();
              at += kPage * (1 + number_at<std::uint32_t>(bytes, at + kPageOverflowAt)))
             EXPECT_TRUE(number_at<PageKind>(bytes, at + kPageKindAt) != PageKind::branch ||
                         number_at<std::uint16_t>(bytes, at + kPageCountAt) >= 2);
+    }
+}
+
+TEST(BoltFile, MeasuringFindsTheLayoutAndLittleOfTheFileIsPadding) {
+    for (const std::size_t value_bytes : {100, 1'400, 2'100, 4'100, 70'000}) {
+        BoltWriter writer, measurer(WriterMode::measure);
+        constexpr std::size_t kAllValueBytes = 2'000'000;
+        const std::size_t count = kAllValueBytes / value_bytes;
+        for (BoltWriter* one : {&writer, &measurer}) {
+            one->begin_bucket("b");
+            for (std::size_t i = 0; i < count; ++i)
+                one->add(std::to_string(100'000 + i), std::string(value_bytes, 'v'));
+        }
+        const BoltLayout layout = writer.finish();
+        EXPECT_EQ(measurer.finish(), layout);
+        EXPECT_EQ(measurer.take(), "");
+        EXPECT_LT(layout.pages * kPage, count * (kElementBytes + 6 + value_bytes) * 11 / 10);
     }
 }
 
@@ -71,7 +88,7 @@ TEST(BoltFile, OneValidMetaPageIsEnough) {
 }
 
 TEST(BoltFile, DamageToThePagesNeverLosesAKeySilently) {
-    const Entries entries = entries_of(12, 1);
+    const Entries entries = entries_of(24, 1);
     const std::string intact = bolt_file(entries);
     EXPECT_THROW(entries_in(intact.substr(0, intact.size() - kPage)), Malformed);
     for (std::size_t page = 3 * kPage; page < intact.size(); page += kPage)

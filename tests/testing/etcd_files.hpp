@@ -30,7 +30,8 @@ inline std::string etcd_database(std::uint64_t revision, const std::vector<etcd:
                                  const std::vector<etcd::database::LeaseRecord>& leases = {},
                                  const etcd::database::AuthRecords& auth = {}) {
     etcd::database::DatabaseWriter writer(revision);
-    for (const etcd::KeyValue& key : keys) writer.add_key(key);
+    for (const auto& [key, created, changed, version, value, lease] : keys)
+        writer.add_key({key, created, changed, version, value, lease});
     for (const etcd::database::LeaseRecord& lease : leases) writer.add_lease(lease);
     const std::string head = etcd::database::BoltWriter::head(writer.finish(auth));
     return head + writer.take();
