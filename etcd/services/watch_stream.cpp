@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "etcd/services/watch_stream.hpp"
 
+#include <absl/container/btree_map.h>
+
 #include "etcd/services/event_batch.hpp"
 #include "etcd/translator/failures.hpp"
 
@@ -95,8 +97,13 @@ private:
         const std::int64_t id = request.watch_id != 0 ? request.watch_id : next_id_++;
         const std::int64_t from = std::min<std::int64_t>(request.start_revision, kIndexEnd - 1);
         const bool fragments = request.fragment;
-        if (request.progress_notify && !std::exchange(reporting_, true)) report_later();
-        watchers_.emplace(id, Watcher{std::move(request), EventBatch(exchange_, id, fragments)});
+        Watcher& watcher =
+            watchers_.emplace(id, Watcher{std::move(request), EventBatch(exchange_, id, fragments)})
+                .first->second;
+        if (watcher.request.progress_notify) {
+            reported_.emplace(id, &watcher);
+            if (!std::exchange(reporting_, true)) report_later();
+        }
         creating_ = id;
         subscribe(id, from);
     }
@@ -137,13 +144,18 @@ private:
         if (found == watchers_.end()) return;
         found->second.events.flush();
         exchange_.cancel_watch(found->second.native_id);
-        watchers_.erase(found);
-        suspended_.erase(id);
+        remove(id);
         exchange_.send(WatchResponse{.header = exchange_.header(),
                                      .watch_id = id,
                                      .canceled = true,
                                      .compact_revision = compact_revision,
                                      .cancel_reason = {std::move(reason)}});
+    }
+
+    void remove(std::int64_t id) {
+        reported_.erase(id);
+        suspended_.erase(id);
+        watchers_.erase(id);
     }
 
     // ---- messages of the gateway
@@ -240,7 +252,7 @@ private:
                                    : failed_with(failure, "UNAUTHORIZED") ? as_go_error(status)
                                                                           : status.message;
         if (!creating) return cancel(id, reason);
-        watchers_.erase(id);
+        remove(id);
         refuse(reason);
     }
 
@@ -258,9 +270,25 @@ private:
 
     // ---- progress
 
-    void send_progress(std::int64_t id, std::uint64_t revision) {
-        if (revision > 0)
-            exchange_.send(WatchResponse{.header = exchange_.header(revision), .watch_id = id});
+    // The reports differ only in the watch's id, so protobuf encodes their header once.
+    void send_progress(const std::vector<std::int64_t>& ids, std::uint64_t revision) {
+        constexpr std::uint32_t kWatchIdField = 2;
+        if (revision == 0) return;
+        WatchResponse report{.header = exchange_.header(revision)};
+        const std::string header = protobuf::encode(report);
+        for (const std::int64_t id : ids) {
+            if (exchange_.call().format == Format::json) {
+                report.watch_id = id;
+                exchange_.send(report);
+                continue;
+            }
+            std::string message;
+            message.reserve(header.size() + 1 + protozero::max_varint_length);
+            protobuf::Appender out{message};
+            out.bytes(header);
+            protobuf::write_field(out, kWatchIdField, id);
+            exchange_.send_bytes(std::move(message));
+        }
     }
 
     void report_later() {
@@ -271,8 +299,7 @@ private:
     // One question serves all watches with progress_notify. The answer is in line with the
     // gateway's other messages, so it covers each watch that has begun by then.
     void report_idle_watches() {
-        reporting_ = std::ranges::any_of(
-            watchers_, [](const auto& entry) { return entry.second.request.progress_notify; });
+        reporting_ = !reported_.empty();
         if (!reporting_) return;
         if (exchange_.stalled()) return report_later();
         exchange_.ask_progress([this](const ValueView& reply) {
@@ -280,10 +307,13 @@ private:
             if (revision.empty())
                 return exchange_.run_after(kReportRetry, [this] { report_idle_watches(); });
             flush();
-            for (auto& [id, watcher] : watchers_)
-                if (watcher.request.progress_notify && std::exchange(watcher.idle, true) &&
-                    watcher.begun && watcher.has_reached(signed_in(revision)))
-                    send_progress(id, revision.number());
+            const std::int64_t reached = signed_in(revision);
+            std::vector<std::int64_t> idle;
+            for (const auto& [id, watcher] : reported_)
+                if (std::exchange(watcher->idle, true) && watcher->begun &&
+                    watcher->has_reached(reached))
+                    idle.push_back(id);
+            send_progress(idle, revision.number());
             report_later();
         });
     }
@@ -310,7 +340,7 @@ private:
                 if (std::ranges::all_of(watchers_, [&](const auto& entry) {
                         return entry.second.has_reached(signed_in(reply["revision"]));
                     }))
-                    send_progress(kNoWatch, reply["revision"].number());
+                    send_progress({kNoWatch}, reply["revision"].number());
                 ask_progress();
             });
     }
@@ -320,6 +350,7 @@ private:
     Charge queued_bytes_;
     std::optional<std::int64_t> creating_;
     std::map<std::int64_t, Watcher> watchers_;
+    absl::btree_map<std::int64_t, Watcher*> reported_;  // The watchers with progress_notify.
     // These watches have no native watch. Each continues at its revision.
     std::map<std::int64_t, std::int64_t> suspended_;
     std::int64_t next_id_ = 0;

@@ -198,11 +198,12 @@ void GatewayWatches::keep_alive(RequestKey key, bool with_progress) {
 
 // Returns nullopt unless all of the client's watches have reached the same revision of the present.
 std::optional<LogIndex> GatewayWatches::common_progress(const Client& client) const {
+    if (client.present < client.ids.size()) return std::nullopt;
+    if (told_max_ <= applied_) return applied_;
     std::optional<LogIndex> revision;
     for (const auto& [id, number] : client.ids) {
         const Watched& watched = watches_.at(number);
-        if (!watched.present || revision.value_or(told(watched)) != told(watched))
-            return std::nullopt;
+        if (revision.value_or(told(watched)) != told(watched)) return std::nullopt;
         revision = told(watched);
     }
     return revision;
@@ -255,7 +256,7 @@ bool GatewayWatches::take(const Watching& watching) {
     const auto at = watches_.find(watching.watch);
     if (at == watches_.end()) return true;  // it was ended meanwhile
     Watched& watched = at->second;
-    watched.told = std::max(watched.told, watching.after);
+    note_told(watched, watching.after);
     watched.incarnation = watching.incarnation;
     watched.checked = true;
     if (!watched.request) return true;  // it was left behind, and continues
@@ -294,8 +295,8 @@ void GatewayWatches::send_share(const WatchEvents& events, const WatchShare& sha
         if (unchecked >= kCheckedEvery || event.pairs.size() >= ClientStreams::kShortBytes) {
             unchecked = 0;
             if (streams_.full(watched.route, event.pairs.size())) {
-                watched.told = std::max(watched.told, watched.revision.previous());
-                watched.present = false;
+                note_told(watched, watched.revision.previous());
+                set_present(watched, false);
                 return leave_behind(at);
             }
         }
@@ -304,8 +305,8 @@ void GatewayWatches::send_share(const WatchEvents& events, const WatchShare& sha
         inbox_.spend(weight);
         say(watched, client::WatchEventReply{event, more, watched.parts++, ++watched.seq}, mark);
     }
-    watched.told = std::max(watched.told, share.up_to);
-    watched.present = !share.past;
+    note_told(watched, share.up_to);
+    set_present(watched, !share.past);
     if (!share.events.empty()) watched.spoke = context_.now();
 }
 
@@ -315,7 +316,7 @@ void GatewayWatches::leave_behind(ByNumber::iterator at) {
     context_.tell(ActorName::state_machine, Unwatch{before});
     Watched watched = std::move(at->second);
     watched.told = told(watched);
-    watched.present = false;
+    set_present(watched, false);
     if (watched.revision > watched.told) {  // the client has the first parts of that revision
         if (watched.from != watched.revision) watched.from_part = 0;
         watched.from = std::exchange(watched.revision, {});
@@ -388,6 +389,7 @@ GatewayWatches::Watched GatewayWatches::remove(ByNumber::iterator at, EndedBy by
     if (--connection->second == 0) by_connection_.erase(connection);
     const auto client = clients_.find(watched.route.view());
     CHECK(client != clients_.end(), "a client is known while it has watches");
+    client->second.present -= watched.present ? 1 : 0;
     client->second.ids.erase(watched.id);
     client->second.left_behind.erase(at->first);
     if (client->second.ids.empty()) clients_.erase(client);
@@ -477,6 +479,17 @@ void GatewayWatches::on_stuck(const SharedBytes& route) {
 
 LogIndex GatewayWatches::told(const Watched& watched) const {
     return watched.present ? std::max(watched.told, applied_) : watched.told;
+}
+
+void GatewayWatches::note_told(Watched& watched, LogIndex revision) {
+    watched.told = std::max(watched.told, revision);
+    told_max_ = std::max(told_max_, revision);
+}
+
+void GatewayWatches::set_present(Watched& watched, bool present) {
+    if (std::exchange(watched.present, present) == present) return;
+    std::uint64_t& count = clients_.find(watched.route.view())->second.present;
+    count = present ? count + 1 : count - 1;
 }
 
 Moment GatewayWatches::last_heard(const Watched& watched) const {

@@ -136,7 +136,8 @@ private:
         absl::btree_map<std::string, WatchNumber> ids;
         absl::btree_set<WatchNumber> left_behind;  // they continue when the queue is empty
         Moment heard;                              // when its last request arrived
-        RAFTBUS_STATE(ids, left_behind, heard);
+        std::uint64_t present = 0;                 // The number of its watches that are `present`.
+        RAFTBUS_STATE(ids, left_behind, heard, present);
     };
     template <class Value>
     using ByRoute = std::unordered_map<std::string, Value, InFlight::StringHash, std::equal_to<>>;
@@ -171,6 +172,8 @@ private:
     Moment last_heard(const Watched& watched) const;
     Watched remove(ByNumber::iterator at, EndedBy by = EndedBy::gateway);
     LogIndex told(const Watched& watched) const;
+    void note_told(Watched& watched, LogIndex revision);
+    void set_present(Watched& watched, bool present);
     std::optional<LogIndex> common_progress(const Client& client) const;
     void schedule(WatchNumber number, Watched& watched);
     void maybe_speak(WatchNumber number, std::optional<Duration> leader_age);
@@ -201,9 +204,10 @@ private:
     absl::btree_map<RequestKey, WatchNumber> unanswered_;  // those that have not begun
     WatchNumber last_watch_;
     LogIndex applied_;
+    LogIndex told_max_;  // No watch has a greater `told`, unless that is at most applied_.
     RAFTBUS_STATE(streams_, progress_timer_, progress_at_, awaits_report_, inbox_, leader_,
                   leaderless_, watches_, clients_, by_connection_, bytes_, by_name_, expelled_,
-                  room_again_, due_, unanswered_, last_watch_, applied_);
+                  room_again_, due_, unanswered_, last_watch_, applied_, told_max_);
 };
 
 template <class Reply>
