@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "storage/kv/commands/store_commands.hpp"
 
+#include <algorithm>
 #include <array>
 #include <numeric>
 
@@ -199,14 +200,24 @@ private:
         return checked_all_ = true;
     }
 
+    // The entries of these keys are anywhere in memory, so their cache misses should overlap.
+    void expect_first(const LeaseKeys& keys) {
+        std::array<std::string_view, ExpectedKeys::kKeysMax> first;
+        const std::size_t count = std::min(first.size(), keys.size());
+        std::copy_n(keys.begin(), count, first.begin());
+        keys_.target.expect({first.data(), count});
+        parts_.leases.expect({first.data(), count});
+    }
+
     std::optional<CommandOutcome> revoke(Work& work) {
         const std::uint64_t id = numbers_[0];
         const Leases::Lease* lease = parts_.leases.alive(id, clock_);
         if (!lease) return refuse(lease_is_gone(id));
         if (!check_permissions(*lease, work)) return std::nullopt;
         if (!missing_.empty()) return refuse(Denied{SharedBytes::copy(missing_)});
-        while (!lease->keys.empty()) {
-            const std::string key(*lease->keys.begin());
+        for (std::string key; !lease->keys.empty();) {
+            if (deleted_ % ExpectedKeys::kKeysMax == 0) expect_first(lease->keys);
+            key = *lease->keys.begin();
             if (!work.left() || !keys_.ready(key, work)) return std::nullopt;
             work.spend(2 * Work::kCommand);
             keys_.erase(key, KeyEvent::erase);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "storage/kv/deletion/range_erasure.hpp"
 
+#include <algorithm>
 #include <array>
 
 namespace raftbus {
@@ -26,10 +27,11 @@ bool RangeErasure::go_on(KeyWriter& keys, Work& work) {
     for (;;) {
         if (!erase_doomed(keys, work)) return false;
         if (walk_.done() || erased_ == limit_) break;
-        const std::optional<ScanAnswer> part = walk_.next(keys.target, work, limit_ - erased_);
+        std::optional<ScanAnswer> part = walk_.next(keys.target, work, limit_ - erased_);
         if (!part) return false;
         if (erased_ == 0 && part->more) keys.tell_large_deletion(range_);
-        doomed_.assign(part->items.rbegin(), part->items.rend());
+        doomed_ = std::move(part->items);
+        std::ranges::reverse(doomed_);
     }
     if (!report_taken(std::nullopt, keys, work)) return false;
     if (erased_ > 0 && !announced_)

@@ -15,6 +15,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace raftbus {
 
@@ -22,6 +23,11 @@ class Deletions {
 public:
     static constexpr std::size_t kIntervalsMax = 4'096;
     static constexpr std::size_t kKeyBytes = 128;  // keys that agree so far are not told apart
+
+    // A copy would point into the keys of the original.
+    Deletions() = default;
+    Deletions(Deletions&&) = default;
+    Deletions& operator=(Deletions&&) = default;
 
     // Deletions are added from this revision on. Only the first call counts.
     void begin_at(std::uint64_t revision) { begun_ = begun_.value_or(revision); }
@@ -41,16 +47,21 @@ public:
 private:
     // Both ends are inclusive. Two intervals share at most one end, so both ends ascend together.
     struct Interval {
-        std::string last, first;
+        std::string_view last, first;  // These point into keys_.
         auto operator<=>(const Interval&) const = default;
     };
     void add_merging(Interval added, std::uint64_t revision);
     void add_splitting(Interval added, std::uint64_t revision);
     void coarsen();
+    Interval keep(Interval interval);
+    void drop_unused_keys();
 
     std::optional<std::uint64_t> begun_;
     bool split_ = false;
     absl::btree_map<Interval, std::uint64_t> revisions_;  // of the last deletion in each
+    // The bytes of the intervals' ends, among which some are no longer used. The vector never grows
+    // beyond its capacity, which is about twice the size of the ends when it was last rebuilt.
+    std::vector<char> keys_;
 };
 
 }  // namespace raftbus

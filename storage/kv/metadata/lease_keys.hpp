@@ -25,9 +25,9 @@ public:
         if (!keys_) keys_ = std::make_unique<Set>();
         keys_->insert(key);
     }
-    // The key must be in the set.
+    // The key must be in the set. A lease that ends loses its keys in their order.
     void erase(std::string_view key) {
-        keys_->erase(key);
+        keys_->erase(*keys_->begin() == key ? keys_->begin() : keys_->find(key));
         if (keys_->empty()) keys_.reset();
     }
 

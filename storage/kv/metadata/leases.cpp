@@ -71,27 +71,33 @@ void Leases::remove(std::uint64_t id) {
     by_id_.erase(Held::Id{id}.view());
 }
 
+// A change replaces the last change of a bound key, unless that is frozen.
 void Leases::rebind(std::string_view key, std::uint64_t id) {
-    const std::uint64_t before = of(key);
-    if (before == id) return;
-    std::optional<std::string> content;
-    if (id) append_varint(content.emplace(), id);
-    changed_.keys.insert_or_assign(kKeySpace + std::string(key), std::move(content));
-    if (before) {
-        held(before)->lease.keys.erase(key);
+    const Bound* const bound = keys_.find(key);
+    if ((bound ? bound->lease : 0) == id) return;
+    std::uint64_t change = bound ? bound->change : 0;
+    if (change <= frozen_key_changes_) {
+        changed_.keys.push_back({std::string(key)});
+        change = frozen_key_changes_ + changed_.keys.size();
+    }
+    changed_.keys[change - frozen_key_changes_ - 1].lease = id;
+    if (bound) {
+        held(bound->lease)->lease.keys.erase(key);
         keys_.erase(key);
         --bound_;
         key_bytes_ -= key.size();
     }
-    if (id) attach(key, id);
+    if (id) attach(key, id).change = change;
 }
 
-void Leases::attach(std::string_view key, std::uint64_t id) {
+Leases::Bound& Leases::attach(std::string_view key, std::uint64_t id) {
     const auto make = [&] { return std::make_unique<Bound>(Bound{{std::string(key)}, id}); };
     CHECK(held(id) != nullptr, "a key goes with a lease that exists");
-    held(id)->lease.keys.insert(keys_.find_or(key, make).key.view());
+    Bound& bound = keys_.find_or(key, make);
+    held(id)->lease.keys.insert(bound.key.view());
     ++bound_;
     key_bytes_ += key.size();
+    return bound;
 }
 
 const Leases::Lease* Leases::find(std::uint64_t id) const {
@@ -143,6 +149,7 @@ Leases::Change& Leases::note(Held& held) {
 }
 
 std::function<void(KvTable&)> Leases::freeze() {
+    frozen_key_changes_ += changed_.keys.size();
     return [changes = std::make_shared<Changes>(std::exchange(changed_, {}))](KvTable& table) {
         for (const Change& change : changes->leases) {
             std::string name(1, kSpace);
@@ -156,7 +163,11 @@ std::function<void(KvTable&)> Leases::freeze() {
             }
             table.note(name, std::move(content));
         }
-        for (auto& [name, content] : changes->keys) table.note(name, std::move(content));
+        for (const auto& [key, lease] : changes->keys) {
+            std::optional<std::string> content;
+            if (lease) append_varint(content.emplace(), lease);
+            table.note(kKeySpace + key, std::move(content));
+        }
     };
 }
 

@@ -74,6 +74,8 @@ public:
     const Lease* alive(std::uint64_t id, WallTime clock) const;
     // The lease that the key goes with; 0: none.
     std::uint64_t of(std::string_view key) const;
+    // These keys will be asked for next. The call only makes them faster to find.
+    void expect(std::span<const std::string_view> keys) const { keys_.expect(keys); }
     // When a lease ends, and its id.
     using Deadline = std::pair<WallTime, std::uint64_t>;
     // The first deadline after the given one.
@@ -98,6 +100,7 @@ private:
     struct Bound {
         OwnedKey key;
         std::uint64_t lease = 0;
+        std::uint64_t change = 0;  // The number of its last KeyChange, counted from 1; 0: none.
     };
     // By hash, not in a tree: a renewal then waits for memory twice, not eight times.
     struct Held {
@@ -117,16 +120,20 @@ private:
         bool removed = false;
         std::optional<std::uint64_t> evicted_at_seq = {};
     };
+    struct KeyChange {
+        std::string key;
+        std::uint64_t lease = 0;  // 0: the key no longer has a lease.
+    };
     struct Changes {
-        std::deque<Change> leases;  // oldest first
-        absl::btree_map<std::string, std::optional<std::string>> keys;
+        std::deque<Change> leases;   // oldest first
+        std::deque<KeyChange> keys;  // A later change of a key overrides an earlier one.
     };
 
     Held* held(std::uint64_t id) const { return by_id_.find(Held::Id{id}.view()); }
     Held& add(std::uint64_t id, Lease lease);
     void reschedule(Held& held, WallTime expires_at);
     void rebind(std::string_view key, std::uint64_t id);
-    void attach(std::string_view key, std::uint64_t id);
+    Bound& attach(std::string_view key, std::uint64_t id);
     Change& note(Held& held);
 
     KeyHash<std::unique_ptr<Held>> by_id_;
@@ -137,6 +144,7 @@ private:
     std::uint64_t bound_ = 0;      // how many
     std::uint64_t key_bytes_ = 0;  // The total length of those keys.
     Changes changed_;
+    std::uint64_t frozen_key_changes_ = 0;  // The number of KeyChanges before those in changed_.
 };
 
 }  // namespace raftbus
