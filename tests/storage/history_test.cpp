@@ -6,8 +6,10 @@
 #include <filesystem>
 
 #include "messages/random.hpp"
+#include "storage/kv/rocksdb/compressibility.hpp"
 #include "tests/storage/kv_subject.hpp"
 #include "tests/testing/past_reads.hpp"
+#include "tests/testing/replica.hpp"
 
 namespace raftbus {
 namespace history_test {
@@ -407,6 +409,46 @@ TEST(HistoryDisk, ReturnsItsSpaceWithoutACompaction) {
     // RocksDB defers the deletion of files until its older background jobs have ended.
     for (int look = 0; look < 6'000 && bytes_on_disk() >= 100'000U; ++look) ::poll(nullptr, 0, 10);
     EXPECT_LT(bytes_on_disk(), 100'000U);
+}
+
+TEST(HistorySegments, OnlyRepetitiveBlocksAreWorthCompressing) {
+    Random random(1);
+    std::string noise(4 << 20, '\0'), text;
+    for (char& byte : noise) byte = static_cast<char>(random.below(256));
+    while (text.size() < noise.size())
+        text += R"({"name":"web-)" + std::to_string(random.below(1'000'000)) + R"(","ready":true})";
+    const auto blocks_of = [](std::string_view bytes) {
+        std::vector<std::string_view> blocks;
+        for (std::size_t at = 0; at < bytes.size(); at += 15'000)
+            blocks.push_back(bytes.substr(at, 15'000));
+        return blocks;
+    };
+    EXPECT_FALSE(worth_compressing(blocks_of(noise)));
+    EXPECT_FALSE(worth_compressing(std::vector<std::string_view>{"", noise}));
+    EXPECT_TRUE(worth_compressing(blocks_of(text)));
+    EXPECT_TRUE(worth_compressing(blocks_of(noise + text)));
+}
+
+TEST(HistorySegments, TheIndexIsSortedByKeyAndThenByRevision) {
+    testing::Replica replica({.history = {.revisions = 10'000}});
+    Random random(1);
+    std::set<std::pair<std::string, std::uint64_t>> expected;
+    for (int i = 0; i < 2'000; ++i) {
+        std::string key(1 + random.below(3) * 6, 'k');
+        for (std::uint64_t left = random.below(5); left > 0; --left)
+            key += std::array{'\0', 'k', '\xff'}.at(random.below(3));
+        expected.emplace(key, replica.next().value);
+        replica.run(testing::set(key, ""));
+    }
+    replica.flush();
+    const HistoryView view = replica->history().view({}, replica->applied().index);
+    ASSERT_EQ(view.segments.size(), 1U);
+    const auto segments = replica->segments();
+    SegmentReader reader(*segments, view.segments[0].end_page);
+    for (const auto& [key, revision] : expected) {
+        const IndexEntry found = reader.seek({key, revision}).next.value();
+        ASSERT_EQ(std::pair(std::string(found.key), found.revision), std::pair(key, revision));
+    }
 }
 
 }  // namespace history_test

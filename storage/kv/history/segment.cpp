@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "storage/kv/history/segment.hpp"
 
+#include <endian.h>
+
 #include <algorithm>
 #include <map>
+#include <memory_resource>
 #include <utility>
-
-#include "storage/kv/table_key.hpp"
 
 namespace raftbus {
 namespace {
@@ -42,36 +43,70 @@ std::string encode_starts(std::span<const SharedPage> pages) {
     return bytes;
 }
 
-std::vector<IndexEntry> sorted_entries(std::span<const SharedPage> pages) {
-    // TableKey holds the first bytes of a key, so most comparisons do not touch the pages.
-    struct Sorted {
-        TableKey key;
-        std::size_t entry;
-    };
-    std::size_t count = 0;
-    for (const SharedPage& page : pages) count += page->key_hashes.size();
-    std::vector<IndexEntry> entries;
-    std::vector<Sorted> order;
-    entries.reserve(count);
-    order.reserve(count);
-    for (std::size_t number = 0; number < pages.size(); ++number)
-        pages[number]->each([&](const ChangeRecord& record, std::size_t offset) {
-            order.push_back({TableKey(record.key), entries.size()});
-            entries.push_back({record.key, record.revision, number, offset,
-                               record.before ? record.before->revision : 0});
-            return true;
-        });
-    std::ranges::sort(order, [](const Sorted& a, const Sorted& b) {
-        const int keys = TableKey::compare(a.key, b.key);
-        return keys != 0 ? keys < 0 : a.entry < b.entry;
-    });
+// Seven bytes of an entry's key, followed by the number of bytes that the key has left, at most 8.
+// Such slices sort like the keys, provided that the keys agree before them.
+struct KeySlice {
+    static constexpr std::size_t kBytes = 7;
+    std::uint64_t word = 0;
+    std::size_t entry = 0;
+
+    void load(std::string_view rest) {
+        word = 0;
+        rest.copy(reinterpret_cast<char*>(&word), kBytes);
+        word = be64toh(word) | std::min(rest.size(), kBytes + 1);
+    }
+    bool key_continues() const { return (word & 0xffU) > kBytes; }
+    auto operator<=>(const KeySlice&) const = default;
+};
+
+// Sorts by key, and keeps the order of entries with equal keys. Keys often share long prefixes, so
+// the sort compares one slice at a time as a number, and continues only where the slices are equal.
+std::vector<IndexEntry> sorted_by_key(const std::vector<IndexEntry>& entries) {
+    std::vector<KeySlice> order(entries.size());
+    for (std::size_t i = 0; i < order.size(); ++i) order[i].entry = i;
+    // The keys of each group agree in that many bytes.
+    std::vector<std::pair<std::span<KeySlice>, std::size_t>> unsorted{{order, 0}};
+    while (!unsorted.empty()) {
+        const auto [group, common] = unsorted.back();
+        unsorted.pop_back();
+        for (KeySlice& slice : group) slice.load(entries[slice.entry].key.substr(common));
+        if (!std::ranges::is_sorted(group)) std::ranges::sort(group);
+        for (auto first = group.begin(), end = first; first != group.end(); first = end) {
+            while (end != group.end() && end->word == first->word) ++end;
+            if (end - first > 1 && first->key_continues())
+                unsorted.emplace_back(std::span(first, end), common + KeySlice::kBytes);
+        }
+    }
     std::vector<IndexEntry> sorted;
-    sorted.reserve(count);
-    for (const Sorted& one : order) sorted.push_back(entries[one.entry]);
+    sorted.reserve(entries.size());
+    for (const KeySlice& slice : order) sorted.push_back(entries[slice.entry]);
     return sorted;
 }
 
-std::vector<std::string> encode_pages(SegmentSource& source, const NewSegment& segment) {
+// The keys are copied to `memory`, where they are close together and so stay in the CPU's cache.
+std::vector<IndexEntry> entries_of(std::span<const SharedPage> pages,
+                                   std::pmr::memory_resource& memory) {
+    std::size_t count = 0;
+    for (const SharedPage& page : pages) count += page->key_hashes.size();
+    std::vector<IndexEntry> entries;
+    entries.reserve(count);
+    for (std::size_t number = 0; number < pages.size(); ++number)
+        pages[number]->each([&](const ChangeRecord& record, std::size_t offset) {
+            char* const key = static_cast<char*>(memory.allocate(record.key.size(), 1));
+            entries.push_back({{key, record.key.copy(key, record.key.size())},
+                               record.revision,
+                               number,
+                               offset,
+                               record.before ? record.before->revision : 0});
+            return true;
+        });
+    return entries;
+}
+
+// Returns the stored form of each page. Without large values that is the page's own `records`;
+// `encoded` owns the other blocks.
+std::vector<std::string_view> encode_pages(SegmentSource& source, const NewSegment& segment,
+                                           std::deque<std::string>& encoded) {
     const auto omits = [&](const PageValue& value) {
         return segment.files.contains(value.ref.place.file);
     };
@@ -86,12 +121,13 @@ std::vector<std::string> encode_pages(SegmentSource& source, const NewSegment& s
     }
     source.load(std::move(unread));
 
-    std::vector<std::string> blocks;
+    std::vector<std::string_view> blocks;
     std::uint64_t omitted = 0;
     for (std::size_t number = 0; number < segment.pages.size(); ++number) {
         const auto copy = completed.extract(number);
         const HistoryPage& page = copy ? copy.mapped() : *segment.pages[number];
-        blocks.push_back(page.encode(omits, omitted));
+        blocks.emplace_back(
+            page.values.empty() ? page.records : encoded.emplace_back(page.encode(omits, omitted)));
         for (const PageValue& value : page.values) omitted += omits(value) ? value.ref.size : 0;
     }
     CHECK(omitted == segment.info.referenced);
@@ -129,10 +165,12 @@ bool write_segment(SegmentStore& store, const NewSegment& segment) {
     const auto& [info, pages, files] = segment;
     CHECK(!pages.empty() && pages.size() == info.end_page - info.begin_page);
     const std::string starts = encode_starts(pages);
+    std::pmr::monotonic_buffer_resource keys;
     const std::vector<std::string> nodes =
-        build_index(sorted_entries(pages), end_of_page_blocks(info));
+        build_index(sorted_by_key(entries_of(pages, keys)), end_of_page_blocks(info));
     std::vector<std::string_view> blocks{{}, starts, nodes.back()};
-    const std::vector<std::string> stored = encode_pages(store, segment);
+    std::deque<std::string> encoded;
+    const std::vector<std::string_view> stored = encode_pages(store, segment, encoded);
     blocks.insert(blocks.end(), stored.begin(), stored.end());
     const std::string header = encode_header({info, files});
     blocks[kHeaderBlock] = header;

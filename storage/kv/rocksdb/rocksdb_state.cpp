@@ -18,6 +18,7 @@
 #include "storage/disk/disk.hpp"
 #include "storage/kv/history/history_damage.hpp"
 #include "storage/kv/records.hpp"
+#include "storage/kv/rocksdb/compressibility.hpp"
 #include "storage/kv/rocksdb/cursor.hpp"
 #include "storage/kv/rocksdb/erased_key_writer.hpp"
 #include "storage/kv/rocksdb/failures.hpp"
@@ -216,7 +217,8 @@ public:
         return segment_files::has_space(directory_, bytes + kRoomBesides, freed_soon);
     }
     bool write_segment(std::uint64_t segment, std::span<const std::string_view> blocks) override {
-        return add_file([&](auto& writer) { return segment_files::put(writer, segment, blocks); });
+        return add_file([&](auto& writer) { return segment_files::put(writer, segment, blocks); },
+                        worth_compressing(blocks));
     }
     bool remove_segments(std::uint64_t first, std::uint64_t last) override {
         if (!segment_files::exist(*db_, first, last)) return true;
@@ -441,12 +443,15 @@ private:
     }
 
     // Writes one sorted file and ingests it. Returns false if the disk is full.
-    bool add_file(const std::function<rocksdb::Status(rocksdb::SstFileWriter&)>& put) {
+    bool add_file(const std::function<rocksdb::Status(rocksdb::SstFileWriter&)>& put,
+                  bool compressed = true) {
+        rocksdb::Options options = options_;
+        if (!compressed) options.compression = rocksdb::kNoCompression;
         return change_files([&] {
             const std::string file = directory_ + "/" + std::string(state_directory::kFlushFile);
             rocksdb::EnvOptions files;
             files.bytes_per_sync = kDirtyBytes;
-            rocksdb::SstFileWriter writer(files, options_, nullptr,
+            rocksdb::SstFileWriter writer(files, options, nullptr,
                                           /*invalidate_page_cache=*/false);
             rocksdb::Status status = writer.Open(file);
             if (status.ok()) status = put(writer);
