@@ -53,7 +53,8 @@ enum Id : TimerId {
     kConfirmArchive,
     kFlushDeletions,
     kHealHistory,
-    kSaveTurn
+    kSaveTurn,
+    kWatchSurge
 };
 }  // namespace state_timer
 

@@ -68,6 +68,7 @@ void StateMachine::on_timer(TimerId timer) {
     collector_.on_timer(timer);
     flusher_.on_timer(timer);
     healer_.on_timer(timer);
+    watches_.on_timer(timer);
     if (machine_) machine_->saver().on_timer(timer);
     if (!queries_.release_due(timer)) return;
     const bool pins_change = at_one_index() && !damage_;

@@ -145,6 +145,39 @@ TEST_F(StateMachineHistory, WatchesBeginBeforeTheLogAndShareTheirReads) {
     EXPECT_TRUE(node.take<ReadLog>().empty());
 }
 
+TEST_F(StateMachineHistory, AWatchIsConfirmedBeforeItsSegmentIsRead) {
+    watch(1, 2);
+    EXPECT_EQ(node.take<Watching>().at(0).after, LogIndex(1));
+    finish_jobs();
+    EXPECT_EQ(events(), (Texts{"1@2", "1@3"}));
+    EXPECT_TRUE(node.take<Watching>().empty());
+}
+
+TEST_F(StateMachineHistory, WatchesThatResumeInASurgeShareOneRead) {
+    std::size_t reads = 0;
+    const auto pass = [&](Duration time) {
+        for (node.run(actor, time); !node.jobs.empty(); ++reads) node.finish_job(actor);
+    };
+    for (std::uint64_t id = 1; id <= 100; ++id) {
+        watch(id, 3);
+        pass(std::chrono::microseconds(100));
+    }
+    EXPECT_EQ(node.take<Watching>().size(), 100U);
+    EXPECT_EQ(events(), (Texts{"1@3", "2@3", "3@3", "4@3"})) << "the first ones do not wait";
+    pass(std::chrono::milliseconds(2));
+    EXPECT_EQ(events().size(), 96U);
+    EXPECT_EQ(reads, 4U + 1);
+}
+
+TEST_F(StateMachineHistory, AnEndlessSurgeDelaysAWatchByABoundedTime) {
+    for (std::uint64_t id = 1; id <= 30; ++id) {
+        watch(id, 3);
+        node.run(actor, std::chrono::milliseconds(1));
+        finish_jobs();
+    }
+    EXPECT_EQ(events().size(), 4U + 25);
+}
+
 TEST_F(StateMachineHistory, AWatchContinuesAcrossTheInstallationOfASnapshot) {
     watch(1, 0);
     for (const char* value : {"4", "5"}) other.run(set("k", value));

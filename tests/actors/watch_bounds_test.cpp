@@ -40,6 +40,7 @@ public:
         for (; pieces > 0; --pieces) {
             const WatchRegistry::PastRequest* const request = registry_.begin_read(applied);
             if (!request) return;
+            ++reads;
             take(registry_.read(read(*request, applied), applied));
         }
     }
@@ -50,6 +51,7 @@ public:
         ends;  // for each event '+' if its revision continues, else '.'
     std::map<std::uint64_t, LogIndex> compacted;
     std::uint64_t most_bytes = 0;  // of the events in one message
+    std::size_t reads = 0;         // The number of pieces of the past.
 
 private:
     HistoryPiece read(const WatchRegistry::PastRequest& request, LogIndex applied) {
@@ -191,6 +193,40 @@ TEST(WatchBounds, AResumedWatchReadsOnlyThePagesWithItsKeys) {
     EXPECT_EQ(pages_for(KeyInterval::of_key("quiet/key")), 1U);
     EXPECT_EQ(pages_for(KeyInterval::of_prefix("quiet/")), 1U);
     EXPECT_EQ(pages_for(KeyInterval::of_key("absent")), 0U);
+}
+
+// Each piece has one page of the history.
+class ResumedWatches : public ::testing::Test {
+protected:
+    ResumedWatches() {
+        for (int i = 0; i < kChanges; ++i)
+            store.replica.run(testing::set("k/" + std::to_string(i), std::string(500, 'v')));
+        store.watch(1, "k/", first);
+        store.read_the_past();
+        pages = std::exchange(store.reads, 0);
+    }
+
+    static constexpr int kChanges = 1'000;
+    Watched store{kPastPieceBytes, {.history = {.revisions = 10'000}}};
+    const LogIndex first = store.replica.next();
+    std::size_t pages = 0;
+};
+
+TEST_F(ResumedWatches, ALaterWatchReachesAnEarlierOneAndSharesItsReads) {
+    store.watch(2, "k/", first);
+    store.read_the_past(5);
+    store.watch(3, "k/", first);
+    store.read_the_past();
+    EXPECT_GT(pages, 20U);
+    EXPECT_LE(store.reads, pages + 6);
+    for (const std::uint64_t watch : {2, 3}) EXPECT_EQ(std::ssize(store.told[watch]), kChanges);
+}
+
+TEST_F(ResumedWatches, ASlowWatchDoesNotStarveAnother) {
+    store.watch(2, "k/", first);
+    store.watch(3, "k/", store.replica->applied().index);
+    store.read_the_past(9);
+    EXPECT_EQ(store.told[3].size(), 1U);
 }
 
 // The parameter is the length of the history. Without one, a pin keeps the previous values.

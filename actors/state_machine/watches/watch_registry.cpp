@@ -10,8 +10,10 @@
 namespace raftbus {
 namespace {
 // Watches that are served by one piece of the past: each change is noted for each of them.
-constexpr std::size_t kReadersAtOnce = 32;
+constexpr std::size_t kReadersAtOnce = 128;
 static_assert(kReadersAtOnce > 0, "the watch whose turn it is reads");
+// The watch that has waited longest lets slower watches lead this many reads in a row.
+constexpr std::uint32_t kOvertakesMax = 7;
 
 // What counts against the bounds besides the bytes of events: for an event, for each watch that
 // shares it, and for each change that is read from the past.
@@ -72,6 +74,8 @@ WatchRegistry::News WatchRegistry::add(const Watch& watch, LogIndex applied, Log
     if (from <= applied) {
         state.where = Where::past;
         turns_.push_back(watch.watch);
+        state.begun = source_for(state, applied) == PastSource::history;
+        if (state.begun) news.begun.push_back({watch.watch, from.previous(), incarnation_.id});
         return news;
     }
     follow_present(watch.watch, state);
@@ -79,6 +83,17 @@ WatchRegistry::News WatchRegistry::add(const Watch& watch, LogIndex applied, Log
     news.begun.push_back({watch.watch, from.previous(), incarnation_.id});
     news.events.shares.push_back({watch.watch, {}, applied, false});
     return news;
+}
+
+void WatchRegistry::defer(WatchNumber watch) {
+    CHECK(may_defer(watch));
+    turns_.pop_back();
+    deferred_.push_back(watch);
+}
+
+void WatchRegistry::release_deferred() {
+    turns_.insert(turns_.end(), deferred_.begin(), deferred_.end());
+    deferred_.clear();
 }
 
 void WatchRegistry::remove(WatchNumber watch) {
@@ -277,11 +292,8 @@ PastSource WatchRegistry::source_for(const State& state, LogIndex applied) const
 const WatchRegistry::PastRequest* WatchRegistry::begin_read(LogIndex applied) {
     if (reading_ || turns_.empty()) return nullptr;
     while (!turns_.empty() && !watches_.contains(turns_.front())) turns_.pop_front();
-    const auto turn = std::ranges::find_if(turns_, [this](WatchNumber number) {
-        const auto at = watches_.find(number);
-        return at != watches_.end() && !awaits_deletion(at->second);
-    });
-    if (turn == turns_.end()) return nullptr;
+    const std::optional<WatchNumber> turn = choose_leader();
+    if (!turn) return nullptr;
     State& first = watches_.at(*turn);
     CHECK(first.where == Where::past, "only watches of the past take turns");
     const PastSource source = source_for(first, applied);
@@ -297,6 +309,27 @@ const WatchRegistry::PastRequest* WatchRegistry::begin_read(LogIndex applied) {
                                           state.only != WatchOnly::deletes, state.previous});
     }
     return &reading.request;
+}
+
+// The slowest watch leads, so that it reaches the others and then shares their reads. A watch that
+// has fallen out of the present keeps its turn, because its changes are kept only for a while.
+std::optional<WatchNumber> WatchRegistry::choose_leader() {
+    std::optional<WatchNumber> longest_waiting, slowest;
+    LogIndex slowest_at;
+    for (const WatchNumber number : turns_) {
+        const auto at = watches_.find(number);
+        if (at == watches_.end() || awaits_deletion(at->second)) continue;
+        if (const LogIndex revision = at->second.cursor.revision();
+            !slowest || revision < slowest_at) {
+            slowest = number;
+            slowest_at = revision;
+        }
+        if (longest_waiting) continue;
+        longest_waiting = number;
+        if (at->second.was_present || overtakes_ == kOvertakesMax) break;
+    }
+    overtakes_ = slowest == longest_waiting ? 0 : overtakes_ + 1;
+    return slowest;
 }
 
 // A read also serves the watches that follow most closely, so that many clients that come back

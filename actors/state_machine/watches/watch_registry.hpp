@@ -58,9 +58,16 @@ public:
         : past_bytes_max_(8 * piece_bytes), present_bytes_max_(64 * piece_bytes) {}
 
     // Begins a watch, whose number no other watch has. `known_from`: the oldest revision that the
-    // log can tell. If the watch begins in the past, there may be no news of it yet. No watch
-    // may begin below `floor`.
+    // log can tell. A watch that has to read the log is confirmed only with its first piece,
+    // because the log may be gone by then. No watch may begin below `floor`.
     News add(const Watch& watch, LogIndex applied, LogIndex known_from, LogIndex floor = {});
+    // Returns true if the watch that was just added is confirmed, and waits to read the history.
+    bool may_defer(WatchNumber watch) const {
+        return !turns_.empty() && turns_.back() == watch && watches_.at(watch).begun;
+    }
+    // Such a watch gets no turn before release_deferred() is called.
+    void defer(WatchNumber watch);
+    void release_deferred();
     // Ends the watch without news. Does nothing if it has ended.
     void remove(WatchNumber watch);
     // The client has taken the last piece of the past: the watch may read the next one.
@@ -143,6 +150,7 @@ private:
     void pin_if_recorded(const State& state, LogIndex from, LogIndex applied);
     bool awaits_deletion(const State& state) const;
     PastSource source_for(const State& state, LogIndex applied) const;
+    std::optional<WatchNumber> choose_leader();
     std::vector<WatchNumber> close_followers(WatchNumber first, PastSource source,
                                              LogIndex applied);
     void gather(const Change& change, const WatchIndex& index, const ChangePosition& at,
@@ -168,8 +176,10 @@ private:
     Incarnation incarnation_;                                 // of the state
     absl::btree_map<WatchNumber, State> watches_;
     WatchIndex present_;
-    std::deque<WatchNumber> turns_;   // to read the past; may hold watches that have ended
-    std::optional<Reading> reading_;  // The read of the past that is under way.
+    std::deque<WatchNumber> turns_;      // to read the past; may hold watches that have ended
+    std::optional<Reading> reading_;     // The read of the past that is under way.
+    std::vector<WatchNumber> deferred_;  // These join turns_ later, and may have ended.
+    std::uint32_t overtakes_ = 0;  // The reads since the first watch in turns_ has last led one.
 
     KvHistory* history_ = nullptr;
     std::function<Moment()> pin_end_;

@@ -14,6 +14,7 @@ void WatchServer::begin(const Watch& watch) {
     if (watch.previous) queries_.pin_from(interval_of(watched_key(watch)), watch.from);
     send(registry_.add(watch, state_.applied().index, state_.outcome_notes().first(),
                        state_.parts().floor));
+    if (registry_.may_defer(watch.watch) && surge_.on_arrival()) registry_.defer(watch.watch);
 }
 
 void WatchServer::remove(WatchNumber watch) {

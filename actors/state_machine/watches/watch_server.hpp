@@ -13,6 +13,7 @@
 #include "actors/state_machine/pacer.hpp"
 #include "actors/state_machine/queries.hpp"
 #include "actors/state_machine/watches/watch_registry.hpp"
+#include "actors/state_machine/watches/watch_surge.hpp"
 
 namespace raftbus {
 
@@ -34,6 +35,9 @@ public:
     // Begins the watch or holds it. `at_one_index` is false while the state must not be shown.
     void add(const Watch& watch, bool at_one_index);
     void remove(WatchNumber watch);
+    void on_timer(TimerId timer) {
+        if (surge_.ended(timer)) registry_.release_deferred();
+    }
 
     // Reads the next piece of the past, if a watch needs one and none is being read. The state must
     // be usable.
@@ -74,6 +78,7 @@ private:
     Queries& queries_;
     const std::uint64_t piece_bytes_;
     WatchRegistry registry_{piece_bytes_};
+    WatchSurge surge_{context_};
     std::multimap<LogIndex, Watch> pending_;  // Ordered by the index that each watch waits for.
     std::optional<LogRead> held_read_;        // This piece arrived while a batch was half done.
     HistoryReader history_reader_{context_, state_, state_job::kReadHistory};

@@ -2,6 +2,7 @@
 #include "storage/kv/history/history_view.hpp"
 
 #include <algorithm>
+#include <bitset>
 
 #include "messages/crc32c.hpp"
 
@@ -31,6 +32,8 @@ public:
             else
                 ranges_.push_back(&one.keys);
         }
+        std::ranges::sort(key_hashes_);
+        for (const std::uint32_t hash : key_hashes_) hash_ends_.set(hash % kHashEnds);
     }
 
     bool admits(const HistoryPage& page) const {
@@ -38,13 +41,13 @@ public:
     }
     // Returns the cost of rejecting the page, as the size of records that take as long to serve.
     std::uint64_t cost_of(const HistoryPage& page) const {
-        return page.key_hashes.size() * (key_hashes_.size() / 16 + 4 * ranges_.size() + 1);
+        return page.key_hashes.size() * (4 * ranges_.size() + 1);
     }
 
 private:
     bool has_key(const HistoryPage& page) const {
-        return std::ranges::any_of(key_hashes_, [&](std::uint32_t hash) {
-            return std::ranges::find(page.key_hashes, hash) != page.key_hashes.end();
+        return std::ranges::any_of(page.key_hashes, [this](std::uint32_t hash) {
+            return hash_ends_[hash % kHashEnds] && std::ranges::binary_search(key_hashes_, hash);
         });
     }
     bool has_key_in_range(const HistoryPage& page) const {
@@ -54,8 +57,11 @@ private:
         });
     }
 
+    static constexpr std::size_t kHashEnds = 4'096;
+
     const bool all_;
-    std::vector<std::uint32_t> key_hashes_;  // The hashes of the single keys.
+    std::vector<std::uint32_t> key_hashes_;  // The hashes of the single keys, in ascending order.
+    std::bitset<kHashEnds> hash_ends_;       // The last bits of those hashes.
     std::vector<const KeyInterval*> ranges_;
 };
 
