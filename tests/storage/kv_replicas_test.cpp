@@ -427,7 +427,8 @@ TEST(Replicas, CountAsAPlainScanDoesNowAndAtOldRevisions) {
             if (event == 1) other.replica.install_from(steady);
             if (event == 2)
                 other.replica->history().pin(KeyInterval::of_prefix(random.below(2) ? "" : "a"),
-                                             steady->applied().index, Moment::max());
+                                             steady->applied().index,
+                                             Moment(std::chrono::hours(1)));
             other.replica->detach_deletions();
         }
         old_counts_by_log += counts.old_counts_by_log;
