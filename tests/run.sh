@@ -71,6 +71,9 @@ run() {
     "$@" 2>&1 </dev/null | tee "$log"
 }
 
+# note_failures LOG PATTERN: keeps the lines that name failed tests for the report.
+note_failures() { grep -E "$2" "$1" >>"$RAFTBUS_TEST_FAILURES" || true; }
+
 # check NAME COMMAND...: counts the command as one test.
 check() {
     local name=$1
@@ -240,6 +243,7 @@ run_bats() {
     shift
     title "$suite"
     run "$log" bats --tap "$@" || true
+    note_failures "$log" '^not ok '
     grep -qE '^1\.\.[0-9]+' "$log" || {
         broken "$suite"
         return 0
@@ -275,6 +279,7 @@ run_system() {
         return 0
     }
     run "$log" "$python" -u tests/system/run.py "$@" || true
+    note_failures "$log" '^(FAIL|ERROR): '
     count_closing_line "$suite" "$log"
 }
 
@@ -349,12 +354,13 @@ run_suites() {
     [[ " $* " != *" system "* ]] || timed system_alone suite_system_alone
 }
 
-# report: prints the times, the suites with failures, and the sum. False if there were failures.
+# report: prints the times, the failed tests and their suites, and the sum. False after a failure.
 report() {
     awk -v total="$SECONDS" '
         BEGIN { printf "%-16s %8s %8s\n", "suite", "wall (s)", "CPU (s)" }
         { printf "%-16s %8d %8d\n", $4, $1, $2 + $3; cpu += $2 + $3 }
         END { printf "%-16s %8d %8d\n\n", "total", total, cpu }' "$scratch/times"
+    head -n 40 "$RAFTBUS_TEST_FAILURES"
     awk '{ passed += $1; failed += $2; skipped += $3 }
          $2 { name = $0; sub(/^[0-9]+ [0-9]+ [0-9]+ /, "", name); print "failed in " name ": " $2 }
          END {
@@ -393,8 +399,9 @@ main() {
     install_missing "${lists[@]}" &
     local installing=$!
     scratch=$(mktemp -d)
+    export TMPDIR=$scratch RAFTBUS_TEST_CLUSTERS=$scratch/clusters RAFTBUS_TEST_FAILURES=$scratch/failures
     : >"$scratch/counts"
-    export TMPDIR=$scratch RAFTBUS_TEST_CLUSTERS=$scratch/clusters
+    : >"$RAFTBUS_TEST_FAILURES"
     mkdir "$RAFTBUS_TEST_CLUSTERS"
     if timed build build_programs "${suites[@]}"; then
         wait "$installing"

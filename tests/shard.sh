@@ -22,6 +22,13 @@ fi
 echo "failed  $name, exit $status"
 # A sanitizer may have failed it although all tests passed. Without results it counts as one failure.
 grep -qE '^\[  FAILED  \]' "$log" || rm -f "$directory/$name.xml"
+# The report at the end of a run repeats these lines, because a long log is often cut.
+if [[ -n ${RAFTBUS_TEST_FAILURES:-} ]]; then
+    {
+        grep -E '^\[  FAILED  \] .*\([0-9]+ ms\)$' "$log" ||
+            echo "$name ended with exit code $status after: $(grep -F '[ RUN ' "$log" | tail -n 1)"
+    } >>"$RAFTBUS_TEST_FAILURES"
+fi
 [[ -f $directory/$name.xml ]] && {
     grep -E '^\[  FAILED  \]' "$log" | sort -u
     grep -B 20 -E '^\[  FAILED  \] .*\([0-9]+ ms\)$' "$log" | head -n 200
