@@ -58,12 +58,11 @@ std::string_view single_key_of(const RequestOp& op) {
 // replies keep it alive.
 class TxnReader : public std::enable_shared_from_this<TxnReader> {
 public:
-    TxnReader(Exchange& exchange, TxnRequest txn, OnTxn then,
-              std::function<void(TxnRequest)> otherwise)
+    TxnReader(Exchange& exchange, TxnRequest txn, OnTxn then, RunTxn otherwise)
         : exchange_(exchange),
           txn_(std::move(txn)),
           then_(std::move(then)),
-          otherwise_(std::move(otherwise)),
+          otherwise_(otherwise),
           memory_(exchange.translator().budget()) {
         survey(txn_);
         levels_.push_back({&txn_, &response_});
@@ -77,7 +76,7 @@ public:
             (revision_ == 0 || auth::claims_user(exchange_.call().route.credential)))
             return probe();
         if (revision_ > 0) return finish();
-        otherwise_(std::move(txn_));
+        run_otherwise();
     }
 
 private:
@@ -207,7 +206,7 @@ private:
         range.serializable = revision_ > 0 || serializable_.value_or(false);
         if (range.revision <= 0) {
             range.revision = revision_;
-            hooks.on_compacted = [self] { self->otherwise_(std::move(self->txn_)); };
+            hooks.on_compacted = [self] { self->run_otherwise(); };
         }
         const auto next = [self, asked = range.revision,
                            then = std::move(then)](RangeResponse response) {
@@ -231,6 +230,8 @@ private:
         });
     }
 
+    void run_otherwise() { otherwise_(exchange_, std::move(txn_), then_); }
+
     void finish() {
         set_headers(response_, exchange_.header(static_cast<std::uint64_t>(revision_)));
         then_(response_);
@@ -239,7 +240,7 @@ private:
     Exchange& exchange_;
     TxnRequest txn_;
     const OnTxn then_;
-    const std::function<void(TxnRequest)> otherwise_;
+    const RunTxn otherwise_;
     TxnResponse response_{{}, true, {}};
     std::vector<Level> levels_;         // The innermost transaction is last.
     std::set<Keys> unread_;             // The views point into txn_.
@@ -258,10 +259,8 @@ bool is_read_only(const TxnRequest& txn) {
     return std::ranges::all_of(txn.success, reads) && std::ranges::all_of(txn.failure, reads);
 }
 
-void read_txn(Exchange& exchange, TxnRequest txn, OnTxn then,
-              std::function<void(TxnRequest)> otherwise) {
-    std::make_shared<TxnReader>(exchange, std::move(txn), std::move(then), std::move(otherwise))
-        ->proceed();
+void read_txn(Exchange& exchange, TxnRequest txn, OnTxn then, RunTxn otherwise) {
+    std::make_shared<TxnReader>(exchange, std::move(txn), std::move(then), otherwise)->proceed();
 }
 
 }  // namespace raftbus::etcd

@@ -13,7 +13,6 @@ bool is_read_only(const TxnRequest& txn);
 // Passes the response to `then`, or finishes the exchange with an error. `otherwise` gets the Txn
 // back if it names no key, and so has no read that tells the revision. It also does if the revision
 // of the first read is lost before the last one, as it may be without a history.
-void read_txn(Exchange& exchange, TxnRequest txn, OnTxn then,
-              std::function<void(TxnRequest)> otherwise);
+void read_txn(Exchange& exchange, TxnRequest txn, OnTxn then, RunTxn otherwise);
 
 }  // namespace raftbus::etcd

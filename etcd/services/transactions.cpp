@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "etcd/services/transactions.hpp"
 
+#include "etcd/services/guarded_update.hpp"
 #include "etcd/services/keys.hpp"
 #include "etcd/services/ranges.hpp"
 #include "etcd/services/read_only_txn.hpp"
@@ -175,18 +176,19 @@ private:
     std::optional<std::vector<ResponseHeader*>> before_writes_{std::in_place};
 };
 
+void run_in_log(Exchange& exchange, TxnRequest txn, OnTxn then) {
+    std::make_shared<TxnRun>(exchange, std::move(txn), std::move(then))->proceed();
+}
+
 }  // namespace
 
 void run_txn(Exchange& exchange, TxnRequest txn, OnTxn then) {
     if (const auto fault = fault_in(txn, exchange.translator().options().txn_ops_max))
         return exchange.finish(*fault);
-    if (is_read_only(txn)) {
-        const auto run_in_log = [&exchange, then](TxnRequest same) {
-            std::make_shared<TxnRun>(exchange, std::move(same), then)->proceed();
-        };
-        return read_txn(exchange, std::move(txn), std::move(then), run_in_log);
-    }
-    std::make_shared<TxnRun>(exchange, std::move(txn), std::move(then))->proceed();
+    if (is_guarded_update(exchange, txn))
+        return run_guarded_update(exchange, std::move(txn), std::move(then), run_in_log);
+    if (is_read_only(txn)) return read_txn(exchange, std::move(txn), std::move(then), run_in_log);
+    run_in_log(exchange, std::move(txn), std::move(then));
 }
 
 void serve_txn(Exchange& exchange, TxnRequest txn) {

@@ -48,6 +48,7 @@ void NodeView::take(const ValueView& status, Moment now) {
     std::from_chars(cluster.data(), cluster.data() + cluster.size(), header_.cluster_id, 16);
     header_.member_id = status["node"].number();
     header_.raft_term = status["term"].number();
+    cluster_version_ = status["cluster_version"].number();
     const std::uint64_t applied = status["applied"].number();
     log_end_ = std::min(log_end_, status["last"].number());
     recovered_ = recovered_ || applied >= log_end_;

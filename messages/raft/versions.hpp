@@ -90,6 +90,9 @@ inline constexpr std::uint32_t kKnowsSaveTurns = 13;
 inline constexpr std::uint32_t kKnowsMachineActions = 13;
 // From this version on, transactions nest more than five levels deep.
 inline constexpr std::uint32_t kKnowsDeepTransactions = 13;
+// From this version on, a user with a password needs permission to read a key whose revision a SET
+// tests.
+inline constexpr std::uint32_t kKnowsGuardPermissions = 13;
 
 // "1", or "1..2".
 inline std::string to_text(const Versions& versions) {

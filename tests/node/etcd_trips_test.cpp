@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// The messages between the etcd port and the store for each kind of read, against recorded values.
+// The messages between the etcd port and the store for each kind of call, against recorded values.
 #include <gtest/gtest.h>
 
 #include <set>
@@ -31,9 +31,21 @@ protected:
         return txn;
     }
 
+    // Returns Kubernetes' update of the first key.
+    static etcd::TxnRequest update_if(std::int64_t revision) {
+        etcd::TxnRequest txn = gets(1);
+        txn.failure.swap(txn.success);
+        txn.compare.push_back(
+            {.target = etcd::CompareTarget::mod, .key = key(0), .mod_revision = revision});
+        txn.success.emplace_back().request_put =
+            std::make_unique<etcd::PutRequest>(etcd::PutRequest{key(0), "new"});
+        return txn;
+    }
+
     template <class Response, class Request>
     Response call(std::string_view path, const Request& request) {
         traffic = {};
+        operations.clear();
         response_.clear();
         const auto exchange = translator_.begin({etcd::find_json_method(path)}, *this);
         exchange->receive(etcd::protobuf::encode(request));
@@ -56,6 +68,9 @@ protected:
     // If it is set, this function may replace the reply to a GET without a revision.
     std::function<void(const std::string& key, Value::Map& reply)> disturb;
     Traffic traffic;
+    std::string operations;  // The names of the call's native requests.
+    int cluster_version = 13;
+    bool refuses_sets = false;  // Each SET finds another revision than a later read does.
 
 private:
     void send(const LocalRoute&, std::string request) override {
@@ -73,12 +88,23 @@ private:
         const std::string_view op = request["op"].text();
         Value::Map reply{{"ok", true}, {"at", 7}, {"applied", 7}};
         if (op == "STATUS")
-            reply.insert(reply.end(), {{"leader", 2}, {"commit", 7}, {"last", 7}});
+            reply.insert(
+                reply.end(),
+                {{"leader", 2}, {"commit", 7}, {"last", 7}, {"cluster_version", cluster_version}});
+        else if (op == "SET" && (refuses_sets || request["if_revision"].number() != 5))
+            reply = {{"ok", false}, {"error", "CONDITION_FAILED"}};
+        else if (op == "SET" || op == "TXN")
+            reply.insert(
+                reply.end(),
+                {{"revision", 8}, {"succeeded", true}, {"results", Value::List{Value::Map{}}}});
         else if (op == "GET")
             get(request, reply);
         else
             scan(request, reply);
-        traffic.first += op == "STATUS" ? 0 : 1;
+        if (op != "STATUS") {
+            ++traffic.first;
+            operations.append(operations.empty() ? "" : " ") += op;
+        }
         reply.emplace_back("id", request["id"]);
         translator_.on_reply(SharedBytes::own(pack(reply)));
     }
@@ -117,6 +143,33 @@ TEST_F(EtcdTrips, OfThePagesOfAList) {
 
     EXPECT_EQ(range({key(399) + '\0', "key0", 400, page.header.revision}).count, kKeys - 400);
     EXPECT_EQ(traffic, Traffic(1, 1));
+}
+
+TEST_F(EtcdTrips, OfAGuardedUpdate) {
+    const etcd::TxnResponse response = txn(update_if(5));
+    EXPECT_EQ(operations, "SET");
+    EXPECT_TRUE(response.succeeded);
+    EXPECT_EQ(response.responses.at(0).response_put->header.revision, 8);
+}
+
+TEST_F(EtcdTrips, OfAGuardedUpdateThatFails) {
+    const etcd::TxnResponse response = txn(update_if(4));
+    EXPECT_EQ(operations, "SET GET");
+    EXPECT_FALSE(response.succeeded);
+    EXPECT_EQ(response.header.revision, 7);
+    EXPECT_EQ(response.responses.at(0).response_range->kvs.at(0).mod_revision, 5);
+}
+
+TEST_F(EtcdTrips, OfAGuardedUpdateWhoseComparisonHoldsAgainAtTheRead) {
+    refuses_sets = true;
+    EXPECT_TRUE(txn(update_if(5)).succeeded);
+    EXPECT_EQ(operations, "SET GET TXN");
+}
+
+TEST_F(EtcdTrips, OfAGuardedUpdateInAnOlderCluster) {
+    cluster_version = 12;
+    EXPECT_TRUE(txn(update_if(5)).succeeded);
+    EXPECT_EQ(operations, "TXN");
 }
 
 TEST_F(EtcdTrips, OfATxnOfGets) {

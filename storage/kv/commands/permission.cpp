@@ -117,6 +117,10 @@ std::optional<Denied> denial(const Command& command, const Transaction& transact
         const std::uint32_t user = lease_user(caller, keyring);
         auth::Needs needs = keyring.needs(caller);
         if (user != 0) add_needs(command, transaction, needs);
+        // Any other user may read what it may write.
+        if (user == Leases::kAnyAccount && command.if_revision &&
+            parts.version >= kKnowsGuardPermissions)
+            needs.read(command.key);
         if (user == Leases::kAnyAccount && command.kind == CommandKind::transaction)
             add_needs_of_leases(transaction, parts.leases, needs);
         if (!needs.met()) return Denied{SharedBytes::copy(needs.missing())};
