@@ -391,21 +391,28 @@ private:
     }
 
     CommandOutcome set(const Command& command, std::uint64_t index) {
-        if (command.if_revision || command.if_value) {
-            const std::optional<KvFound> found = target_.find(command.key);
-            if (!holds(command, found)) return condition_failed(found, index);
-        }
-        if (parts_.quotas.cover(command.key))
-            if (auto obstacle = quota_in_the_way(command)) {
-                parts_.outcome_notes.add_nothing(index);
-                return *std::move(obstacle);
-            }
+        if (command.if_revision || command.if_value || parts_.quotas.cover(command.key))
+            return set_if_allowed(command, index);
         keys_.set(command.key, command.value, value_crc_, {keys_.expiry_after(command.ttl_ms)});
         return Written{index, false};
     }
 
-    std::optional<Obstructed> quota_in_the_way(const Command& set) {
-        const std::optional<KvFound> found = target_.find(set.key);
+    // One look-up serves the conditions, the quota and the history.
+    CommandOutcome set_if_allowed(const Command& command, std::uint64_t index) {
+        const std::optional<KvFound> found = target_.find(command.key);
+        if (!holds(command, found)) return condition_failed(found, index);
+        if (parts_.quotas.cover(command.key))
+            if (auto obstacle = quota_in_the_way(command, found)) {
+                parts_.outcome_notes.add_nothing(index);
+                return *std::move(obstacle);
+            }
+        keys_.set(command.key, command.value, value_crc_, {keys_.expiry_after(command.ttl_ms)},
+                  &found);
+        return Written{index, false};
+    }
+
+    std::optional<Obstructed> quota_in_the_way(const Command& set,
+                                               const std::optional<KvFound>& found) {
         planned_ = parts_.quotas;
         planned_.count(set.key, found ? Quotas::Size(found->size()) : std::nullopt,
                        set.value.size());

@@ -22,11 +22,14 @@ bool KeyWriter::prepare(std::string_view key, Work& work) {
 
 // A change is reported before it is stored, because that invalidates the view of the old value.
 void KeyWriter::set(std::string_view key, std::string_view value, std::uint32_t crc,
-                    Lifetime lifetime) {
+                    Lifetime lifetime, const std::optional<KvFound>* found) {
     Change change{KeyEvent::set, key, value, revision_, traceparent_};
     change.lease = lifetime.lease;
     const bool blind = !looks_up(key);
-    if (!blind) replace(change, value.size(), crc);
+    if (!blind) {
+        before_ = found != nullptr ? *found : target.find(key);
+        replace(change, value.size(), crc);
+    }
     if (changes_) {
         if (lifetime.lease) change.ttl_ms = parts.leases.find(lifetime.lease)->ttl_ms;
         if (const std::int64_t left_us = lifetime.expires_at.value - parts.progress.clock.value;
@@ -53,7 +56,10 @@ void KeyWriter::erase(std::string_view key, KeyEvent event) {
 void KeyWriter::remove(std::string_view key, KeyEvent event,
                        std::optional<std::string_view> range_start) {
     Change change{event, key, {}, revision_, traceparent_};
-    if (looks_up(key)) replace(change, std::nullopt, 0);
+    if (looks_up(key)) {
+        before_ = target.find(key);
+        replace(change, std::nullopt, 0);
+    }
     tell(change);
     drop(key, range_start);
 }
@@ -85,10 +91,9 @@ void KeyWriter::report(std::string_view key, const TakenKey& taken) {
     tell(change);
 }
 
-// Looks up what the key holds, and accounts for its replacement by a value of that size and CRC.
+// Accounts for the replacement of before_ by a value of that size and CRC.
 void KeyWriter::replace(Change& change, Quotas::Size size, std::uint32_t crc) {
     const std::string_view key = change.key;
-    before_ = target.find(key);
     if (size && parts.key_versions)
         change.origin = before_ ? before_->origin.next(before_->revision) : KeyOrigin();
     parts.quotas.count(key, before_ ? Quotas::Size(before_->size()) : std::nullopt, size);

@@ -90,7 +90,9 @@ public:
         if (needs_previous(key)) target.fetch_along(key);
     }
     // `crc` is the value's CRC32C. A key that nothing keeps track of is not looked up.
-    void set(std::string_view key, std::string_view value, std::uint32_t crc, Lifetime lifetime);
+    // `found` is null, or the result of the target's last call, which was find() for this key.
+    void set(std::string_view key, std::string_view value, std::uint32_t crc, Lifetime lifetime,
+             const std::optional<KvFound>* found = nullptr);
     // The key is there.
     void erase(std::string_view key, KeyEvent event);
     // Erases a key of a range, all of which the caller adds to the deletions at once.
