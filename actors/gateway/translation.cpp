@@ -197,7 +197,16 @@ struct QueryMaker {
 
     Query operator()(const client::Get& get) {
         if (get.with_ttl) return TtlQuery{SharedBytes::copy(get.key)};
+        if (!get.list.empty()) return query_of_list(get);
         return GetQuery{keys.copy(get.key), get.as_of, get.with_version};
+    }
+    [[gnu::noinline]] Query query_of_list(const client::Get& get) const {
+        KeysQuery query{{}, options.scan_bytes_max, get.as_of, get.with_version};
+        const SharedBytes list = SharedBytes::copy(get.list);
+        const std::vector<std::string_view> listed = client::read_keys({.list = list.view()});
+        query.keys.reserve(listed.size());
+        for (const std::string_view key : listed) query.keys.push_back(list.part(key));
+        return query;
     }
     Query operator()(const client::Scan& scan) {
         RangeQuery query = range_query_of(scan, options);

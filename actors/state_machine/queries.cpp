@@ -57,6 +57,9 @@ bool Queries::awaits_deletion(const Query& query) const {
         return deleted.overlaps(KeyInterval::of(*plain));
     if (const auto* keys = std::get_if<RangeQuery>(&query))
         return deleted.overlaps(KeyInterval::of(keys->scan));
+    if (const auto* many = std::get_if<KeysQuery>(&query))
+        return std::ranges::any_of(
+            many->keys, [&](const SharedBytes& key) { return deleted.contains(key.view()); });
     if (std::holds_alternative<MachineQuery>(query)) return false;
     const auto* leases = std::get_if<LeaseQuery>(&query);
     return !leases || leases->form == LeaseForm::list;
@@ -74,6 +77,8 @@ std::optional<Answer> Queries::answer(const Query& query, std::optional<Query>& 
     if (const auto* keys = std::get_if<RangeQuery>(&query)) return range(*keys, rest, search, work);
     if (const auto* key = std::get_if<HistoryQuery>(&query))
         return history_of(state_, *key, search, work);
+    if (const auto* many = std::get_if<KeysQuery>(&query))
+        return get_many(state_, *many, search, work);
     if (const auto* wanted = std::get_if<LeaseQuery>(&query)) return leases(*wanted, work);
     if (const auto* key = std::get_if<TtlQuery>(&query)) return with_ttl(key->key.view(), work);
     if (const auto* asked = std::get_if<MachineQuery>(&query)) {

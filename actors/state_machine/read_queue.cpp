@@ -59,6 +59,10 @@ bool ReadQueue::may_need_large_value(const Query& query) const {
         return values_.on_disk_only(key->key.view());
     if (const auto* key = std::get_if<HistoryQuery>(&query))
         return values_.on_disk_only(key->key.view());
+    if (const auto* many = std::get_if<KeysQuery>(&query))
+        return std::ranges::any_of(many->keys, [this](const SharedBytes& key) {
+            return values_.on_disk_only(key.view());
+        });
     const auto* range = std::get_if<RangeQuery>(&query);
     const ScanQuery* scan = range ? &range->scan : std::get_if<ScanQuery>(&query);
     return scan && !scan->keys_only;

@@ -7,85 +7,45 @@
 namespace raftbus::etcd {
 namespace {
 
-// The functions that wait for its native replies keep a burst alive.
-class KeyBurst : public std::enable_shared_from_this<KeyBurst> {
-public:
-    KeyBurst(Exchange& exchange, std::shared_ptr<const void> ticket, std::int64_t revision,
-             std::function<void(BurstResult)> then)
-        : exchange_(exchange),
-          ticket_(std::move(ticket)),
-          chooses_revision_(revision == 0),
-          then_(std::move(then)),
-          result_{revision, {}, Charge(exchange.translator().budget())} {}
+NativeRequest get_of(std::span<const std::string_view> keys) {
+    constexpr std::size_t kKeyHeadBytes = 3;
+    std::size_t bytes = 0;
+    for (const std::string_view key : keys) bytes += kKeyHeadBytes + key.size();
+    NativeRequest request(bytes);
+    request.add({{"op", "GET"}, {"with_version", true}});
+    ListWriter list = request.fields().add_list("keys");
+    for (const std::string_view key : keys) list.add(Binary{key});
+    return request;
+}
 
-    void ask(std::span<const std::string_view> keys, bool serializable) {
-        awaited_ = keys.size();
-        result_.reads.reserve(keys.size());
-        for (const std::string_view& key : keys) {
-            NativeRequest request{{"op", "GET"}, {"key", Binary{key}}, {"with_version", true}};
-            if (!chooses_revision_) request.add("at", native_number(result_.revision));
-            if (serializable || !chooses_revision_) request.add("consistency", "local");
-            auto on_reply = std::bind_front(&KeyBurst::on_reply, shared_from_this(), key,
-                                            /*first=*/&key == keys.data());
-            exchange_.try_once(std::move(request), std::move(on_reply));
-        }
-    }
-
-private:
-    void on_reply(std::string_view key, bool first, const ValueView& reply) {
-        if (succeeded(reply))
-            take(key, reply);
-        else if (first && chooses_revision_)
-            return exchange_.finish(status_of(reply));
-        if (--awaited_ == 0) finish();
-    }
-
-    // Each reply's revision is a valid one for the call. All later ones can go back to the least.
-    void take(std::string_view key, const ValueView& reply) {
-        Translator& translator = exchange_.translator();
-        const std::int64_t at = signed_in(reply["at"]);
-        translator.view().note_applied(reply["applied"].number());
-        result_.revision = result_.revision == 0 ? at : std::min(result_.revision, at);
-
-        const SharedBytes& bytes = translator.native().current_reply();
-        const std::uint64_t memory = result_.memory.bytes() + bytes.size();
-        if (memory > Budget::kSmallBytes &&
-            (memory > translator.budget().share() / 4 || translator.budget().full(Pool::calls)))
-            return;
-        result_.memory.set(memory);
-        BurstResult::Read read{std::nullopt, at, bytes};
-        if (reply["found"].is_true()) read.key = key_value_of<std::string_view>(key, reply);
-        result_.reads.try_emplace(key, std::move(read));
-    }
-
-    // A later read also holds for the burst's revision if its key was written no later than that.
-    void finish() {
-        absl::erase_if(result_.reads, [revision = result_.revision](const auto& entry) {
-            const BurstResult::Read& read = entry.second;
-            return read.at != revision && (!read.key || read.key->mod_revision > revision);
-        });
-        ticket_.reset();
-        then_(std::move(result_));
-    }
-
-    Exchange& exchange_;
-    std::shared_ptr<const void> ticket_;
-    const bool chooses_revision_;
-    const std::function<void(BurstResult)> then_;
-    BurstResult result_;
-    std::size_t awaited_ = 0;  // The number of replies that have not arrived.
-};
+BurstResult result_of(const ValueView& reply, Translator& translator) {
+    translator.view().note_applied(reply["applied"].number());
+    const SharedBytes& bytes = translator.native().current_reply();
+    BurstResult result{
+        signed_in(reply["at"]), {}, bytes, Charge(translator.budget(), Pool::calls, bytes.size())};
+    const std::span<const ValueView> items = reply["items"].list();
+    result.keys.reserve(items.size());
+    for (const ValueView& item : items) result.keys.push_back(key_value_of<std::string_view>(item));
+    return result;
+}
 
 }  // namespace
 
-bool read_burst(Exchange& exchange, std::span<const std::string_view> keys, std::int64_t revision,
+void read_burst(Exchange& exchange, std::span<const std::string_view> keys, std::int64_t revision,
                 bool serializable, std::function<void(BurstResult)> then) {
     CHECK(!keys.empty() && keys.size() <= kBurstKeysMax);
-    std::shared_ptr<const void> ticket = exchange.translator().try_burst();
-    if (!ticket) return false;
-    std::make_shared<KeyBurst>(exchange, std::move(ticket), revision, std::move(then))
-        ->ask(keys, serializable);
-    return true;
+    NativeRequest request = get_of(keys);
+    if (revision > 0) request.add("at", native_number(revision));
+    if (serializable || revision > 0) request.add("consistency", "local");
+    exchange.try_to(std::move(request),
+                    [&exchange, revision, then = std::move(then)](const ValueView& reply) {
+                        Translator& translator = exchange.translator();
+                        if (succeeded(reply)) return then(result_of(reply, translator));
+                        // A key that is too long is an error only if the Txn comes to it.
+                        if (revision == 0 && !failed_with(reply, "BAD_REQUEST"))
+                            return exchange.finish(status_of(reply));
+                        then({revision, {}, {}, Charge(translator.budget())});
+                    });
 }
 
 }  // namespace raftbus::etcd

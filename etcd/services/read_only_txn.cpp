@@ -43,19 +43,9 @@ void set_headers(TxnResponse& response, const ResponseHeader& header) {
     }
 }
 
-// These two functions return the key that a burst can read for the step, or an empty key.
-std::string_view single_key_of(const Compare& compare) {
-    return compare.range_end.empty() ? std::string_view(compare.key) : "";
-}
-std::string_view single_key_of(const RequestOp& op) {
-    const RangeRequest* const range = op.request_range.get();
-    const bool single = range != nullptr && range->range_end.empty() && range->revision <= 0;
-    return single ? std::string_view(range->key) : "";
-}
-
-// Takes the steps in order. It reads the single keys of each list of comparisons or operations in
-// bursts, and whatever else a step needs when its turn has come. The functions that wait for the
-// replies keep it alive.
+// Takes the steps in order. When it comes to a single key, it reads that key and those of the later
+// steps in one burst. It reads whatever else a step needs when its turn has come. The functions
+// that wait for the replies keep it alive.
 class TxnReader : public std::enable_shared_from_this<TxnReader> {
 public:
     TxnReader(Exchange& exchange, TxnRequest txn, OnTxn then, RunTxn otherwise)
@@ -72,9 +62,10 @@ public:
         while (!levels_.empty())
             if (!take_step(levels_.back())) return;
         // A user needs the permission for all keys of the Txn, also for those that were not read.
-        if (!unread_.empty() &&
-            (revision_ == 0 || auth::claims_user(exchange_.call().route.credential)))
-            return probe();
+        if (revision_ == 0 || auth::claims_user(exchange_.call().route.credential)) {
+            const auto unread = std::ranges::find(uses_, false, &Use::checked);
+            if (unread != uses_.end()) return probe(*unread);
+        }
         if (revision_ > 0) return finish();
         run_otherwise();
     }
@@ -85,21 +76,37 @@ private:
         const TxnRequest* txn = nullptr;
         TxnResponse* response = nullptr;
         std::size_t compared = 0;
-        // Bursts have asked for the single keys of this many comparisons and operations.
-        std::size_t compares_asked = 0, operations_asked = 0;
     };
-    using Keys = std::pair<std::string_view, std::string_view>;  // A key and the end of its range.
+    // The keys of one comparison or Range. The views point into txn_.
+    struct Use {
+        const void* step = nullptr;  // The Compare or the RangeRequest.
+        std::string_view key, range_end;
+        bool single = false;   // A burst can read the key.
+        bool checked = false;  // A native request has shown that the user may read the keys.
+        const KeyView* read = nullptr;  // The key in burst_, if that has it.
+    };
 
+    // Lists the steps of all branches. Any path through the Txn takes them in this order.
     void survey(const TxnRequest& txn) {
-        for (const Compare& compare : txn.compare) unread_.emplace(compare.key, compare.range_end);
+        for (const Compare& compare : txn.compare)
+            uses_.push_back({&compare, compare.key, compare.range_end, compare.range_end.empty()});
         for (const auto* branch : {&txn.success, &txn.failure}) {
             for (const RequestOp& op : *branch) {
                 if (op.request_txn) survey(*op.request_txn);
                 if (!op.request_range) continue;
-                unread_.emplace(op.request_range->key, op.request_range->range_end);
-                serializable_ = serializable_.value_or(true) && op.request_range->serializable;
+                const RangeRequest& range = *op.request_range;
+                uses_.push_back({&range, range.key, range.range_end,
+                                 range.range_end.empty() && range.revision <= 0});
+                serializable_ = serializable_.value_or(true) && range.serializable;
             }
         }
+    }
+
+    // Makes the step the current one. Returns false if a burst for its key has begun.
+    bool move_to(const void* step) {
+        while (uses_.at(current_).step != step) ++current_;
+        const Use& use = uses_[current_];
+        return !use.single || use.read != nullptr || !uses_bursts_ || !ask_burst();
     }
 
     // The next three methods return false if the Txn waits for a reply, or has ended.
@@ -107,7 +114,7 @@ private:
         TxnResponse& response = *level.response;
         const std::vector<Compare>& compares = level.txn->compare;
         if (response.succeeded && level.compared < compares.size())
-            return !ask_burst(compares, level.compared, level.compares_asked) &&
+            return move_to(&compares[level.compared]) &&
                    check(compares[level.compared++], response);
         const auto& branch = response.succeeded ? level.txn->success : level.txn->failure;
         const std::size_t next = response.responses.size();
@@ -115,9 +122,10 @@ private:
             levels_.pop_back();
             return true;
         }
-        if (ask_burst(branch, next, level.operations_asked)) return false;
+        const RangeRequest* const range = branch[next].request_range.get();
+        if (range != nullptr && !move_to(range)) return false;
         ResponseOp& result = response.responses.emplace_back();
-        if (branch[next].request_range) return read(branch[next], result);
+        if (range != nullptr) return read(*range, result);
         result.response_txn = std::make_unique<TxnResponse>(TxnResponse{{}, true, {}});
         levels_.push_back({branch[next].request_txn.get(), result.response_txn.get()});
         return true;
@@ -127,8 +135,8 @@ private:
     bool check(const Compare& compare, TxnResponse& response) {
         const bool of_value = compare.target == CompareTarget::value;
         const bool holds_if_absent = !of_value && holds_for({}, compare);
-        if (const BurstResult::Read* const read = take_from_burst(single_key_of(compare))) {
-            response.succeeded = read->key ? holds_for(*read->key, compare) : holds_if_absent;
+        if (const KeyView* const key = uses_[current_].read) {
+            response.succeeded = key->mod_revision > 0 ? holds_for(*key, compare) : holds_if_absent;
             return true;
         }
         const auto check_keys = [&compare, &response](const std::vector<KeyView>& keys) {
@@ -143,14 +151,14 @@ private:
         return false;
     }
 
-    bool read(const RequestOp& op, ResponseOp& result) {
-        const BurstResult::Read* const found = take_from_burst(single_key_of(op));
-        if (found == nullptr) {
-            ask(*op.request_range, std::bind_front(&TxnReader::keep, this, std::ref(result)));
+    bool read(const RangeRequest& range, ResponseOp& result) {
+        const KeyView* const key = uses_[current_].read;
+        if (key == nullptr) {
+            ask(range, std::bind_front(&TxnReader::keep, this, std::ref(result)));
             return false;
         }
-        Selection selection(*op.request_range);
-        if (found->key) selection.add(copy_of(*found->key));
+        Selection selection(range);
+        if (key->mod_revision > 0) selection.add(copy_of(*key));
         keep(result, selection.finish());
         return exchange_.open();
     }
@@ -166,43 +174,47 @@ private:
                           "the ranges of this Txn are too large: read them separately"));
     }
 
-    // Returns true if a burst has begun, which reads the key of the next step and of later ones.
-    template <class Step>
-    bool ask_burst(const std::vector<Step>& steps, std::size_t next, std::size_t& asked) {
-        const std::string_view first = single_key_of(steps[next]);
-        if (next < asked || first.empty() || (burst_ && burst_->reads.contains(first)))
-            return false;
+    // Returns true if a burst has begun, which reads the key of the current step and of later ones.
+    bool ask_burst() {
         std::vector<std::string_view> keys;
-        std::size_t end = next;
-        for (; end < steps.size() && keys.size() < kBurstKeysMax; ++end)
-            if (const std::string_view key = single_key_of(steps[end]); !key.empty())
-                keys.push_back(key);
+        for (std::size_t i = current_; i < uses_.size() && keys.size() < kBurstKeysMax; ++i)
+            if (uses_[i].single) keys.push_back(uses_[i].key);
         if (keys.size() < 2) return false;
-        const auto resume = [self = shared_from_this()](BurstResult result) {
-            self->revision_ = result.revision;
-            self->burst_.emplace(std::move(result));
-            self->proceed();
-        };
-        if (!read_burst(exchange_, keys, revision_, serializable_.value_or(false), resume))
-            return false;
-        burst_.reset();
-        asked = end;
+        drop_burst();
+        read_burst(exchange_, keys, revision_, serializable_.value_or(false),
+                   std::bind_front(&TxnReader::on_burst, shared_from_this(), keys.size()));
         return true;
     }
 
-    // Returns what the last burst has found for the key, or null if it must be read.
-    const BurstResult::Read* take_from_burst(std::string_view key) {
-        if (!burst_) return nullptr;
-        const auto found = burst_->reads.find(key);
-        if (found == burst_->reads.end()) return nullptr;
-        unread_.erase(Keys(key, ""));
-        return &found->second;
+    // A burst that succeeds has checked the permissions for all `asked` keys.
+    void on_burst(std::size_t asked, BurstResult result) {
+        revision_ = result.revision;
+        const std::vector<KeyView>& keys = burst_.emplace(std::move(result)).keys;
+        uses_bursts_ = !keys.empty();
+        std::size_t position = 0;
+        for (std::size_t i = current_; uses_bursts_ && position < asked; ++i) {
+            if (!uses_[i].single) continue;
+            uses_[i].checked = true;
+            if (position < keys.size()) uses_[i].read = &keys[position];
+            ++position;
+        }
+        proceed();
     }
 
+    void drop_burst() {
+        if (!burst_) return;
+        for (Use& use : uses_) use.read = nullptr;
+        burst_.reset();
+    }
+
+    // Reads the keys of the current step.
     void ask(RangeRequest range, OnRange then, RangeHooks hooks = {}) {
         if (revision_ > 0 && range.revision > revision_) return exchange_.finish(future_revision());
         const auto self = shared_from_this();
-        unread_.erase(Keys(range.key, range.range_end));
+        uses_[current_].checked = true;
+        if (burst_ && burst_->memory.bytes() > Budget::kSmallBytes &&
+            exchange_.translator().budget().full(Pool::calls))
+            drop_burst();
         range.serializable = revision_ > 0 || serializable_.value_or(false);
         if (range.revision <= 0) {
             range.revision = revision_;
@@ -218,11 +230,13 @@ private:
         read_range(exchange_, std::move(range), next, std::move(hooks));
     }
 
-    void probe() {
-        const Keys keys = unread_.extract(unread_.begin()).value();
-        NativeRequest request{{"op", keys.second.empty() ? "GET" : "SCAN"}, {"with_version", true}};
-        add_keys(request.fields(), keys.first, keys.second);
-        if (!keys.second.empty()) request.add({{"limit", native_number(1)}, {"keys_only", true}});
+    void probe(const Use& keys) {
+        for (Use& use : uses_)
+            use.checked = use.checked || (use.key == keys.key && use.range_end == keys.range_end);
+        const bool one_key = keys.range_end.empty();
+        NativeRequest request{{"op", one_key ? "GET" : "SCAN"}, {"with_version", true}};
+        add_keys(request.fields(), keys.key, keys.range_end);
+        if (!one_key) request.add({{"limit", native_number(1)}, {"keys_only", true}});
         if (revision_ > 0 || serializable_.value_or(false)) request.add("consistency", "local");
         exchange_.ask(std::move(request), [self = shared_from_this()](const ValueView& reply) {
             if (self->revision_ == 0) self->revision_ = signed_in(reply["at"]);
@@ -242,8 +256,10 @@ private:
     const OnTxn then_;
     const RunTxn otherwise_;
     TxnResponse response_{{}, true, {}};
-    std::vector<Level> levels_;         // The innermost transaction is last.
-    std::set<Keys> unread_;             // The views point into txn_.
+    std::vector<Level> levels_;  // The innermost transaction is last.
+    std::vector<Use> uses_;
+    std::size_t current_ = 0;           // The position of the current step in uses_.
+    bool uses_bursts_ = true;           // No burst has failed.
     std::optional<BurstResult> burst_;  // The result of the last burst.
     std::optional<bool> serializable_;  // It is nullopt if the Txn has no Range.
     std::int64_t revision_ = 0;         // The revision of all reads; 0 before the first one.

@@ -113,10 +113,6 @@ public:
     void ask(NativeRequest request, OnReply on_success, OnReply on_any_reply = {});
     // Sends a native request, and passes on a failure too.
     void try_to(NativeRequest request, OnReply on_reply, OnReply on_any_reply = {});
-    // Does the same, but never waits for the user's limits.
-    void try_once(NativeRequest request, OnReply on_reply) {
-        send_native(std::move(request), std::move(on_reply), {});
-    }
     // Finishes the exchange as ask() does after this failure.
     void fail(const ValueView& reply);
     // These two methods ask in the name of the node, so they need no permission. The second one

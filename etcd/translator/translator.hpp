@@ -106,12 +106,6 @@ public:
     ListQueue& lists() { return lists_; }
     CountCache& counts() { return counts_; }
     BlockPool& blocks() { return blocks_; }
-    // Returns a ticket for a burst of reads, or null. The bursts together must leave most of a
-    // connection's native requests to other calls.
-    std::shared_ptr<const void> try_burst() const {
-        constexpr long kBurstsMax = 32;
-        return burst_ticket_.use_count() <= kBurstsMax ? burst_ticket_ : nullptr;
-    }
     BackendQuota& quota() { return quota_; }
     Meters& meters() { return meters_; }
     const Meters& meters() const { return meters_; }
@@ -135,7 +129,6 @@ private:
     ListQueue lists_;
     CountCache counts_;
     BlockPool blocks_{budget_.share() / 4};
-    const std::shared_ptr<const void> burst_ticket_ = std::make_shared<const bool>();
     BackendQuota quota_{*this};
     Meters meters_;
     Moment now_;

@@ -127,8 +127,17 @@ struct MachineQuery {
     Duration confirm_within{};
     RAFTBUS_FIELDS(MachineQuery, question, confirm_within);
 };
+// Reads single keys at one revision. The answer is a ScanAnswer with an item for each of the first
+// keys, in their order. The item of an absent key has revision 0.
+struct KeysQuery {
+    std::vector<SharedBytes> keys;  // It is not empty.
+    std::uint64_t bytes_max = 0;    // The item that reaches this total size is the last one.
+    LogIndex as_of = {};            // 0: what is applied
+    bool with_version = false;
+    RAFTBUS_FIELDS(KeysQuery, keys, bytes_max, as_of, with_version);
+};
 using Query = std::variant<GetQuery, ScanQuery, RangeQuery, HistoryQuery, LeaseQuery, QuotaQuery,
-                           TtlQuery, MachineQuery>;
+                           TtlQuery, MachineQuery, KeysQuery>;
 
 struct GetAnswer {
     std::optional<Item> item;  // its key is left empty; nullopt: not found

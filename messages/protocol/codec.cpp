@@ -205,6 +205,7 @@ private:
     Append read(As<Append>) { return {key(), value(), condition()}; }
 
     Get read(As<Get>) {
+        if (fields_.has(Field::keys) && !fields_.has(Field::key)) return get_of_list();
         const bool with_ttl = flag(Field::with_ttl);
         const Get get{key(), consistency(), as_of(), with_ttl, with_version()};
         if (with_ttl && get.with_version)
@@ -213,6 +214,16 @@ private:
             bad("'with_ttl' reports the current TTL, and cannot be combined with 'at': HISTORY "
                 "reports the TTL that an earlier value had");
         return get;
+    }
+    [[gnu::noinline]] Get get_of_list() {
+        const std::string_view list = fields_.packed_list(Field::keys, limits_.key_bytes_max);
+        const std::vector<std::string_view> keys = Fields::items_of(list);
+        if (keys.empty() || std::ranges::any_of(keys, &std::string_view::empty))
+            bad("field 'keys' must list at least one key, and no empty one");
+        if (&request_ != &fields_) bad("a transaction needs one GET with 'key' for each key");
+        if (flag(Field::with_ttl)) bad("GET takes either 'keys' or 'with_ttl', not both");
+        return {
+            keys.empty() ? "" : keys.front(), consistency(), as_of(), false, with_version(), list};
     }
     History read(As<History>) {
         const Get get{key(), consistency(), as_of()};
@@ -671,6 +682,10 @@ Decoded decode_request(std::string_view body, const Limits& limits) {
     }
     if (fields.failure()) decoded.outcome = *fields.failure();
     return decoded;
+}
+
+std::vector<std::string_view> read_keys(const Get& get) {
+    return Fields::items_of(get.list);
 }
 
 std::vector<std::uint64_t> read_renewal(const Renew& renew) {

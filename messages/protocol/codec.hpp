@@ -32,6 +32,7 @@ struct Decoded {
 Decoded decode_request(std::string_view body, const Limits& limits);
 
 // The parts of a request that was decoded under these limits; they point into it.
+std::vector<std::string_view> read_keys(const Get& get);
 std::vector<std::uint64_t> read_renewal(const Renew& renew);
 auth::KeyChange read_change(const ChangeKey& change, const Limits& limits);
 

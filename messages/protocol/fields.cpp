@@ -187,22 +187,34 @@ std::optional<std::string_view> Fields::text(Field field) {
 }
 
 std::vector<std::string> Fields::list(Field field, std::uint64_t bytes_max) {
-    constexpr std::uint64_t kItemsMax = 256;
+    const std::vector<std::string_view> items = items_of(packed_list(field, bytes_max));
+    return {items.begin(), items.end()};
+}
+
+std::string_view Fields::packed_list(Field field, std::uint64_t bytes_max) {
     const MsgpackValue* value = find(field);
     if (value == nullptr) return {};
     MsgpackReader reader(value->raw);
     MsgpackValue item;
-    bool valid = reader.enter(item) && item.kind == MsgpackKind::array && item.number <= kItemsMax;
-    std::vector<std::string> items;
-    while (valid && !reader.done()) {
-        valid = reader.read(item) && item.bytes.size() <= bytes_max &&
+    bool valid =
+        reader.enter(item) && item.kind == MsgpackKind::array && item.number <= kListItemsMax;
+    while (valid && !reader.done())
+        valid = reader.enter(item) && item.bytes.size() <= bytes_max &&
                 (item.kind == MsgpackKind::binary || item.kind == MsgpackKind::string);
-        if (valid) items.emplace_back(item.bytes);
-    }
-    if (!valid)
-        fail(ErrorCode::bad_request,
-             quoted(field) + " must be an array of at most 256 bin or str, of at most " +
-                 std::to_string(bytes_max) + " bytes each");
+    if (valid) return value->raw;
+    fail(ErrorCode::bad_request, quoted(field) + " must be an array of at most " +
+                                     std::to_string(kListItemsMax) + " bin or str, of at most " +
+                                     std::to_string(bytes_max) + " bytes each");
+    return {};
+}
+
+std::vector<std::string_view> Fields::items_of(std::string_view packed_list) {
+    MsgpackReader reader(packed_list);
+    MsgpackValue item;
+    std::vector<std::string_view> items;
+    if (!reader.enter(item)) return items;
+    items.reserve(item.number);
+    while (!reader.done() && reader.enter(item)) items.push_back(item.bytes);
     return items;
 }
 

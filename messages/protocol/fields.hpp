@@ -48,6 +48,9 @@ public:
     std::optional<std::string_view> text(Field field);
     // An array of such bytes; empty if the field is missing.
     std::vector<std::string> list(Field field, std::uint64_t bytes_max);
+    // Returns the msgpack of that array, for items_of(); nothing if it is missing or not valid.
+    std::string_view packed_list(Field field, std::uint64_t bytes_max);
+    static std::vector<std::string_view> items_of(std::string_view packed_list);
 
 private:
     void walk(std::string_view body);

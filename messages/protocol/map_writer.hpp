@@ -133,7 +133,9 @@ public:
             write(item.value);
             write(item.revision);
             if (!items.of.with_version) continue;
-            const KeyOrigin origin = item.origin.resolved(item.revision);
+            // A GET of several keys has an item for an absent key too.
+            const KeyOrigin origin =
+                item.revision == 0 ? KeyOrigin() : item.origin.resolved(item.revision);
             for (const std::uint64_t number : {origin.created, origin.version, item.lease})
                 write(number);
         }

@@ -75,6 +75,13 @@ template <class Use>
 void for_each_key(const Operation& operation, Use&& use) {
     std::visit(
         [&]<class T>(const T& one) {
+            if constexpr (std::is_same_v<T, Get>) {
+                if (!one.list.empty()) {
+                    for (const std::string_view key : read_keys(one))
+                        use(KeyUse{KeyUse::Extent::key, key});
+                    return;
+                }
+            }
             if constexpr (std::is_same_v<T, Txn>)
                 for_each_key(*one.parts, use);
             else if (const auto keys = keys_of(one))

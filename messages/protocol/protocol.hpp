@@ -43,8 +43,11 @@ RAFTBUS_REQUEST_FIELDS(op, id, timeout_ms, trace, session, seq, key, value, if_r
                        skip_only, with_ttl, keep_ttl, with_version, keep_value, existing, whole,
                        lease_id, all_ids, with_progress, revision, compare, is, to, sort, new_term,
                        schedule, epoch, peer_urls, client_urls, password_hash, access, image_bytes,
-                       confirm_ms);
+                       confirm_ms, keys);
 #undef RAFTBUS_REQUEST_FIELDS
+
+// A field that lists keys or prefixes may have this many.
+inline constexpr std::size_t kListItemsMax = 256;
 
 enum class Consistency : std::uint8_t { linearizable, lease, local };
 
@@ -116,6 +119,9 @@ struct Get {
     LogIndex as_of = {};    // 0: the newest revision
     bool with_ttl = false;  // the reply also has the key's remaining time and its lease
     bool with_version = false;
+    // If it is not empty, the request has this valid list of keys, which read_keys() takes apart.
+    // `key` is then the first of them.
+    std::string_view list = {};
 };
 struct Delete {
     std::string_view key;

@@ -2,7 +2,9 @@
 #include "storage/kv/past_reads.hpp"
 
 #include <algorithm>
+#include <array>
 
+#include "storage/kv/key_hash.hpp"
 #include "storage/kv/scan.hpp"
 
 namespace raftbus {
@@ -50,6 +52,14 @@ std::optional<Held> searched_value(KvReading& state, std::string_view key, Histo
     const ImageSearch::Image& image = search.images->images().begin()->second;
     return image.revision ? Held(Item{{}, image.value, image.revision, image.origin, image.lease})
                           : Held();
+}
+
+// Announces the first few of these keys, so that the state can load them together.
+void prefetch(KvReading& state, std::span<const SharedBytes> keys) {
+    std::array<std::string_view, ExpectedKeys::kKeysMax> views;
+    const std::size_t count = std::min(keys.size(), views.size());
+    std::ranges::transform(keys.first(count), views.begin(), &SharedBytes::view);
+    state.expect_reads({views.data(), count});
 }
 
 // Walks over the changed keys of a query's range, in its direction.
@@ -297,6 +307,38 @@ std::optional<Answer> get_as_of(KvReading& state, const GetQuery& query, SharedS
     if (!held) return std::nullopt;
     work.spend_find(*held ? (*held)->value.size() : 0);
     return GetAnswer{*std::move(held), query.as_of, query.with_version};
+}
+
+std::optional<Answer> get_many(KvReading& state, const KeysQuery& query, SharedSearch& search,
+                               Work& work) {
+    const bool present = !query.as_of || query.as_of == state.applied().index;
+    ScanAnswer page{.as_of = query.as_of, .with_version = query.with_version};
+    page.items.reserve(query.keys.size());
+    for (const SharedBytes& key : query.keys) {
+        const std::size_t done = page.items.size();
+        // The number of keys bounds the work in the present, but not the searches of the past.
+        if (done > 0 && (page.bytes_read >= query.bytes_max || (!present && !work.left()))) break;
+        if (done % ExpectedKeys::kKeysMax == 0)
+            prefetch(state, std::span(query.keys).subspan(done));
+        Held held;
+        if (present) {
+            held = state.get_some(key.view(), work);
+            work.spend_find(held ? held->value.size() : 0);
+        } else {
+            SharedSearch own;
+            std::optional<Answer> past =
+                get_as_of(state, {key, query.as_of}, done == 0 ? search : own, work);
+            auto* const found = past ? std::get_if<GetAnswer>(&*past) : nullptr;
+            if (found == nullptr && done == 0) return past;
+            if (found == nullptr) break;
+            held = std::move(found->item);
+        }
+        Item& item = page.items.emplace_back(std::move(held).value_or(Item()));
+        item.key = key;
+        page.bytes_read += key.size() + item.value.size();
+    }
+    page.more = page.items.size() < query.keys.size();
+    return page;
 }
 
 std::optional<Answer> history_of(KvReading& state, const HistoryQuery& query, SharedSearch& search,

@@ -16,6 +16,10 @@ namespace raftbus {
 // GetAnswer, or OutOfReach.
 std::optional<Answer> get_as_of(KvReading& state, const GetQuery& query, SharedSearch& search,
                                 Work& work);
+// ScanAnswer, or OutOfReach. The search is that of the first key. The answer ends before any other
+// key whose search needs a job.
+std::optional<Answer> get_many(KvReading& state, const KeysQuery& query, SharedSearch& search,
+                               Work& work);
 // HistoryAnswer, RevisionTooLarge, or OutOfReach.
 std::optional<Answer> history_of(KvReading& state, const HistoryQuery& query, SharedSearch& search,
                                  Work& work);

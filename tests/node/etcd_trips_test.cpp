@@ -65,8 +65,8 @@ protected:
     }
 
     std::map<std::string, std::string> keys;
-    // If it is set, this function may replace the reply to a GET without a revision.
-    std::function<void(const std::string& key, Value::Map& reply)> disturb;
+    std::size_t listed_max = SIZE_MAX;  // A GET of several keys returns only this many.
+    bool refuses_lists = false;
     Traffic traffic;
     std::string operations;  // The names of the call's native requests.
     int cluster_version = 13;
@@ -109,9 +109,20 @@ private:
         translator_.on_reply(SharedBytes::own(pack(reply)));
     }
     void get(const Value& request, Value::Map& reply) const {
-        const std::string name(request["key"].text());
-        reply.insert(reply.end(), {{"found", true}, {"value", keys.at(name)}, {"revision", 5}});
-        if (disturb && request["at"].empty()) disturb(name, reply);
+        if (request["keys"].empty()) {
+            const std::string& value = keys.at(std::string(request["key"].text()));
+            reply.insert(reply.end(), {{"found", true}, {"value", value}, {"revision", 5}});
+            return;
+        }
+        Value::List items;
+        for (const Value& listed : request["keys"].list()) {
+            const std::string name(listed.text());
+            if (items.size() == listed_max) break;
+            items.emplace_back(keys.contains(name) ? Value::List{name, keys.at(name), 5, 5, 1, 0}
+                                                   : Value::List{name, "", 0, 0, 0, 0});
+        }
+        reply.emplace_back("items", items);
+        if (refuses_lists) reply = {{"ok", false}, {"error", "BAD_REQUEST"}};
     }
     void scan(const Value& request, Value::Map& reply) const {
         const auto first = keys.lower_bound(std::string(request["start"].text()));
@@ -174,7 +185,7 @@ TEST_F(EtcdTrips, OfAGuardedUpdateInAnOlderCluster) {
 
 TEST_F(EtcdTrips, OfATxnOfGets) {
     const etcd::TxnResponse response = txn(gets(128));
-    EXPECT_EQ(traffic, Traffic(128, 1));
+    EXPECT_EQ(traffic, Traffic(1, 1));
     for (int i = 0; i < 128; ++i)
         ASSERT_EQ(response.responses.at(i).response_range->kvs.at(0).value, keys.at(key(i)));
 }
@@ -185,25 +196,24 @@ TEST_F(EtcdTrips, OfATxnWithComparisons) {
         request.compare.push_back(
             {.target = etcd::CompareTarget::mod, .key = key(i), .mod_revision = 5});
     EXPECT_TRUE(txn(request).succeeded);
-    EXPECT_EQ(traffic, Traffic(15, 2));
+    EXPECT_EQ(traffic, Traffic(1, 1));
 }
 
-TEST_F(EtcdTrips, OfATxnWhoseKeysChangeOrAreRefusedDuringTheBurst) {
-    disturb = [](const std::string& name, Value::Map& reply) {
-        const auto later = [](bool found, int revision, const std::string& value) {
-            return Value::Map{{"ok", true},     {"at", 8},        {"applied", 8},
-                              {"found", found}, {"value", value}, {"revision", revision}};
-        };
-        if (name == key(0)) reply = later(true, 8, "overwritten");
-        if (name == key(2)) reply = later(false, 0, "");
-        if (name == key(3)) reply = {{"ok", false}, {"error", "BUSY"}};
-        if (name == key(4)) reply = later(true, 5, std::string(200, 'v') + name);
-    };
-    const etcd::TxnResponse response = txn(gets(6));
-    EXPECT_EQ(traffic, Traffic(6 + 3, 1 + 3));
-    EXPECT_EQ(response.header.revision, 7);
-    for (int i = 0; i < 6; ++i)
+TEST_F(EtcdTrips, OfATxnWhoseKeysFillSeveralReplies) {
+    listed_max = 3;
+    keys.erase(key(4));
+    const etcd::TxnResponse response = txn(gets(8));
+    EXPECT_EQ(traffic, Traffic(3, 3));
+    EXPECT_EQ(response.responses.at(4).response_range->count, 0);
+    for (const int i : {0, 1, 2, 3, 5, 6, 7})
         EXPECT_EQ(response.responses.at(i).response_range->kvs.at(0).value, keys.at(key(i)));
+}
+
+TEST_F(EtcdTrips, OfATxnWhoseBurstIsRefused) {
+    refuses_lists = true;
+    const etcd::TxnResponse response = txn(gets(3));
+    EXPECT_EQ(traffic, Traffic(1 + 3, 1 + 3));
+    EXPECT_EQ(response.responses.at(2).response_range->kvs.at(0).value, keys.at(key(2)));
 }
 
 // The test plays a member with a quota, and chooses the order of its replies.

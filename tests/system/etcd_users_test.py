@@ -133,6 +133,13 @@ class Permissions(Scene):
                               ("kv/put", {"key": "inbox/n"}), ("kv/txn", {"success": [{"request_put": put}]}),
                               ("kv/txn", {"compare": [{"key": "inbox/b"}]})):
             self.assertEqual(self.shop.error(path, **request), DENIED, request)
+        for version in (0, 1):
+            guarded = {"compare": [{"key": "inbox/c", "target": "MOD", "mod_revision": version}],
+                       "success": [{"request_put": {"key": "inbox/c"}}]}
+            self.assertEqual(self.shop.error("kv/txn", **guarded), DENIED)
+        gets = [{"request_range": {"key": key}} for key in ("shop/a", "shop/b", "inbox/b")]
+        self.assertEqual(self.shop.error("kv/txn", success=gets), DENIED)
+        self.assertEqual(self.shop.error("kv/txn", success=gets[:2], failure=gets[2:]), DENIED)
         self.assertEqual(next(self.user("shop", "till").watch("inbox/b"))["cancel_reason"], DENIED_WATCH)
         self.assertEqual(self.shop.done("kv/deleterange", key="inbox/a", range_end="inbox/n")["deleted"], 1)
 

@@ -74,6 +74,37 @@ class KeyVersions(OnThreeNodes):
         again = self.set("k")
         self.assertEqual(origin(self.get("k")), (again, 1))
 
+    def get_all(self, names, **fields):
+        """Returns the items of a GET of these keys, and the number of its requests."""
+        keys, items, requests = [self.key(name) for name in names], [], 0
+        while len(items) < len(keys):
+            page = self.client.done("GET", keys=keys[len(items):], with_version=True, **fields)
+            items += page["items"]
+            self.assertEqual(page["more"], len(items) < len(keys))
+            fields["at"], requests = page["at"], requests + 1
+        self.assertEqual([item[0] for item in items], keys)
+        return [item[1:] for item in items], requests
+
+    def test_a_get_reads_a_list_of_keys_now_and_in_the_past(self):
+        a, b = self.set("a", b"1"), self.set("b", LARGE)
+        then = [[LARGE, b, b, 1, 0], [b"", 0, 0, 0, 0], [b"1", a, a, 1, 0], [LARGE, b, b, 1, 0]]
+        self.assertEqual(self.get_all("bcab"), (then, 1))
+        self.client.done("DELETE", key=self.key("b"))
+        again, c = self.set("a", b"2"), self.set("c")
+        self.assertEqual(self.get_all("abc")[0], [[b"2", again, a, 2, 0], [b"", 0, 0, 0, 0], [b"v", c, c, 1, 0]])
+        self.assertEqual(self.get_all("bcab", at=b)[0], then)
+
+    def test_a_get_of_large_values_takes_several_replies(self):
+        self.set("k", LARGE)
+        items, requests = self.get_all("k" * 20)
+        self.assertEqual(([item[0] for item in items], requests), ([LARGE] * 20, 2))
+
+    def test_a_get_refuses_a_wrong_list_of_keys(self):
+        for keys in ([], [b""], [1], [[b"a"]], b"a", [b"a"] * 257, [b"a" * 40_000]):
+            self.assertIn("field 'keys' must", self.client.ask("GET", keys=keys)["message"])
+        self.assertIn("with_ttl", self.client.ask("GET", keys=[b"a"], with_ttl=True)["message"])
+        self.assertIn("one GET with 'key'", self.client.ask("TXN", then=[{"op": "GET", "keys": [b"a"]}])["message"])
+
     def test_scans_watches_and_previous_values_have_versions_and_leases(self):
         lease = self.client.done("LEASE", ttl_ms=600_000)["lease"]
         first, second = self.set("a"), self.set("a", b"w", lease=lease)

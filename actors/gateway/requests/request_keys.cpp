@@ -12,13 +12,13 @@ using client::KeyUse;
 
 constexpr std::size_t kShownKeysMax = 8;
 
-// Collects the first distinct keys of a transaction, the written ones first. It holds one more than
+// Collects the first distinct keys of an operation, the written ones first. It holds one more than
 // are shown, which tells that there are more.
 class FirstKeys {
 public:
-    explicit FirstKeys(const client::TxnParts& parts) {
+    explicit FirstKeys(const client::Operation& operation) {
         for (const bool writes : {true, false})
-            client::for_each_key(parts, [&](const KeyUse& use) {
+            client::for_each_key(operation, [&](const KeyUse& use) {
                 if (use.writes == writes) add(use);
             });
     }
@@ -46,13 +46,17 @@ std::string keys_text(std::span<const KeyUse> uses, bool has_more) {
 void mark_request(Context& context, RequestId request, const client::Operation& operation) {
     std::string text = client::to_text(operation);
     if (const auto* txn = std::get_if<client::Txn>(&operation)) {
-        const FirstKeys first(*txn->parts);
+        const FirstKeys first(operation);
         // The keys come first, because a narrow terminal cuts off the end.
         if (!first.shown().empty())
             text = "Txn " + keys_text(first.shown(), first.has_more()) + " (if " +
                    std::to_string(txn->parts->conditions.size()) + ", then " +
                    std::to_string(txn->parts->then.size()) + ", else " +
                    std::to_string(txn->parts->otherwise.size()) + ")";
+    }
+    if (const auto* get = std::get_if<client::Get>(&operation); get && !get->list.empty()) {
+        const FirstKeys first(operation);
+        text = "Get " + keys_text(first.shown(), first.has_more());
     }
     std::vector<KeyUse> uses;
     client::for_each_key(operation, [&](const KeyUse& use) { uses.push_back(use); });
@@ -61,7 +65,8 @@ void mark_request(Context& context, RequestId request, const client::Operation& 
 
 void KeySummary::describe(const client::Operation& operation) {
     if (const auto* set = std::get_if<client::Set>(&operation)) return describe_key(set->key);
-    if (const auto* get = std::get_if<client::Get>(&operation)) return describe_key(get->key);
+    if (const auto* get = std::get_if<client::Get>(&operation); get && get->list.empty())
+        return describe_key(get->key);
     describe_other(operation);
 }
 
@@ -77,7 +82,9 @@ void KeySummary::describe_key(std::string_view key) {
 }
 
 [[gnu::noinline]] void KeySummary::describe_other(const client::Operation& operation) {
-    if (const auto* txn = std::get_if<client::Txn>(&operation)) return describe(*txn->parts);
+    if (std::holds_alternative<client::Txn>(operation) ||
+        std::holds_alternative<client::Get>(operation))
+        return describe_many(operation);
     clear();
     std::visit(
         [this](const auto& one) {
@@ -86,9 +93,9 @@ void KeySummary::describe_key(std::string_view key) {
         operation);
 }
 
-void KeySummary::describe(const client::TxnParts& parts) {
+void KeySummary::describe_many(const client::Operation& operation) {
     clear();
-    const FirstKeys first(parts);
+    const FirstKeys first(operation);
     for (const KeyUse& use : first.shown()) append(use);
     omitted_ = omitted_ || first.has_more();
 }

@@ -35,7 +35,7 @@ private:
 
     void describe_key(std::string_view key);
     void describe_other(const client::Operation& operation);
-    void describe(const client::TxnParts& parts);
+    void describe_many(const client::Operation& operation);
     void append(const client::KeyUse& use);
     std::vector<client::KeyUse> uses() const;
 
