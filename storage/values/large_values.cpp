@@ -134,9 +134,13 @@ void LargeValues::read_ahead(std::string_view key) {
     if (ref && wanted_ && wanted_->bytes_ + ref->size <= options_.cache_bytes / 4) read(*ref);
 }
 
+// A full cache of live values may drop one of these before the batch that awaits it continues, so
+// the other cache keeps them too in that case.
 void LargeValues::end_fetch(ValueFetch& fetch) {
+    const bool all_fit =
+        live_.has_room_for(fetch.bytes_ + fetch.reads_.size() * LiveValueCache::kOverheadBytes);
     for (std::size_t i = 0; i < fetch.reads_.size(); ++i) {
-        cache_.add(fetch.reads_[i].ref.place, fetch.values_[i]);
+        if (!all_fit) cache_.add(fetch.reads_[i].ref.place, fetch.values_[i]);
         live_.add(fetch.reads_[i].ref.place, fetch.values_[i]);
     }
     fetch.pins_.clear();

@@ -9,11 +9,14 @@
 // wrong, because a process uses no place twice. Must not know: keys.
 #pragma once
 
-#include <absl/container/btree_map.h>
+#include <absl/container/btree_set.h>
 
 #include <atomic>
+#include <deque>
 #include <optional>
+#include <tuple>
 #include <utility>
+#include <vector>
 
 #include "messages/bytes.hpp"
 #include "storage/values/reference.hpp"
@@ -32,54 +35,82 @@ public:
     bool admits(std::uint64_t value_bytes) const {
         return value_bytes + kOverheadBytes <= capacity_;
     }
+    // Returns true if add() would drop no other value.
+    bool has_room_for(std::uint64_t value_bytes) const {
+        return bytes() + value_bytes + kOverheadBytes <= capacity_;
+    }
     // Drops other values if the cache is full. Does nothing unless admits() holds.
     void add(ValuePlace place, SharedBytes value) {
-        if (!admits(value.size()) || values_.contains(place)) return;
+        if (!admits(value.size()) || entries_.contains(entry_at(place))) return;
         const std::uint64_t needed = value.size() + kOverheadBytes;
         shrink_to(capacity_ - needed);
-        values_.emplace(place, std::move(value));
+        entries_.insert({place.file, place.offset, store(std::move(value))});
         set_bytes(bytes() + needed);
     }
     // Removes the value, and returns it if it was cached.
     std::optional<SharedBytes> take(ValuePlace place) {
-        const auto found = values_.find(place);
-        if (found == values_.end()) return std::nullopt;
+        const auto found = entries_.find(entry_at(place));
+        if (found == entries_.end()) return std::nullopt;
         return remove(found);
     }
     std::optional<SharedBytes> find(ValuePlace place) const {
-        const auto found = values_.find(place);
-        if (found == values_.end()) return std::nullopt;
-        return found->second;
+        const auto found = entries_.find(entry_at(place));
+        if (found == entries_.end()) return std::nullopt;
+        return slots_[found->slot];
     }
 
-    bool empty() const { return values_.empty(); }
+    bool empty() const { return entries_.empty(); }
     // Any thread may call this method.
     std::uint64_t bytes() const { return bytes_.load(std::memory_order_relaxed); }
 
 private:
-    using Values = absl::btree_map<ValuePlace, SharedBytes>;
+    // A list looks up one entry for each key, in random places. With the values outside the tree,
+    // the tree is small enough to stay in the CPU's cache.
+    struct Entry {
+        FileNumber file = 0;
+        std::uint32_t offset = 0;
+        std::uint32_t slot = 0;  // The value's position in slots_.
+        bool operator<(const Entry& other) const {
+            return std::tie(file, offset) < std::tie(other.file, other.offset);
+        }
+    };
+    using Entries = absl::btree_set<Entry>;
+    static Entry entry_at(ValuePlace place) { return {place.file, place.offset}; }
 
     // The victims are taken in turn from all places, so every value stays for about equally long.
     void shrink_to(std::uint64_t limit) {
         while (bytes() > limit) {
-            auto victim = values_.upper_bound(last_victim_);
-            if (victim == values_.end()) victim = values_.begin();
-            last_victim_ = victim->first;
+            auto victim = entries_.upper_bound(last_victim_);
+            if (victim == entries_.end()) victim = entries_.begin();
+            last_victim_ = *victim;
             remove(victim);
         }
     }
-    SharedBytes remove(Values::iterator entry) {
-        SharedBytes value = std::move(entry->second);
-        values_.erase(entry);
+    std::uint32_t store(SharedBytes value) {
+        if (free_slots_.empty()) {
+            slots_.push_back(std::move(value));
+            return static_cast<std::uint32_t>(slots_.size() - 1);
+        }
+        const std::uint32_t slot = free_slots_.back();
+        free_slots_.pop_back();
+        slots_[slot] = std::move(value);
+        return slot;
+    }
+    SharedBytes remove(Entries::iterator entry) {
+        SharedBytes value = std::exchange(slots_[entry->slot], {});
+        free_slots_.push_back(entry->slot);
+        entries_.erase(entry);
         set_bytes(bytes() - value.size() - kOverheadBytes);
         return value;
     }
     void set_bytes(std::uint64_t bytes) { bytes_.store(bytes, std::memory_order_relaxed); }
 
-    Values values_;
+    Entries entries_;
+    std::deque<SharedBytes> slots_;  // There are as many slots as there ever were values at once.
+    std::vector<std::uint32_t> free_slots_;
     std::uint64_t capacity_ = 0;
     std::atomic<std::uint64_t> bytes_ = 0;  // Only the owner's thread changes it.
-    ValuePlace last_victim_;
+    Entry last_victim_;
 };
 
 }  // namespace raftbus
