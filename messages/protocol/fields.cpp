@@ -41,7 +41,7 @@ std::size_t place(Field field) {
     return static_cast<std::size_t>(field);
 }
 
-std::string quoted(Field field) {
+[[gnu::noinline]] std::string quoted(Field field) {
     return "field '" + std::string(to_string(field)) + "'";
 }
 
@@ -55,7 +55,8 @@ Fields::Fields(std::string_view body) {
     walk(body);
 }
 
-void Fields::walk(std::string_view body) {
+// Every request passes here. Inlined, the steps for one field need no calls.
+[[gnu::flatten]] void Fields::walk(std::string_view body) {
     if (body.empty())
         return fail(ErrorCode::bad_request, "the body is empty: send one msgpack map");
     MsgpackReader reader(body);
@@ -95,7 +96,7 @@ void Fields::keep(Field field, const MsgpackValue& value) {
     places_[place(field)] = static_cast<std::uint8_t>(++given_);
 }
 
-void Fields::fail(ErrorCode code, std::string message) {
+[[gnu::noinline]] void Fields::fail(ErrorCode code, std::string message) {
     if (!failure_) failure_ = Failure{code, std::move(message), {}};
 }
 
