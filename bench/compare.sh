@@ -25,6 +25,9 @@ machine idle otherwise.
   --control-plane   the encrypted traffic of Kubernetes on `raftbus etcd` beside the etcd in PATH,
                     instead of those; each load lasts at least 5 seconds. If RAFTBUS_KUBE_BIN is
                     the folder of kube-apiserver, also the time until that server is ready
+  --workloads       lists, counts, calls, watches, leases, locks, logins and restarts on `raftbus etcd`
+                    beside the etcd in PATH, instead of those; a round takes about ten minutes
+  --scenarios REGEX with --workloads, only the matching scenarios, for example 'lists 50000'
   --rounds N        default 3
   --seconds N       how long each load is measured, after a second of warm-up (default 3)
   --connections N   connections over which requests in flight are spread, at most (default 4)
@@ -68,6 +71,8 @@ with_loads=true
 secure=false
 etcd_api=false
 control_plane=false
+workloads=false
+scenarios=           # With --workloads, this regular expression selects the scenarios.
 object_divisor=1     # With --control-plane, it divides the number of objects.
 kube_bin=${RAFTBUS_KUBE_BIN:-} # isolate() removes the variable from the environment.
 sizes=()             # With --large, the number of keys in each data set.
@@ -161,13 +166,15 @@ read_options() {
         --secure) secure=true contestants=(raftbus raftbus-keys) ;;
         --etcd-api) etcd_api=true contestants=(raftbus-etcd etcd) ;;
         --control-plane) control_plane=true contestants=(etcd) ;;
+        --workloads) workloads=true contestants=(etcd) ;;
         --no-figures) with_figures=false ;;
         --no-loads) with_loads=false ;;
-        --only | --large | --rounds | --seconds | --connections | --trials | --out)
+        --only | --large | --scenarios | --rounds | --seconds | --connections | --trials | --out)
             [[ -n ${1:-} ]] || fail_usage "$option takes a value"
             case $option in
             --only) only=$1 ;;
             --large) choose_sizes "$1" ;;
+            --scenarios) scenarios=$1 ;;
             --out) out=$1 ;;
             *)
                 need_number "$option" "$1"
@@ -285,11 +292,18 @@ measure_all() {
 
 measure_control_plane() {
     install_for etcdctl etcd-client openssl
-    build_go_program control_plane_load
+    build_go_program contestants/control_plane_load.go
     isolate
     env RAFTBUS_BIN="$bin" ${kube_bin:+RAFTBUS_KUBE_BIN="$kube_bin"} "$python" "$here/control_plane.py" \
         "$build/bench/control_plane_load" --rounds "$rounds" --seconds $((seconds < 5 ? 5 : seconds)) \
         --divisor "$object_divisor" 9>&- | tee "$out/table.md"
+}
+
+measure_workloads() {
+    build_go_program workloads
+    isolate
+    "$python" "$here/workloads.py" "$build/bench/workloads" "$bin" --rounds "$rounds" --scenarios "$scenarios" \
+        --port "$port" --directory "$work" 9>&- | tee "$out/table.md"
 }
 
 # usual_works WORK...: each of them with one value size at all concurrencies.
@@ -340,6 +354,9 @@ main() {
     install_and_build
     if $control_plane; then
         measure_control_plane
+        return
+    elif $workloads; then
+        measure_workloads
         return
     fi
     isolate

@@ -29,7 +29,7 @@ install_and_build() {
     install_missing "$top/cmake/packages.txt" || exit 1
     find_python
     build_programs
-    $control_plane || ! chosen etcd || build_go_program etcd_load
+    $control_plane || $workloads || ! chosen etcd || build_go_program contestants/etcd_load.go
 }
 
 chosen() {
@@ -108,7 +108,7 @@ build_programs() {
     bin=${RAFTBUS_BIN:-$build/raftbus}
     [[ -n ${RAFTBUS_BIN:-} ]] || targets+=(raftbus)
     [[ $bin == /* ]] || bin=$PWD/$bin
-    if $secure || $etcd_api || $control_plane || ((${#sizes[@]})); then targets=("${targets[@]:3}"); fi
+    if $secure || $etcd_api || $control_plane || $workloads || ((${#sizes[@]})); then targets=("${targets[@]:3}"); fi
     if ((${#sizes[@]})) && chosen raftbus; then targets+=(native_load); fi
     ! chosen rocksdb || targets+=(rocksdb_load)
     ((${#targets[@]})) || return 0
@@ -126,11 +126,12 @@ build_programs() {
     [[ -x $bin ]] || fail "there is no program at $bin"
 }
 
-# build_go_program NAME: builds contestants/NAME.go from Debian's packaged sources, without the network.
+# build_go_program PATH: builds a Go file or folder below bench/ from Debian's packaged sources, without
+# the network. Go's cache keeps this quick.
 build_go_program() {
-    local program=$build/bench/$1 source=$here/contestants/$1.go
-    [[ $program -ot $source || ! -x $program ]] || return 0
-    say "building $1"
-    GO111MODULE=off GOPATH=/usr/share/gocode GOFLAGS='' GOCACHE=$build/go-cache \
-        go build -o "$program" "$source" >&2 || fail "$1 could not be built (see above)"
+    local name
+    name=$(basename "$1" .go)
+    say "building $name"
+    (cd "$here" && GO111MODULE=off GOPATH=/usr/share/gocode GOFLAGS='' GOCACHE=$build/go-cache \
+        go build -o "$build/bench/$name" "./$1") >&2 || fail "$name could not be built (see above)"
 }

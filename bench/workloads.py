@@ -1,0 +1,98 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: MPL-2.0
+"""Compares `raftbus etcd` with the etcd in PATH on lists, calls, watches, leases, locks, logins and restarts.
+
+`bench/compare.sh --workloads` builds the programs and calls this script. The load generator starts three members with
+TLS for each scenario, and checks every answer. The script prints a Markdown table of the medians of all rounds.
+"""
+
+import argparse
+import collections
+import dataclasses
+import os
+import re
+import statistics
+import subprocess
+import sys
+
+STORES = ("raftbus", "etcd")
+
+
+@dataclasses.dataclass
+class Samples:
+    """The figures of one row and one store, with one entry for each round."""
+
+    values: list[float] = dataclasses.field(default_factory=list)
+    latencies_ms: list[float] = dataclasses.field(default_factory=list)  # It is empty if the row times no call.
+
+
+Row = tuple[str, str, str]  # The scenario with its size, the work, and the unit.
+Results = dict[Row, dict[str, Samples]]
+
+
+def output_of(*command: str) -> list[str]:
+    done = subprocess.run(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True, check=False)
+    if done.returncode:
+        raise SystemExit(f"'{' '.join(command)}' has failed; the lines above have the cause.")
+    return done.stdout.splitlines()
+
+
+def measure(options: argparse.Namespace) -> Results:
+    scenarios = [line for line in output_of(options.generator, "-list") if re.search(options.scenarios, line)]
+    if not scenarios:
+        raise SystemExit(f"No scenario matches '{options.scenarios}'. '{options.generator} -list' prints their names.")
+    servers = {"raftbus": f"{options.raftbus} etcd", "etcd": "etcd"}
+    results: Results = collections.defaultdict(lambda: {store: Samples() for store in STORES})
+    for scenario in scenarios:
+        name, size = scenario.split()
+        for number in range(1, options.rounds + 1):
+            for store in STORES:
+                print(f"round {number}, {store}: {scenario}", file=sys.stderr)
+                for line in output_of(options.generator, "-server", servers[store], "-scenario", name, "-size", size,
+                                      "-port", str(options.port), "-dir", options.directory):
+                    work, value, unit, latency = line.split("\t")
+                    samples = results[scenario, work, unit][store]
+                    samples.values.append(float(value))
+                    if latency != "-":
+                        samples.latencies_ms.append(float(latency))
+    return results
+
+
+def format_number(value: float) -> str:
+    return f"{value:,.0f}" if value >= 100 else f"{value:.3g}"
+
+
+def format_table(results: Results) -> str:
+    lines = ["| Scenario | Work | Unit | raftbus | etcd | Ratio | Median latency, ms |",
+             "| --- | --- | --- | ---: | ---: | ---: | ---: |"]
+    cpu_ratios = []
+    for (scenario, work, unit), stores in results.items():
+        ours, theirs = (statistics.median(stores[store].values) for store in STORES)
+        if "CPU" in unit and ours > 0 and theirs > 0:
+            cpu_ratios.append(ours / theirs)
+        ratio = f"{ours / theirs:.2f}" if theirs > 0 else "-"
+        latencies = " / ".join(format_number(statistics.median(stores[store].latencies_ms))
+                               for store in STORES if stores[store].latencies_ms)
+        lines.append(f"| {scenario} | {work} | {unit} | {format_number(ours)} | {format_number(theirs)} | {ratio} "
+                     f"| {latencies} |")
+    behind = sum(ratio > 1 for ratio in cpu_ratios)
+    return "\n".join([*lines, "", f"The geometric mean of the {len(cpu_ratios)} ratios of CPU time is "
+                      f"{statistics.geometric_mean(cpu_ratios):.2f}. raftbus needs more CPU time in {behind} of them."])
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.ArgumentDefaultsHelpFormatter)
+    parser.add_argument("generator", help="the program that is built from bench/workloads/")
+    parser.add_argument("raftbus", help="the program to measure")
+    parser.add_argument("--rounds", type=int, default=3, help="how often each store runs each scenario")
+    parser.add_argument("--scenarios", default="", help="a regular expression that selects scenarios, such as 'lists'")
+    parser.add_argument("--port", type=int, default=17700, help="the first of six free ports")
+    parser.add_argument("--directory", default="/var/tmp", help="where the members keep their data")
+    options = parser.parse_args()
+    os.environ.setdefault("RAFTBUS_MEMORY", "4GiB")
+    table = format_table(measure(options))
+    print(output_of("etcd", "--version")[0], table, sep="\n\n")
+
+
+if __name__ == "__main__":
+    main()
