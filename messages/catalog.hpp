@@ -65,7 +65,7 @@ using LocalMessages =
              StateJudged, RepliesTaken, ClientsConnected, PeerSpeaks, LongestTurn, PeersUnreachable,
              KeptOut, ClusterChanged, Sideload, Sideloaded, KeyringChanged, KeysInForce, ReadAudit,
              AuditRead, GatewayReport, SettingsChanged, LogRoom, DropRead, SavePromise,
-             PromiseSaved, MachineHashed>;
+             PromiseSaved, MachineHashed, SaveDivergence, DivergenceLoaded>;
 
 using AllMessages = decltype(PeerMessages() + LocalMessages());
 inline constexpr MessageType kPeerMessageCount = PeerMessages::kCount;

@@ -33,6 +33,8 @@ public:
         diverged_.reset();
         upheld_ = false;
     }
+    // Takes the verdict of an earlier process, unless there is a newer one.
+    void resume(const Divergence& earlier) { diverged_ = diverged_.value_or(earlier); }
     // A batch that ends at `index` was applied.
     void applied(LogIndex index, std::uint64_t digest) {
         CHECK(known_.empty() || index > known_.back().first, "batches are applied in order");

@@ -518,6 +518,11 @@ void StateMachine::on(const DivergenceFound& found, const Envelope& envelope) {
     verdicts_.on(found, envelope);
 }
 
+void StateMachine::on(const DivergenceLoaded& loaded, const Envelope&) {
+    verdicts_.on(loaded);
+    report_health();
+}
+
 // Stops using the state, unless `what` is empty. The executed part of a half-done batch is
 // worthless, and a flush would make the damage durable.
 void StateMachine::on_damage(const std::string& what) {

@@ -4,10 +4,10 @@
 //
 // Takes: Apply, ReadSnapshot, WriteSnapshot, InstallState, LogCompacted, ReplicatorReport
 //   (replicator); FlushState (gateway, replicator); ReadState, DropRead, AskReport, ReadBackup,
-//   ReadAudit, Watch, Unwatch, WatchCredit (gateway); LogRead (storage); CompareDigest,
-//   DigestVerdict (the leader's replicator); ElectionReport (election); ReadIndexReply, ReadRefused
-//   (the leader's replicator); AskToSaveReply (the leader's replicator); FindDivergence,
-//   DivergenceFound (peers' state machines); Stop (bus).
+//   ReadAudit, Watch, Unwatch, WatchCredit (gateway); LogRead, DivergenceLoaded (storage);
+//   CompareDigest, DigestVerdict (the leader's replicator); ElectionReport (election);
+//   ReadIndexReply, ReadRefused (the leader's replicator); AskToSaveReply (the leader's
+//   replicator); FindDivergence, DivergenceFound (peers' state machines); Stop (bus).
 // Sends: Applied, Flushed, SnapshotRead, SnapshotWritten, StateInstalled (replicator);
 //   OutcomesReady, StateRead, StateReport, BackupRead, AuditRead, KeyringChanged, SettingsChanged,
 //   Watching, WatchEvents, WatchEnded (gateway); ReadLog (storage); ReadIndex (the leader's
@@ -42,7 +42,8 @@ using StateMachineInbox =
     Messages<Apply, ReadState, AskReport, FlushState, ReadSnapshot, WriteSnapshot, InstallState,
              ReadBackup, CompareDigest, DigestVerdict, LogCompacted, Watch, Unwatch, WatchCredit,
              LogRead, ReadAudit, DropRead, ElectionReport, ReadIndexReply, ReadRefused,
-             ReplicatorReport, FindDivergence, DivergenceFound, AskToSaveReply, Stop>;
+             ReplicatorReport, FindDivergence, DivergenceFound, AskToSaveReply, Stop,
+             DivergenceLoaded>;
 
 class StateMachine : public ActorOf<StateMachine, StateMachineInbox> {
 public:
@@ -85,6 +86,7 @@ public:
     void on(const DigestVerdict& verdict, const Envelope& envelope);
     void on(const FindDivergence& question, const Envelope& envelope);
     void on(const DivergenceFound& found, const Envelope& envelope);
+    void on(const DivergenceLoaded& loaded, const Envelope& envelope);
     void on(const LogCompacted& compacted, const Envelope& envelope);
 
     void on(const AskToSaveReply& reply, const Envelope& envelope);

@@ -46,6 +46,17 @@ FirstDifference first_difference(const Checksums& own, std::string_view packed) 
 void StateVerdicts::begin() {
     digests_.begin(state_.applied().index, state_.digest());
     hashes_ = {};
+    save_if_changed();
+}
+
+void StateVerdicts::on(const DivergenceLoaded& loaded) {
+    saved_ = loaded.diverged;
+    history(loaded.diverged.of_machine).resume(loaded.diverged);
+}
+
+void StateVerdicts::save_if_changed() {
+    if (std::exchange(saved_, diverged()) != diverged())
+        context_.tell(ActorName::storage, SaveDivergence{saved_});
 }
 
 void StateVerdicts::hashed(const MachineHashed& hashed) {
@@ -66,6 +77,7 @@ bool StateVerdicts::on(const DigestVerdict& verdict) {
     const std::optional<Divergence> before = diverged();
     history(verdict.of_machine).on(verdict);
     ask_for_first_entry(verdict);
+    save_if_changed();
     return diverged() != before;
 }
 
@@ -98,6 +110,7 @@ void StateVerdicts::on(const FindDivergence& question, const Envelope& envelope)
 
 void StateVerdicts::on(const DivergenceFound& found, const Envelope& envelope) {
     if (!diverged() || !history(diverged()->of_machine).on(found)) return;
+    save_if_changed();
     const std::string to = std::to_string(found.to.value), peer = to_text(envelope.from.node);
     std::string text = "the state of this node differs from the others'" + machine_text() +
                        ": the first unequal entry is ";

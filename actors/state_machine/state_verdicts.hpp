@@ -3,7 +3,8 @@
 //
 // Owns: the history of the state's digests, and that of the hashes of a user's machine.
 // Sends: CompareDigestReply (the leader's replicator); FindDivergence, DivergenceFound (peers'
-// state machines). Must not know: what a diverged node does.
+// state machines); SaveDivergence (storage).
+// Must not know: what a diverged node does.
 #pragma once
 
 #include <optional>
@@ -37,6 +38,8 @@ public:
     bool on(const DigestVerdict& verdict);
     void on(const FindDivergence& question, const Envelope& envelope);
     void on(const DivergenceFound& found, const Envelope& envelope);
+    // The verdict from before a restart holds until another one replaces it.
+    void on(const DivergenceLoaded& loaded);
 
     const std::optional<Divergence>& diverged() const {
         return digests_.diverged() ? digests_.diverged() : hashes_.diverged();
@@ -48,11 +51,13 @@ private:
     DigestHistory& history(bool of_machine) { return of_machine ? hashes_ : digests_; }
     void answer(DigestHistory::Answer answer);
     void ask_for_first_entry(const DigestVerdict& verdict);
+    void save_if_changed();
     std::string machine_text() const;
 
     Context& context_;
     const KvView& state_;
     DigestHistory digests_, hashes_;
+    std::optional<Divergence> saved_;  // The storage actor has this verdict.
 };
 
 }  // namespace raftbus

@@ -45,6 +45,12 @@ StorageActor::StorageActor(Context& context, Log& log)
       trim_timer_(context, kTrimTimer),
       offer_timer_(context, kOfferTimer) {}
 
+void StorageActor::start() {
+    if (const std::optional<Divergence> diverged = log_.stored_divergence())
+        context_.tell(ActorName::state_machine, DivergenceLoaded{*diverged});
+    look_ahead();
+}
+
 void StorageActor::on(const SaveHardState& save, const Envelope& envelope) {
     CHECK(waiting_saves_.empty() || save.term >= waiting_saves_.back().save.term,
           "terms never decrease");
@@ -54,6 +60,13 @@ void StorageActor::on(const SaveHardState& save, const Envelope& envelope) {
 
 void StorageActor::on(const SavePromise& save, const Envelope& envelope) {
     context_.reply(envelope, PromiseSaved{log_.store_promise(save.length)});
+}
+
+void StorageActor::on(const SaveDivergence& save, const Envelope&) {
+    if (log_.store_divergence(save.diverged)) return;
+    context_.log(LogLevel::error,
+                 "the disk is full, so this node would forget at a restart that its state has "
+                 "diverged: repair the node before you start it again");
 }
 
 void StorageActor::on(const Append& append, const Envelope& envelope) {

@@ -5,9 +5,10 @@
 // Owns: the requests of the current burst, in order, and those that the disk has no room for.
 // Must not know: roles, what a term means, files.
 // Takes: SaveHardState (election); Append, RestartLog, Compact, Sideload, SavePromise (replicator);
-//   ReadLog (replicator, gateway, state machine).
+//   ReadLog (replicator, gateway, state machine); SaveDivergence (state machine).
 // Sends: HardStateSaved (election); Appended, AppendRefused, LogRoom, Compacted, Sideloaded,
-//   PromiseSaved (replicator); LogRead (replicator, gateway, state machine).
+//   PromiseSaved (replicator); LogRead (replicator, gateway, state machine); DivergenceLoaded
+//   (state machine).
 //
 // A burst costs one sync. Its changes are staged as they come, written together when the burst is
 // drained, and only then answered, in the order of the requests. If the disk fails, DiskFailed is
@@ -27,8 +28,8 @@
 
 namespace raftbus {
 
-using StorageInbox =
-    Messages<SaveHardState, Append, ReadLog, RestartLog, Compact, Sideload, SavePromise>;
+using StorageInbox = Messages<SaveHardState, Append, ReadLog, RestartLog, Compact, Sideload,
+                              SavePromise, SaveDivergence>;
 
 class StorageActor : public ActorOf<StorageActor, StorageInbox> {
 public:
@@ -38,7 +39,7 @@ public:
     // clock does not advance within a turn.
     void sync_by(std::function<void(Log&)> sync) { sync_ = std::move(sync); }
 
-    void start() override { look_ahead(); }
+    void start() override;
     void on(const SaveHardState& save, const Envelope& envelope);
     void on(const Append& append, const Envelope& envelope);
     void on(const ReadLog& read, const Envelope& asked) { burst_.push_back({asked, read}); }
@@ -46,6 +47,7 @@ public:
     void on(const Compact& compact, const Envelope& asked) { burst_.push_back({asked, compact}); }
     void on(const Sideload& sideload, const Envelope& envelope);
     void on(const SavePromise& save, const Envelope& envelope);
+    void on(const SaveDivergence& save, const Envelope& envelope);
     void on_job_done(JobId job) override;
     void on_timer(TimerId id) override;
     void on_drained() override;

@@ -15,6 +15,7 @@
 #include "node/drop_in/damaged_member.hpp"
 #include "storage/disk/posix_disk.hpp"
 #include "storage/kv/rocksdb/snapshot_files.hpp"
+#include "storage/log/divergence_mark.hpp"
 #include "toolkit/display.hpp"
 #include "toolkit/ids.hpp"
 
@@ -212,7 +213,8 @@ private:
         std::vector<fs::path> paths;
         for (const auto& entry : fs::directory_iterator(directory_)) {
             const std::string name = entry.path().filename().string();
-            if (name.starts_with("seg-") || name.starts_with("val-") || name.starts_with("state"))
+            if (name.starts_with("seg-") || name.starts_with("val-") || name.starts_with("state") ||
+                name == kDivergenceFile)
                 paths.push_back(entry.path());
         }
         for (const fs::path& path : paths)

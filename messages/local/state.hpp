@@ -193,5 +193,16 @@ struct StateJudged {
     std::optional<StateDamage> damaged = {};  // Set if a part of the state cannot be read.
     RAFTBUS_FIELDS(StateJudged, diverged, damaged);
 };
+// state machine -> storage: Stores whether this node's state has diverged, so that the node still
+// knows it after a restart.
+struct SaveDivergence {
+    std::optional<Divergence> diverged;  // Unset if the state is sound again.
+    RAFTBUS_FIELDS(SaveDivergence, diverged);
+};
+// storage -> state machine: Reports at a start that this node's state had diverged before.
+struct DivergenceLoaded {
+    Divergence diverged;  // The last verdict against the state.
+    RAFTBUS_FIELDS(DivergenceLoaded, diverged);
+};
 
 }  // namespace raftbus

@@ -38,6 +38,13 @@ public:
         return witness_.ask(
             "log.store_promise", [&] { return real_->store_promise(length); }, length);
     }
+    std::optional<Divergence> stored_divergence() override {
+        return witness_.ask("log.stored_divergence", [&] { return real_->stored_divergence(); });
+    }
+    bool store_divergence(const std::optional<Divergence>& diverged) override {
+        return witness_.ask("log.store_divergence",
+                            [&] { return real_->store_divergence(diverged); });
+    }
     void compact(LogIndex flushed, Keep keep) override {
         witness_.tell(
             "log.compact", [&] { real_->compact(flushed, keep); }, flushed, keep);

@@ -7,6 +7,7 @@
 #include "messages/check.hpp"
 #include "storage/log/applied_mark.hpp"
 #include "storage/log/batch_index.hpp"
+#include "storage/log/divergence_mark.hpp"
 #include "storage/log/format.hpp"
 #include "storage/log/reader.hpp"
 #include "storage/log/recovery.hpp"
@@ -83,6 +84,10 @@ public:
     Duration store_promise(Duration length) override {
         if (save_promise(disk_, length)) recovered_.promise = length;
         return recovered_.promise;
+    }
+    std::optional<Divergence> stored_divergence() override { return load_divergence(disk_); }
+    bool store_divergence(const std::optional<Divergence>& diverged) override {
+        return save_divergence(disk_, diverged);
     }
 
     bool stage(const HardState& hard_state) override {

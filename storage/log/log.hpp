@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "messages/local/log.hpp"
+#include "messages/local/state.hpp"
 #include "messages/raft/batch.hpp"
 #include "messages/raft/membership.hpp"
 #include "messages/result.hpp"
@@ -128,6 +129,10 @@ public:
     // Stores what the next start reports in recovered().promise. Returns the length that is durable
     // now, which is the previous one if the disk is full.
     virtual Duration store_promise(Duration length) = 0;
+    // These two methods keep the verdict against the node's state beside the log. The second one
+    // returns false if the disk is full.
+    virtual std::optional<Divergence> stored_divergence() = 0;
+    virtual bool store_divergence(const std::optional<Divergence>& diverged) = 0;
 
     enum class Keep : std::uint8_t { tail, nothing };  // the tail is as long as LogOptions say
     // Drops whole segments from the log's beginning that hold nothing after `flushed`, which is at

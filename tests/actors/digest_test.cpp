@@ -254,6 +254,7 @@ TEST(StateMachineDigest, ComparesAndTellsItsNeighbours) {
               (CompareDigestReply{Term(1), LogIndex(1), state.digest(), false}));
     context.sent.clear();
     give(verdict(1, 1234));
+    EXPECT_TRUE(context.take<SaveDivergence>().at(0).diverged);
     ASSERT_EQ(context.sent.size(), 2u);
     EXPECT_EQ(context.sent[0].to.actor, ActorName::replicator);
     EXPECT_EQ(context.sent[1].to.actor, ActorName::gateway);

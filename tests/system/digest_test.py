@@ -76,6 +76,34 @@ class AFollowerDiffers(unittest.TestCase):
             self.assertTrue(cluster.ask(wrong, "GET", key=b"forgotten")["found"])
 
 
+class AfterARestart(unittest.TestCase):
+    def test_a_diverged_node_judges_nobody_while_no_majority_runs(self):
+        with Cluster() as cluster:
+            leader = cluster.wait_until_ready()
+            wrong, sound = cluster.others(leader)
+            spoil(cluster, wrong)
+            found = eventually(lambda: diverged(cluster, wrong), "the follower knows that it differs")
+            self.assertTrue(cluster.ask(wrong, "SNAPSHOT")["ok"])
+            eventually((cluster.node(wrong).data / "diverged").exists, "the node stores the verdict")
+            cluster.kill_all()
+            cluster.start(wrong)
+            again = eventually(lambda: diverged(cluster, wrong), "the node remembers the verdict without any peer")
+            self.assertEqual((again["index"], again["digest"]), (found["index"], found["digest"]))
+            cluster.start(sound)
+            eventually(lambda: cluster.ask(sound, "GET", key=b"forgotten").get("found"), "the sound node serves")
+            self.assertEqual(cluster.wait_for_leader([wrong, sound]), sound)
+            self.assertTrue(diverged(cluster, wrong))
+
+    def test_a_damaged_verdict_ends_when_the_state_is_found_equal(self):
+        with Cluster() as cluster:
+            node = cluster.node(cluster.others(cluster.wait_until_ready())[0])
+            node.kill()
+            (node.data / "diverged").write_bytes(b"12 \xff")
+            cluster.start(node.number)
+            eventually(lambda: not (node.data / "diverged").exists(), "the node removes the file")
+            self.assertIsNone(diverged(cluster, node.number))
+
+
 class TheLeaderDiffers(unittest.TestCase):
     def test_it_hands_over(self):
         with Cluster() as cluster:

@@ -65,7 +65,7 @@ std::optional<DigestCheck::Verdict> DigestCheck::verdict(const View& view, bool 
     for (const auto& [node, said] : answers_)
         if (majorities_have(said.digest, view)) return Verdict{said.digest, true, node};
     if (!complete) return std::nullopt;
-    // A leader that has restarted does not remember that it had diverged.
+    // A leader of an older release forgets at a restart that it had diverged.
     for (const auto& [node, said] : answers_)
         if (said.upheld && !said.diverged) return Verdict{said.digest, false, node};
     if (view.diverged) return std::nullopt;
