@@ -55,6 +55,7 @@ void send_piece(Client& client, const MachinePiece& piece) {
     Value::Map request{
         {"op", "LOAD"}, {"offset", piece.offset}, {"value", Blob{std::string(piece.bytes)}}};
     if (piece.image_bytes) request.emplace_back("image_bytes", *piece.image_bytes);
+    if (piece.time_us != 0) request.emplace_back("time_us", piece.time_us);
     const Value reply = client.ask(std::move(request), Effect::writes_once);
     if (reply["rejected"].is_true())
         throw Failure(Exit::refused,
@@ -132,7 +133,11 @@ bool restore_machine(Session& session, const StateCopy& copy) {
             progress.bytes("restoring", offset, stored.image_bytes + stored.journal_bytes);
         }
     });
-    send_piece(client, {offset, stored.image_bytes, {}});
+    MachinePiece last{offset, stored.image_bytes, {}};
+    if (ClusterFacts::settled(given).version() >= kKnowsMachineActions)
+        last.time_us =
+            copy.head().time_us + static_cast<std::uint64_t>(stored.head.time_offset.count());
+    send_piece(client, last);
     return true;
 }
 

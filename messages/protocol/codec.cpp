@@ -407,7 +407,8 @@ private:
     }
     LoadMachine read(As<LoadMachine>) {
         const LoadMachine piece{value_for_machine(), number(Field::offset),
-                                fields_.number(Field::image_bytes)};
+                                fields_.number(Field::image_bytes),
+                                positive(Field::time_us).value_or(0)};
         if (piece.image_bytes >= kIndexEnd) bad("field 'image_bytes' must be below 2^53");
         return piece;
     }

@@ -43,7 +43,7 @@ RAFTBUS_REQUEST_FIELDS(op, id, timeout_ms, trace, session, seq, key, value, if_r
                        skip_only, with_ttl, keep_ttl, with_version, keep_value, existing, whole,
                        lease_id, all_ids, with_progress, revision, compare, is, to, sort, new_term,
                        schedule, epoch, peer_urls, client_urls, password_hash, access, image_bytes,
-                       confirm_ms, keys);
+                       confirm_ms, keys, time_us);
 #undef RAFTBUS_REQUEST_FIELDS
 
 // A field that lists keys or prefixes may have this many.
@@ -406,6 +406,8 @@ struct LoadMachine {
     std::string_view value;
     std::uint64_t offset = 0;
     std::optional<std::uint64_t> image_bytes;  // It is set in the last piece.
+    std::uint64_t time_us = 0;  // In the last piece: the machine's time at the backup, or 0.
+    std::uint32_t min_version() const { return time_us ? kKnowsMachineActions : 0; }
 };
 
 // ---- the table of operations

@@ -15,6 +15,7 @@
 #include <string>
 #include <string_view>
 
+#include "messages/types.hpp"
 #include "storage/kv/numbers.hpp"
 
 namespace raftbus {
@@ -41,12 +42,15 @@ struct MachinePiece {
     // It is set in the last piece only: this many bytes of the sequence are the image.
     std::optional<std::uint64_t> image_bytes;
     std::string_view bytes;
+    // In the last piece, since kKnowsMachineActions: the machine's time at the backup, or 0.
+    std::uint64_t time_us = 0;
 
     std::string encode() const {
         std::string value;
         append_varint(value, offset);
         append_varint(value, image_bytes ? *image_bytes + 1 : 0);
         append_sized(value, bytes);
+        if (time_us != 0) append_varint(value, time_us);
         return value;
     }
     static std::optional<MachinePiece> decode(std::string_view value) {
@@ -54,7 +58,9 @@ struct MachinePiece {
         MachinePiece piece{.offset = in.number()};
         if (const std::uint64_t image_end = in.number()) piece.image_bytes = image_end - 1;
         piece.bytes = in.sized();
-        return in.ok() && in.done() ? std::optional(piece) : std::nullopt;
+        if (in.ok() && !in.done()) piece.time_us = in.number();
+        const bool valid = in.ok() && in.done() && piece.time_us < kIndexEnd;
+        return valid ? std::optional(piece) : std::nullopt;
     }
 };
 

@@ -86,14 +86,17 @@ MachineReply MachineState::apply(std::string_view command, std::uint64_t index, 
     return execute({index, clock, head_.versions.in_force(), command, wall_time});
 }
 
-MachineReply MachineState::execute(const MachineCommand& command) {
+// The command arrives with the cluster's time.
+MachineReply MachineState::execute(MachineCommand command) {
     CHECK(!saving(), "applying pauses while the machine is saved");
-    hash_if_due(command.time);
+    const WallTime clock = command.time;
+    command.time = WallTime(clock.value + head_.time_offset.count());
+    hash_if_due(clock);
     MachineReply reply = apply_to_machine(*type_, *instance_, command);
     const std::uint32_t checksum = reply.checksum();
     check_reply(command.index, checksum);
     if (!save_due_) add_to_journal({command, checksum, /*initial=*/head_.commands == 0});
-    executed(command.index, command.time);
+    executed(command.index, clock);
     events_ += reply.events.size();
     effects_ = command.wakes || !reply.events.empty() ? checksum : 0;
     return reply;
@@ -150,8 +153,12 @@ MachineAnswer MachineState::query(std::string_view question) const try {
 // ---- timers
 
 std::optional<WallTime> MachineState::wake_time() {
-    if (!std::exchange(knows_wake_time_, true))
+    if (!std::exchange(knows_wake_time_, true)) {
         wake_time_ = wake_time_of(*type_, *instance_, head_.last_index);
+        if (wake_time_)
+            wake_time_->value =
+                std::max<std::int64_t>(wake_time_->value - head_.time_offset.count(), 1);
+    }
     return wake_time_;
 }
 
@@ -205,7 +212,11 @@ MachineReply MachineState::restore(const MachinePiece& piece, std::uint64_t inde
     CHECK(!saving(), "applying pauses while the machine is saved");
     MachineReply reply = take_piece(piece, checks_replies);
     check_reply(index, reply.checksum());
-    if (piece.image_bytes && !reply.rejected) executed(index, clock);
+    if (!piece.image_bytes || reply.rejected) return reply;
+    // A machine must never see its time decrease.
+    const Duration ahead(static_cast<std::int64_t>(piece.time_us) - clock.value);
+    head_.time_offset = std::max(ahead, Duration());
+    executed(index, clock);
     return reply;
 }
 

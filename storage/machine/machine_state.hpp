@@ -54,7 +54,7 @@ public:
     MachineReply apply(std::string_view command, std::uint64_t index, WallTime clock,
                        WallTime wall_time = {});
     MachineAnswer query(std::string_view question) const;
-    // Returns the time at which wake() is due.
+    // Returns the cluster's time at which wake() is due.
     std::optional<WallTime> wake_time();
     MachineReply wake(std::uint64_t index, WallTime clock);
     // Returns the time for the next tick. This is wake_time(), unless wake() has not changed that.
@@ -122,7 +122,7 @@ private:
     };
     struct Save;
 
-    MachineReply execute(const MachineCommand& command);
+    MachineReply execute(MachineCommand command);
     void executed(std::uint64_t index, WallTime clock);
     void check_reply(std::uint64_t index, std::uint32_t checksum);
     void on_new_reply(std::uint64_t index);

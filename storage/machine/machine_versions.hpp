@@ -69,14 +69,16 @@ struct MachineHead {
     // These two measurements differ between nodes, and only decide when a node saves.
     Duration replay_time{};  // The time that the commands since the last save have taken.
     Duration last_save{};
+    // The machine's time is this far ahead of the cluster's, because its backup was.
+    Duration time_offset{};
 
     std::string encode() const {
         std::string content;
         append_varint(content, commands);
         versions.append_to(content);
         append_varint(content, last_index);
-        for (const std::int64_t us :
-             {last_time.value, wall_offset.count(), replay_time.count(), last_save.count()})
+        for (const std::int64_t us : {last_time.value, wall_offset.count(), replay_time.count(),
+                                      last_save.count(), time_offset.count()})
             append_varint(content, static_cast<std::uint64_t>(us));
         return content;
     }
@@ -88,7 +90,7 @@ struct MachineHead {
         if (in.done()) return in.ok();
         last_index = in.number();
         last_time = WallTime(static_cast<std::int64_t>(in.number()));
-        for (Duration* time : {&wall_offset, &replay_time, &last_save})
+        for (Duration* time : {&wall_offset, &replay_time, &last_save, &time_offset})
             *time = Duration(static_cast<std::int64_t>(in.number()));
         return in.ok();
     }

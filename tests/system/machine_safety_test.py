@@ -264,6 +264,22 @@ class Actions(Scene):
         cluster.start()
         self.assertEqual(MachineClient(cluster).query("total"), "0", "the replayed reply is the same")
 
+    def test_the_time_does_not_decrease_in_a_cluster_that_is_behind_the_backup(self):
+        ahead, behind = self.start(1), self.start(1)
+        tomorrow_ms = time.time_ns() // 1_000_000 + 86_400_000
+        loaded = ahead.ask(1, "LOAD", offset=0, value="7 1 0", image_bytes=5, time_us=tomorrow_ms * 1_000)
+        self.assertFalse(loaded["rejected"])
+        before = int(MachineClient(ahead).apply("time"))
+        self.assertGreaterEqual(before, tomorrow_ms)
+        run(PROGRAM, "backup", ahead.directory / "ahead.rbb", cluster=ahead)
+        run(PROGRAM, "restore", ahead.directory / "ahead.rbb", cluster=behind)
+        self.assertTrue(behind.ask(1, "SNAPSHOT")["ok"])
+        behind.kill_all()
+        behind.start()
+        self.assertGreaterEqual(int(MachineClient(behind).apply("time")), before)
+        MachineClient(behind).apply("alarm 1")
+        eventually(lambda: behind.ask(1, "GET", key="machine/rang")["found"], "a timer follows the machine's time")
+
 
 if __name__ == "__main__":
     unittest.main()
