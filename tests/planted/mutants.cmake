@@ -140,7 +140,8 @@ mutate(no_ticks actors/replicator/leader/leader.cpp
 mutate(idle_time_not_logged actors/replicator/leader/leader.cpp
     REPLACE [[TickSchedule::clock_needs_one(log_, time, options_.heartbeat)]] BY false)
 mutate(old_time_kept storage/kv/commands/execute.cpp
-    AFTER [[value_crc_, {]] REPLACE [[keys_.expiry_after(command.ttl_ms)]]
+    AFTER [[set_if_allowed(command, index);
+        keys_.set(command.key, command.value, value_crc_, {]] REPLACE [[keys_.expiry_after(command.ttl_ms)]]
     BY [[!command.ttl_ms && target_.find(command.key) ? target_.find(command.key)->expires_at
                                                        : keys_.expiry_after(command.ttl_ms)]])
 mutate(transaction_in_part storage/kv/commands/transaction_execution.cpp
@@ -302,7 +303,7 @@ mutate(deleted_range_unnoticed storage/kv/deletion/range_erasure.cpp
 mutate(deleted_range_not_noted storage/kv/deletion/range_erasure.cpp
     AFTER [[notes_.last(), keys.revision()); } }]] REPLACE [[notes_.finish();]])
 mutate(obstacle_ignored storage/kv/commands/execute.cpp
-    REPLACE [[parts_.quotas.cover(command.key)]] BY false)
+    REPLACE [[quota_in_the_way(command, found)]] BY [[std::optional<Obstructed>()]])
 mutate(past_claims_too_much storage/kv/history/history.cpp
     REPLACE [[begin_at(revision);]])
 mutate(stale_segments_stay storage/kv/history/history_write.cpp
