@@ -92,7 +92,12 @@ class ChangedProgram(Scene):
 
 class BadQueries(Scene):
     def connect(self, cluster):
+        """A client repeats a query only if it knows that all other nodes are connected, so this waits for that."""
+        eventually(lambda: not any(cluster.status(number)["unreachable"] for number in cluster.nodes),
+                   "all nodes are connected to each other")
         client = self.enterContext(raftbus.SyncClient([node.client for node in cluster.nodes.values()], timeout=30))
+        for node in cluster.nodes.values():
+            client.status(node.client)
         client.query("total")
         return client
 
