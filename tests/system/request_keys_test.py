@@ -43,9 +43,11 @@ class Traces(WithClusters):
         self.done(cluster, "SCAN", prefix="apq/")
         self.done(cluster, "INCREMENT", key=key, by=1)
         etcdctl(cluster.etcd_endpoints(), "txn", typed='mod("/registry/pod") = "0"\n\nput /registry/pod v\n\n\n')
+        etcdctl(cluster.etcd_endpoints(), "txn", typed='mod("/registry/pod") > "0"\n\nput /registry/pod w\n\n\n')
+        etcdctl(cluster.etcd_endpoints(), "txn", typed="\nget /registry/node\nget /registry/pod\n\n\n")
         self.wait_until_recorded(cluster, b"the end")
         self.assertEqual(self.marks(key), ["Set", "Txn", "Scan", "Increment"])
-        self.assertEqual(self.marks("/registry/pod"), ["Txn"])
+        self.assertEqual(self.marks("/registry/pod"), ["Set", "Txn", "Get"])
 
     def test_every_data_command_shows_its_path(self):
         cluster = self.cluster()
