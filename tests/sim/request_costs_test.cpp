@@ -22,7 +22,7 @@ struct Cost {
     double allocations = 0, bytes = 0;
 };
 
-constexpr Cost kSet{17.25, 3'430}, kGet{9.75, 2'739}, kGuardedUpdate{123.1, 61'812};
+constexpr Cost kSet{17.25, 3'430}, kGet{9.75, 2'739}, kGuardedUpdate{73.4, 46'502};
 constexpr double kTolerance = 0.02;
 #if __GNUC__ == 12 && !defined(__clang__) && defined(__x86_64__) && !defined(__SANITIZE_ADDRESS__)
 constexpr bool kRecordedCompiler = true;
