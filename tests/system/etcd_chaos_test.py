@@ -149,6 +149,10 @@ class Chaos(unittest.TestCase):
         if request["Kind"] == "range":
             self.assertEqual(request["Keys"] or [], [after[name] for name in sorted(after)], request)
             return
+        if request["Kind"] == "swap" and not request["Changed"]:
+            # As in etcd, a failed comparison reports the revision that it read, which a write may share.
+            self.assertNotEqual(after.get(key, {"Modified": 0})["Modified"], request["Expected"], request)
+            return
         changes = {"put": True, "delete": key in before,
                    "swap": before.get(key, {"Modified": 0})["Modified"] == request["Expected"]}[request["Kind"]]
         self.assertEqual((request["Changed"], before != after), (changes, changes), request)
