@@ -150,8 +150,17 @@ void Bus::warn_of_plain_ports() {
 }
 
 void Bus::on(const KeysInForce& keys, const Envelope&) {
-    keys_.follow(keys);
-    context_.set_timer(kCheckKeys, Duration(0));
+    if (keys_) {
+        keys_.follow(keys);
+        context_.set_timer(kCheckKeys, Duration(0));
+        return;
+    }
+    // The cluster has begun to require passwords, and traces would reveal its keys and values.
+    if (!trace_endpoint().starts_with("tcp://") || !traces_at_.close()) return;
+    trace_port_.set_ready(true);  // Any call on a socket may consume its signal.
+    context_.log(LogLevel::warning,
+                 "this cluster requires passwords, so the node has closed its trace port, which "
+                 "has no authentication; start the node with raftbus etcd, or with --keys");
 }
 
 void Bus::check_keys() {

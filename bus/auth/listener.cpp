@@ -26,12 +26,18 @@ const std::string& Listener::endpoint() const {
     return endpoints_.empty() ? none : endpoints_.front();
 }
 
-void Listener::restart(std::string secret) {
-    CHECK(!secret.empty(), "an encrypted port never becomes plain");
-    secret_ = std::move(secret);
+bool Listener::close() {
+    const bool was_open = closed_.size() < endpoints_.size();
     for (const std::string& numeric : endpoints_)
         if (std::ranges::find(closed_, numeric) == closed_.end()) socket_.unbind(numeric);
     closed_ = endpoints_;
+    return was_open;
+}
+
+void Listener::restart(std::string secret) {
+    CHECK(!secret.empty(), "an encrypted port never becomes plain");
+    secret_ = std::move(secret);
+    close();
 }
 
 // An address that the machine has lost in the meantime does not keep the others closed.

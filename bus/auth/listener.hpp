@@ -26,6 +26,8 @@ public:
     // Reasons why other machines may be unable to reach the port.
     const std::vector<std::string>& warnings() const { return warnings_; }
 
+    // Stops listening, and ends the port's connections. Returns false if it was closed already.
+    bool close();
     // libzmq closes the port a moment later: call resume() until it succeeds.
     void restart(std::string secret);
     Status resume();

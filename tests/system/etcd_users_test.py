@@ -3,6 +3,7 @@
 
 import json
 import select
+import shutil
 import signal
 import socket
 import subprocess
@@ -381,14 +382,29 @@ class WithOtherFeatures(Scene):
         self.prepare()
         self.enable()
         self.first.stop()
+        self.check_open_ports(next(self.first.data.rglob("identity")).parent)
+
+    def test_a_node_that_learns_of_the_passwords_from_its_log_closes_its_trace_port(self):
+        self.prepare()
+        self.enable()
+        self.first.stop()
+        data = next(self.first.data.rglob("identity")).parent
+        shutil.rmtree(data / "state")
+        self.check_open_ports(data)
+
+    def check_open_ports(self, data):
         opened = Cluster(1)
-        opened.node(1).data = next(self.first.data.rglob("identity")).parent
+        opened.node(1).data = data
         self.enterContext(opened)
         eventually(lambda: opened.status(1), opened.log_tails)
+        eventually(lambda: "requires passwords" in opened.node(1).log.read_text(), opened.log_tails)
         self.assertEqual(opened.ask(1, "GET", key="k").get("reason"), "login-required")
         self.assertEqual(opened.ask(1, "SET", key="k", value="v").get("reason"), "login-required")
-        with self.assertRaises(ConnectionRefusedError):
-            socket.create_connection(("127.0.0.1", int(opened.node(1).trace.rpartition(":")[2]))).close()
+
+        def trace_port_is_closed():
+            with socket.socket() as probe:
+                return probe.connect_ex(("127.0.0.1", int(opened.node(1).trace.rpartition(":")[2]))) != 0
+        eventually(trace_port_is_closed, "the trace port is closed")
 
     def test_native_users_keep_their_rules_beside_users_with_passwords(self):
         cluster = SecureCluster(1, ["--etcd-bcrypt-cost", "4"])

@@ -43,6 +43,7 @@ auth::Keyring GatewayKeys::on(const KeyringChanged& changed) {
     if (!was_in_force && in_force()) {
         confirmations_ = new_confirmations(context_);
         ask();
+        tell_bus();  // The bus closes a trace port that has no authentication.
     }
     confirmations_.applied(changed.index);
     if (!has_file_) return before;
