@@ -40,7 +40,8 @@ public:
     void add(std::string_view key, std::string_view value) {
         add(key, value.size(), [value](std::string& out) { out += value; });
     }
-    // The same for a value of that size, which append(string) appends if its bytes are needed.
+    // This overload adds a value of `value_bytes` bytes. The writer calls `append` with the leaf's
+    // content only in the mode `write`, and `append` must then add exactly that many bytes.
     template <class Append>
     void add(std::string_view key, std::size_t value_bytes, const Append& append) {
         Node& leaf = add_to_leaf(key, value_bytes);
