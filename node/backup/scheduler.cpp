@@ -23,11 +23,17 @@ constexpr Duration kBackupRequestTimeout = 60s;
 // The scheduler reads the wall clock and the directory again after this time.
 constexpr Duration kScheduleCheckEvery = 1min;
 constexpr Duration kBackupRetryMax = 10min;
+constexpr Duration kCatchUpRetry = 1s;
 
 struct BackupAbandoned {};
 
 std::int64_t unix_seconds() {
     return wall_now().value / 1'000'000;
+}
+
+// After this read, the node has applied every acknowledged write.
+Value::Map linearizable_read() {
+    return {{"op", "SCAN"}, {"start", ""}, {"end", ""}};
 }
 
 }  // namespace
@@ -113,12 +119,23 @@ Duration BackupScheduler::time_until_due() {
     return restored || requests_ != requests_served_ ? 0s : left;
 }
 
-// Returns the time until the next backup is due.
+// Returns the time until the next attempt, or 0 once the node has caught up. No backup is due, so a
+// cluster without a quorum does not count as a failure.
+Duration BackupScheduler::catch_up() try {
+    ask(linearizable_read());
+    has_caught_up_ = true;
+    return 0s;
+} catch (const Failure&) {
+    return kCatchUpRetry;
+}
+
+// Returns the time until the schedule must be checked again.
 Duration BackupScheduler::back_up_if_due() {
-    if (const Duration left = time_until_due(); left > 0s) return left;
+    if (const Duration left = time_until_due(); left > 0s)
+        return has_caught_up_ ? left : std::min(left, catch_up());
     const std::uint64_t requests = requests_;
-    // After a linearizable read, this node has applied every acknowledged write.
-    ask_patiently({{"op", "SCAN"}, {"start", ""}, {"end", ""}});
+    ask_patiently(linearizable_read());
+    has_caught_up_ = true;
     const Value status = ask({{"op", "STATUS"}});
     // A new cluster receives its id, which is part of the files' names, just after its election.
     if (status["cluster"] == status["cluster_name"] && status["uptime_ms"].number() < 10'000)

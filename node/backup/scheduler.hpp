@@ -44,6 +44,7 @@ public:
 private:
     void run();
     Duration back_up_if_due();
+    Duration catch_up();
     Duration time_until_due();
     Duration note_newest(const BackupDirectory::File& file);
     BackupDirectory directory_for(const Value& status) const;
@@ -57,6 +58,8 @@ private:
     Meters meters_;
     std::stop_token stop_;
     std::uint64_t last_id_ = 0;
+    // Until its first linearizable read, the node may not have applied a restore that it missed.
+    bool has_caught_up_ = false;
     BackupRetention retention_;
     // The calls of back_up_soon() so far, and those that had come before the newest backup began.
     std::atomic<std::uint64_t> requests_{0};

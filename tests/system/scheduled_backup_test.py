@@ -109,6 +109,21 @@ class ScheduledBackups(unittest.TestCase):
         self.cluster.start()
         eventually(lambda: self.newest_has("restored"), "the newest backup has the key")
 
+    def test_a_node_notices_a_restore_that_it_applies_after_its_first_check(self):
+        self.start(Cluster(3), "1h")
+        self.node.kill()
+        with self.cluster.client(2) as client:
+            client.done("SET", key="restored", value="1")
+        self.assertEqual(run(PROGRAM, "restore", "--volumes", "-e", self.cluster.node(2).client)[0], 0)
+        for other in 2, 3:
+            self.cluster.node(other).kill()
+        self.node.start()
+        eventually(lambda: self.cluster.status(1), "the node answers")
+        eventually(lambda: figure(self.node, "backup_last_success_timestamp_seconds"), "the old backup is found")
+        self.cluster.start()
+        eventually(lambda: self.newest_has("restored"), "the newest backup has the key")
+        self.assertEqual(figure(self.node, "backup_failures_total"), 0)
+
     def test_an_unusable_directory_does_not_keep_a_node_from_starting(self):
         with with_http(Cluster(1, options=["--backup-dir", "/dev/null/backups"])) as cluster:
             cluster.wait_until_ready()
