@@ -9,6 +9,9 @@ if(NOT CMAKE_BUILD_TYPE)
     set(CMAKE_BUILD_TYPE Release CACHE STRING "Release unless told otherwise" FORCE)
 endif()
 set(CMAKE_CXX_FLAGS_RELEASE "-O2 -g1 -fno-plt")
+# The launcher and the tests use the build type Quick, which trades some speed for a shorter build.
+set(CMAKE_CXX_FLAGS_QUICK "-O1 -g1 -fno-plt")
+set(RAFTBUS_OPTIMIZED "$<CONFIG:Release,Quick>")
 
 option(RAFTBUS_TESTS "build the tests" ${PROJECT_IS_TOP_LEVEL})
 option(RAFTBUS_BENCH "build the benchmarks" OFF)
@@ -36,8 +39,8 @@ include(cmake/dependencies.cmake)
 include(cmake/library.cmake)
 include(cmake/unity.cmake)
 
-# Warnings take a twentieth of the compiler's time, so the release build leaves them to the others.
-add_compile_options("$<$<NOT:$<CONFIG:Release>>:-Wall;-Wextra;-Wpedantic>")
+# Warnings take a twentieth of the compiler's time, so the optimized builds leave them to the others.
+add_compile_options("$<$<NOT:${RAFTBUS_OPTIMIZED}>:-Wall;-Wextra;-Wpedantic>")
 add_compile_options(-Werror=switch -Wno-missing-field-initializers)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
     add_compile_options(-Wno-inline-namespace-reopened-noninline)  # C++ allows that reopening.

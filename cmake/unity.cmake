@@ -30,15 +30,16 @@ function(raftbus_hot)
     foreach(layer ${ARGN})
         target_compile_options(raftbus_${layer} PRIVATE
             $<$<AND:$<CONFIG:Release>,$<CXX_COMPILER_ID:GNU>>:--param=inline-unit-growth=300>)
-        target_compile_definitions(raftbus_${layer} PRIVATE $<$<CONFIG:Release>:NDEBUG>)
+        target_compile_definitions(raftbus_${layer} PRIVATE $<${RAFTBUS_OPTIMIZED}:NDEBUG>)
     endforeach()
 endfunction()
 
 # raftbus_cold(level layer...): no request passes through these layers inside a node, so they are
-# compiled for a short build, with the optimization option `level`.
+# compiled for a short build, with the optimization option `level` in a Release build.
 function(raftbus_cold level)
     foreach(layer ${ARGN})
-        target_compile_options(raftbus_${layer} PRIVATE $<$<CONFIG:Release>:${level}> $<$<CONFIG:Debug>:-O0>)
+        target_compile_options(raftbus_${layer} PRIVATE
+            $<$<CONFIG:Release>:${level}> $<$<CONFIG:Quick>:-Og> $<$<CONFIG:Debug>:-O0>)
         target_compile_definitions(raftbus_${layer} PRIVATE RAFTBUS_VERSION="${PROJECT_VERSION}")
     endforeach()
 endfunction()

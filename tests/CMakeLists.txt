@@ -23,7 +23,7 @@ if(RAFTBUS_SANITIZE AND NOT RAFTBUS_SANITIZE_TESTS)
         -fno-sanitize=all -D__SANITIZE_ADDRESS__=1)
     set_property(TARGET ${large} APPEND PROPERTY LINK_OPTIONS -Wl,--whole-archive ${core} -Wl,--no-whole-archive)
 endif()
-if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT RAFTBUS_SANITIZE)
+if(CMAKE_BUILD_TYPE MATCHES "^(Release|Quick)$" AND NOT RAFTBUS_SANITIZE)
     add_subdirectory(planted EXCLUDE_FROM_ALL)  # they take many runs, which are slow in any other build
 endif()
 

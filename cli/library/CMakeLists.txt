@@ -39,7 +39,7 @@ function(raftbus_closed_library target name)
     # Without debug information, a user's program links the object quickly. Its section groups are
     # dissolved, or that link would drop our copy of each inline function that the user also has.
     add_custom_command(OUTPUT ${name}.o DEPENDS ${ARG_LAYERS} ${script} VERBATIM
-        COMMAND ${CMAKE_CXX_COMPILER} -r -nostdlib -T ${script} $<$<CONFIG:Release>:-Wl,-S>
+        COMMAND ${CMAKE_CXX_COMPILER} -r -nostdlib -T ${script} $<${RAFTBUS_OPTIMIZED}:-Wl,-S>
             -Wl,--force-group-allocation,--whole-archive ${archives} -o ${name}.o
         COMMAND ${CMAKE_OBJCOPY} --wildcard ${ARG_EXPORTS} ${name}.o
         COMMAND_EXPAND_LISTS)
