@@ -191,6 +191,7 @@ Exit Runner::run(const std::vector<std::string>& arguments) {
     Exit exit = Exit::fatal;
     const std::uint64_t earlier_changes = changes_;
     survive_closed_pipes(false);
+    arguments_ = arguments;
     try {
         exit = dispatch(without_aliases(arguments));
         if (out_.flush()) return exit;

@@ -47,6 +47,8 @@ public:
     // change. The clients of this runner call it for each write.
     void note_change();
 
+    // The arguments of the command that was started last.
+    const std::vector<std::string>& arguments() const { return arguments_; }
     const Environment& environment() const { return environment_; }
     const Terminal& terminal() const { return terminal_; }
     const MachineType* machine() const { return machine_; }
@@ -67,6 +69,7 @@ private:
     Environment environment_;
     Terminal terminal_;
     const MachineType* machine_;
+    std::vector<std::string> arguments_;
     bool in_shell_ = false;
     std::uint64_t changes_ = 0;  // It counts the calls of note_change().
     Options shell_options_;

@@ -5,6 +5,9 @@ set(RAFTBUS_UNIT_DIR lib/systemd/system CACHE STRING "where the systemd unit is 
 option(RAFTBUS_SPLIT_DEBUG "install the debug information as a separate file" ON)
 
 install(TARGETS raftbus COMPONENT program)
+if(RAFTBUS_SIM)
+    install(TARGETS raftbus_sim_program COMPONENT program OPTIONAL)  # The launcher does not build it.
+endif()
 install(FILES launch/raftbus.sysusers DESTINATION lib/sysusers.d
     RENAME raftbus.conf COMPONENT program)
 install(FILES launch/raftbus.tmpfiles DESTINATION lib/tmpfiles.d

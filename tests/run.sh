@@ -102,13 +102,13 @@ build() {
 }
 
 # build_programs SUITE...: builds what the suites' real processes run. RAFTBUS_BIN names another
-# release build, which must have the other programs named raftbus-test… beside it.
+# release build, which must have raftbus-sim and the programs named raftbus-test… beside it.
 build_programs() {
     title "building the programs"
     if [[ -z ${RAFTBUS_BIN:-} && $* =~ sim|bats|system|interop|quick ]]; then
-        build release raftbus raftbus_test_program raftbus_test_machine raftbus_test_bugs || return
+        build release raftbus raftbus_sim_program raftbus_test_{program,machine,bugs} || return
     fi
-    [[ $* != *sanitizers* ]] || build dev raftbus
+    [[ $* != *sanitizers* ]] || build dev raftbus raftbus_sim_program
 }
 
 # unit_tests PRESET PROGRAM...: builds and runs these test programs.

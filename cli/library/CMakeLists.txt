@@ -23,7 +23,7 @@ set(node_layers actors storage messages bus recording os net translator etcd rep
     private_logging embedded observe html node)
 set(program_layers ${node_layers} load cli machine_entry)
 if(RAFTBUS_SIM)
-    list(APPEND program_layers sim)
+    list(APPEND program_layers sim_command sim fault_names)
 endif()
 raftbus_embeddable(${program_layers} core)
 

@@ -19,6 +19,7 @@
 #include "observe/trace/draw.hpp"
 #include "observe/trace/file.hpp"
 #include "observe/trace/filter.hpp"
+#include "os/this_process.hpp"
 #include "sim/faults/shrink.hpp"
 #include "toolkit/ids.hpp"
 #include "toolkit/interrupt.hpp"
@@ -26,6 +27,11 @@
 
 namespace raftbus::cli {
 namespace {
+
+const std::string& recording_build() {
+    static const std::string build = environment_variable(kSimCallerVariable).value_or(build_id());
+    return build;
+}
 
 using namespace std::chrono_literals;
 using Clock = std::chrono::steady_clock;
@@ -84,7 +90,7 @@ private:
         if (session_.options.given("write")) file_.emplace(session_.options.text("write"));
         if (file_)
             listener_.steps = [this](NodeId node, recording::Part part, std::string_view step) {
-                file_->add_steps({node, part}, build_id(), step);
+                file_->add_steps({node, part}, recording_build(), step);
             };
         if (settings_.trace || page_ || file_)
             listener_.messages = [this](const TraceEvent& event) { on_message(event); };

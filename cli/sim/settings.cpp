@@ -123,93 +123,6 @@ void refuse_without_trace(const Options& options) {
                           "add --trace, which shows the messages of the run");
 }
 
-std::vector<OptionSpec> make_option_specs() {
-    std::vector<OptionSpec> specs = {
-        {.name = "seed", .value = "N", .help = "seed to run (default: random)"},
-        {.name = "seeds", .value = "A..B", .help = "run all seeds from A to B"},
-        {.name = "nodes",
-         .value = "N",
-         .help = "number of nodes, 1 to 15 (default: chosen by the seed)"},
-        {.name = "clients",
-         .value = "N",
-         .help = "number of clients (default: chosen by the seed; 0 with --interactive)"},
-        {.name = "duration",
-         .value = "TIME",
-         .help = "virtual time during which faults are injected (default 60s)"},
-        {.name = "faults",
-         .value = "LIST",
-         .help = "faults to inject: all (default; the seed chooses among them), none, or a list of "
-                 "fault names"},
-        {.name = "without", .value = "LIST", .help = "faults to exclude from the seed's choice"},
-        {.name = "strikes",
-         .value = "N,…",
-         .help = "inject only these strikes (numbered fault events) of the seed's plan, or none"},
-        {.name = "refine",
-         .value = "",
-         .help = "also replay every turn of every actor, and check election and replicator against "
-                 "a reference model of Raft"},
-        {.name = "raft-only",
-         .value = "",
-         .help = "with --refine: replay only election and replicator, which is faster"},
-        {.name = "machine-only",
-         .value = "",
-         .help = "with your own state machine: run only the fast mode, which needs no cluster"},
-        {.name = "machine-commands",
-         .value = "N",
-         .help = "with your own state machine: number of commands in the fast mode of each seed "
-                 "(default 10000; 0 skips that mode)"},
-        {.name = "oldest-version",
-         .value = "N",
-         .help = "with your own state machine: oldest version from which to simulate an upgrade "
-                 "(default 1)"},
-        {.name = "jobs",
-         .value = "N",
-         .help = "number of seeds to run in parallel (default: one per CPU core)",
-         .letter = 'j'},
-        {.name = "stop-on-failure", .value = "", .help = "do not start more seeds after a failure"},
-        {.name = "no-shrink", .value = "", .help = "do not search for a smaller failing run"},
-        {.name = "speed",
-         .value = "X",
-         .help =
-             "virtual seconds per real second, or max (default 10 on a terminal, otherwise max)"},
-        {.name = "page",
-         .value = "",
-         .help = "show the run in the web UI; --speed then defaults to 0.2"},
-        {.name = "interactive",
-         .value = "",
-         .help = "control the cluster from a prompt",
-         .letter = 'i'},
-        {.name = "verbose", .value = "", .help = "print events as they happen", .letter = 'v'},
-        {.name = "trace",
-         .value = "",
-         .help = "print every message that matches the filter options"},
-        {.name = "write",
-         .value = "FILE",
-         .help = "write all messages and recordings to a new file, for raftbus trace, raftbus "
-                 "replay and the web UI",
-         .letter = 'w'},
-        {.name = "view",
-         .value = "VIEW",
-         .help = "how to show messages: as lines, or as a diagram of messages between nodes "
-                 "(default lines)",
-         .choices = "lines|diagram"},
-    };
-    const auto& filters = trace_filter_specs();
-    specs.insert(specs.end(), filters.begin(), filters.end());
-    specs.push_back({.name = "output",
-                     .value = "FORMAT",
-                     .help = "output format: text, json or table",
-                     .letter = 'o',
-                     .choices = "text|json|table"});
-    specs.push_back(
-        {.name = "color",
-         .value = "WHEN",
-         .help =
-             "when to use colour: auto (on a terminal, unless NO_COLOR is set), always or never",
-         .choices = "auto|always|never"});
-    return specs;
-}
-
 }  // namespace
 
 sim::Faults faults_from(std::string_view list, std::string_view where) {
@@ -245,11 +158,6 @@ sim::MachineAloneOptions machine_alone_options(const Options& options, const Mac
     alone.oldest_version = static_cast<std::uint32_t>(
         number_within(options, "oldest-version", 1, machine->version).value_or(1));
     return alone;
-}
-
-const std::vector<OptionSpec>& sim_option_specs() {
-    static const std::vector<OptionSpec> specs = make_option_specs();
-    return specs;
 }
 
 SimSettings sim_settings(const Options& options, const std::function<std::uint64_t()>& draw_seed,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 // settings: what `raftbus sim` is asked to do.
 //
-// Owns: the verb's options, and what they mean for a run. Must not know: how a run is played.
+// Owns: what the verb's options mean for a run. Must not know: how a run is played.
 #pragma once
 
 #include <cstdint>
@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "cli/sim/verb.hpp"
 #include "sim/faults/plan.hpp"
 #include "toolkit/options.hpp"
 
@@ -36,8 +37,6 @@ struct SimSettings {
     TraceView view = TraceView::lines;
     double speed = 0;  // virtual seconds per second; 0: as fast as possible
 };
-
-const std::vector<OptionSpec>& sim_option_specs();
 
 // Calls `draw_seed` if no seed is given. `watched`: a person watches the run, so it is paced.
 // Throws Failure{refused}.

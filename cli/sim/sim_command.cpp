@@ -13,6 +13,7 @@
 #include "cli/sim/run.hpp"
 #include "cli/sim/seeds.hpp"
 #include "cli/sim/settings.hpp"
+#include "cli/sim/verb.hpp"
 #include "os/text_file.hpp"
 #include "sim/machine/machine_check.hpp"
 #include "sim/machine/machine_warnings.hpp"
@@ -90,27 +91,6 @@ Exit run_console(Session& session, const SimSettings& settings) {
     return SimConsole(session, settings, lines, true).run();
 }
 
-constexpr std::string_view kDetails =
-    "Runs the same actors as `raftbus node` in one thread, with a simulated network, disks, clocks "
-    "and clients. A seed produces the same run on every machine. Invariants are checked after "
-    "every step. At the end, all faults are healed, the cluster must recover, and the client "
-    "history must be linearizable. A failure is printed with the preceding messages and a command "
-    "that reproduces it. --trace prints all messages, and the filter options select among them.\n"
-    "--interactive lets you control the cluster from a prompt or a pipe, by default without faults "
-    "or clients: run 2s, set k v, kill 2, cut 1,2|3, heal, show. Type help for all commands.\n"
-    "Exit codes: 0 passed, 10 an invariant or linearizability was violated, 11 no progress, 12 an "
-    "assertion in an actor failed, 13 the linearizability check was inconclusive, 130 interrupted "
-    "before any failure. With several failures, the order of precedence is 10, 12, 11, 13.";
-
-std::string meanings_of_faults() {
-    std::string text = "\n\nFaults, for --faults and --without:";
-    for (std::size_t f = 0; f < sim::kFaults; ++f) {
-        const auto fault = static_cast<sim::Fault>(f);
-        text += fmt::format("\n  {:<11} {}", to_string(fault), meaning_of(fault));
-    }
-    return text;
-}
-
 // Without commands, every seed would pass and prove nothing.
 void expect_random_commands(const MachineType& type) try {
     constexpr int kDraws = 1'000;
@@ -135,6 +115,8 @@ void print_machine_warnings(const Output& output, const sim::RunOptions& run) tr
     throw Failure(Exit::sim_wrong, mistake.what());
 }
 
+}  // namespace
+
 Exit run_sim(Session& session) {
     const bool watched = session.output.out_terminal && session.output.format == Format::text;
     SimSettings settings = sim_settings(session.options, draw_seed, watched);
@@ -148,25 +130,6 @@ Exit run_sim(Session& session) {
     const Exit exit = settings.seeds ? play_seeds(session, settings) : play_seed(session, settings);
     if (exit == Exit::done) print_machine_warnings(session.output, settings.run);
     return exit;
-}
-
-}  // namespace
-
-Verb sim_verb() {
-    static const std::string details = std::string(kDetails) + meanings_of_faults();
-    return {.name = "sim",
-            .group = "Running",
-            .synopsis = "",
-            .summary = "simulate a cluster in virtual time, with faults chosen by a seed",
-            .details = details,
-            .options = sim_option_specs(),
-            .examples = {{{"raftbus sim", "run a random seed"},
-                          {"raftbus sim --seeds 1..1000 --nodes 5", "search for a failure"},
-                          {"raftbus sim --interactive --nodes 3",
-                           "control the cluster from a prompt"}}},
-            .speaks_to_cluster = false,
-            .in_shell = false,
-            .run = run_sim};
 }
 
 }  // namespace raftbus::cli

@@ -125,3 +125,42 @@ named = {e.get("request") for e in events
          if e.get("type") in ("Append", "AppendEntries") and "batches=[]" not in e["text"]}
 assert len(reads) > 10 and len(named) > 10 and not reads & named, reads & named'
 }
+
+@test "the program has the help of sim but not the simulator, and names the missing file" {
+    cp "$RAFTBUS_BIN" "$BATS_TEST_TMPDIR/raftbus"
+    run -0 "$BATS_TEST_TMPDIR/raftbus" sim --help
+    says "--seeds" "some messages are delayed"
+    run -2 "$BATS_TEST_TMPDIR/raftbus" sim --seed 1 --duration 1s
+    says "cannot run the simulator" "/raftbus-sim: No such file" "copy raftbus-sim"
+}
+
+# make_build_directory COMMAND: the build of raftbus-sim in $build is this shell command.
+make_build_directory() {
+    build=$BATS_TEST_TMPDIR/build
+    cat >"$BATS_TEST_TMPDIR/CMakeLists.txt" <<END
+cmake_minimum_required(VERSION 3.24)
+project(simulator NONE)
+add_custom_target(raftbus_sim_program COMMAND sh -c "$1" VERBATIM)
+END
+    cmake -S "$BATS_TEST_TMPDIR" -B "$build" -G Ninja >/dev/null
+    cp "$RAFTBUS_BIN" "$build/raftbus"
+}
+
+@test "in a build directory, sim builds a missing or outdated simulator, and only then" {
+    make_build_directory "cp '$(realpath "$RAFTBUS_BIN")-sim' ."
+    run -0 --separate-stderr "$build/raftbus" sim --interactive --seed 1 --nodes 3 <<<$'set k v\nget k'
+    [[ $stderr == *"building the simulator"* && $output == *v* && $output != *raftbus_sim_program* ]]
+    run -0 "$build/raftbus" sim --seed 1 --duration 1s
+    [[ $output != *building* ]]
+    touch -d '1 hour ago' "$build/raftbus-sim"
+    run -0 "$build/raftbus" sim --seed 1 --duration 1s
+    says "building the simulator"
+}
+
+@test "sim does not run an outdated simulator if its build fails" {
+    make_build_directory "echo no space left && false"
+    cp "$(realpath "$RAFTBUS_BIN")-sim" "$build"
+    touch -d '1 hour ago' "$build/raftbus-sim"
+    run -2 "$build/raftbus" sim --seed 1 --duration 1s
+    says "no space left" "the build of the simulator failed"
+}

@@ -56,4 +56,4 @@ arm64)
 esac
 cmake -S . -B "build/$platform" -G Ninja --log-level=WARNING "${options[@]}" -DRAFTBUS_TESTS=OFF \
     -DCMAKE_BUILD_TYPE=Debug -DCMAKE_CXX_FLAGS_DEBUG=-O0
-cmake --build "build/$platform" --target "${@:-raftbus}" -j "${RAFTBUS_JOBS:-$(build_jobs)}" -- -k 0
+cmake --build "build/$platform" --target "${@:-raftbus_sim_program}" -j "${RAFTBUS_JOBS:-$(build_jobs)}" -- -k 0
