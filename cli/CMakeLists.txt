@@ -5,7 +5,10 @@ target_link_libraries(raftbus_cli PUBLIC raftbus_node raftbus_load PRIVATE PkgCo
 # A source that a build step generates would make this layer wait for all the others.
 include(help/message_texts.cmake)
 raftbus_write_message_texts(${CMAKE_CURRENT_BINARY_DIR}/message_texts.cpp ${PROJECT_SOURCE_DIR}/messages)
-target_sources(raftbus_cli PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/message_texts.cpp)
+include(build_info.cmake)
+raftbus_write_build_info(${CMAKE_CURRENT_BINARY_DIR}/build_info.cpp)
+target_sources(raftbus_cli PRIVATE
+    ${CMAKE_CURRENT_BINARY_DIR}/message_texts.cpp ${CMAKE_CURRENT_BINARY_DIR}/build_info.cpp)
 
 add_executable(raftbus main.cpp)
 raftbus_link_hot_first(raftbus)

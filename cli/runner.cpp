@@ -13,12 +13,14 @@
 #include <string_view>
 #include <thread>
 
+#include "cli/build_info.hpp"
 #include "cli/help/help.hpp"
 #include "cli/observe/traced_request.hpp"
 #include "cli/shell/aliases.hpp"
 #include "clients/cpp/core/endpoints.hpp"
 #include "clients/cpp/core/user_files.hpp"
 #include "messages/duration.hpp"
+#include "messages/raft/versions.hpp"
 #include "os/memory_limit.hpp"
 #include "os/text_file.hpp"
 #include "os/this_process.hpp"
@@ -129,7 +131,10 @@ void check_words(const Verb& verb, const Options& options) {
 
 // Scripts read the first line, which is the same for every program.
 std::string version_text(const MachineType* machine) {
-    std::string text = "raftbus " RAFTBUS_VERSION "\n";
+    std::string text =
+        fmt::format("raftbus {}\ncommit {}\ncluster version {}\nbuild type {}{}\n", RAFTBUS_VERSION,
+                    source_commit().empty() ? "unknown" : source_commit(), kVersions.newest,
+                    build_type(), build_type() == "Release" ? "" : " (not fully optimized)");
     if (machine != nullptr)
         text += fmt::format("machine {}, version {}\n", machine->name, machine->version);
     return text;

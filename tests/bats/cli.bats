@@ -353,7 +353,10 @@ END
 
 @test "--version" {
     run -0 raftbus --version
-    [[ $output =~ ^raftbus\ [0-9]+\.[0-9]+ ]]
+    [[ ${lines[0]} =~ ^raftbus\ [0-9]+\.[0-9]+\.[0-9]+$ ]]
+    [[ ${lines[1]} =~ ^commit\ ([0-9a-f]{12,}|unknown)$ ]]
+    [[ $(raftbus status) == *"..${lines[2]#cluster version }"* ]]
+    [[ ${lines[3]} == "build type Release" || ${lines[3]} == "build type "*" (not fully optimized)" ]]
 }
 
 @test "verbs in any case, and under the names that people try" {
