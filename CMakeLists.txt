@@ -1,5 +1,6 @@
 cmake_minimum_required(VERSION 3.24)
-project(raftbus VERSION 0.1.0 LANGUAGES CXX)
+# This is the one declaration of the version. After a change, run `cmake -P cmake/write_version.cmake`.
+project(raftbus VERSION 1.0.0 LANGUAGES CXX)
 
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)

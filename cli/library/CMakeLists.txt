@@ -75,7 +75,8 @@ if(NOT PROJECT_IS_TOP_LEVEL)
 endif()
 include(CMakePackageConfigHelpers)
 set(cmake_dir ${CMAKE_INSTALL_LIBDIR}/cmake/raftbus-machine)
-write_basic_package_version_file(raftbus-machine-config-version.cmake COMPATIBILITY SameMajorVersion)
+# Projects that ask for version 0.1 must still find the libraries.
+write_basic_package_version_file(raftbus-machine-config-version.cmake COMPATIBILITY AnyNewerVersion)
 install(TARGETS raftbus_machine raftbus_embedded_node EXPORT raftbus-machine-targets COMPONENT machine)
 install(EXPORT raftbus-machine-targets NAMESPACE raftbus:: DESTINATION ${cmake_dir} COMPONENT machine)
 install(FILES raftbus-machine-config.cmake ${CMAKE_CURRENT_BINARY_DIR}/raftbus-machine-config-version.cmake

@@ -3,7 +3,8 @@
 cmake_minimum_required(VERSION 3.24)
 cmake_path(SET top NORMALIZE ${CMAKE_CURRENT_SOURCE_DIR}/../..)
 if(CMAKE_SOURCE_DIR STREQUAL CMAKE_CURRENT_SOURCE_DIR)
-    project(raftbus VERSION 0.1.0 LANGUAGES CXX)
+    include(${top}/cmake/read_version.cmake)
+    project(raftbus VERSION ${declared_version} LANGUAGES CXX)
     if(NOT CMAKE_BUILD_TYPE)
         set(CMAKE_BUILD_TYPE Release CACHE STRING "Release unless told otherwise" FORCE)
     endif()
@@ -58,8 +59,10 @@ foreach(kind SHARED STATIC)
 endforeach()
 add_library(raftbus::client ALIAS raftbus_shared)
 set(exports ${CMAKE_CURRENT_SOURCE_DIR}/exports.map)
+# ldconfig prefers the file with the highest version, and release 0.1.0 installed libraftbus.so.1.1.0.
+math(EXPR file_minor "100 * ${PROJECT_VERSION_MAJOR} + ${PROJECT_VERSION_MINOR}")
 set_target_properties(raftbus_shared PROPERTIES EXPORT_NAME client LINK_DEPENDS ${exports}
-    SOVERSION ${abi} VERSION ${abi}.${PROJECT_VERSION_MINOR}.${PROJECT_VERSION_PATCH})
+    SOVERSION ${abi} VERSION ${abi}.${file_minor}.${PROJECT_VERSION_PATCH})
 target_link_libraries(raftbus_shared PRIVATE cppzmq Threads::Threads)
 target_link_options(raftbus_shared PRIVATE
     LINKER:--version-script=${exports} LINKER:--gc-sections LINKER:--no-undefined)
@@ -72,7 +75,8 @@ set(cmake_dir ${CMAKE_INSTALL_LIBDIR}/cmake/raftbus)
 install(TARGETS raftbus_shared raftbus_static EXPORT raftbus COMPONENT library)
 install(EXPORT raftbus NAMESPACE raftbus:: FILE raftbus-config.cmake
     DESTINATION ${cmake_dir} COMPONENT library)
-write_basic_package_version_file(raftbus-config-version.cmake COMPATIBILITY SameMajorVersion)
+# Projects that ask for version 0.1 must still find the library.
+write_basic_package_version_file(raftbus-config-version.cmake COMPATIBILITY AnyNewerVersion)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/raftbus-config-version.cmake
     DESTINATION ${cmake_dir} COMPONENT library)
 # value.hpp is a link to the file that the program uses.

@@ -230,6 +230,8 @@ takes_what_it_says() {
     done | none
 }
 
+@test "every package has the declared version" { cmake -DCHECK=ON -P cmake/write_version.cmake; }
+
 @test "the Debian packages name each library that the build needs" {
     grep -e '-dev$' cmake/packages.txt | grep -vxFf <(tr -d ' ,' <debian/control) | none
 }

@@ -97,6 +97,10 @@ class Cpp(Library, unittest.TestCase):
         (self.app / "protocol-vectors.msgpack").write_bytes(msgpack.packb(vectors))
         super().test_vectors()
 
+    def test_the_shared_library_outranks_the_file_of_release_0_1(self):
+        name = next(self.prefix.rglob("libraftbus.so.1")).resolve().name
+        self.assertGreater([int(part) for part in name.split(".")[2:]], [1, 1, 0])
+
     def test_a_strangers_cmake_project(self):
         project = self.app / "stranger/CMakeLists.txt"
         endpoints = ",".join(self.start_cluster())

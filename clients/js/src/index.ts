@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 // index: the client of raftbus. Owns: which names are public, and the package's version.
 
-export const version: string = "0.1.0";
+export const version: string = "1.0.0";
 
 export { Client } from "./client.js";
 export type { Lease, LeaseOptions } from "./lease.js";

@@ -2,7 +2,7 @@
 # spdlog, fmt and JSON libraries of that prefix: once as headers, and once as shared libraries.
 cmake_minimum_required(VERSION 3.24)
 project(machine_user CXX)
-find_package(raftbus-machine REQUIRED)
+find_package(raftbus-machine 0.1 REQUIRED)
 
 add_library(echo SHARED echo.cpp)
 target_link_libraries(echo PRIVATE raftbus::machine)
