@@ -21,8 +21,8 @@ import time
 from collections.abc import Iterator
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "tests/system"))
-from api_server import MAPS, ApiServer  # type: ignore  # noqa: E402
-from etcd_switch import RAFTBUS, Members, run_tool  # type: ignore  # noqa: E402
+from k8s.api_server import MAPS, ApiServer  # type: ignore  # noqa: E402
+from etcd_takeover.etcd_switch import RAFTBUS, Members, run_tool  # type: ignore  # noqa: E402
 
 STORES = {"raftbus": RAFTBUS, "etcd": ["etcd", "--quota-backend-bytes", str(8 << 30)]}
 API_OBJECTS = 20_000

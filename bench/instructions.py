@@ -19,7 +19,7 @@ import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "tests/system"))
 os.environ["RAFTBUS_KEY"] = "none"
-from cluster import PROGRAM, Cluster, eventually  # noqa: E402
+from harness.cluster import PROGRAM, Cluster, eventually  # noqa: E402
 
 REQUESTS = 40_000
 OLD = os.environ.get("RAFTBUS_OLD_BIN")

@@ -17,7 +17,7 @@ import sys
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "tests/system"))
-from cluster import PROGRAM, Cluster  # noqa: E402
+from harness.cluster import PROGRAM, Cluster  # noqa: E402
 
 REQUESTS = 150_000
 

@@ -14,8 +14,8 @@ import statistics
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "tests/system"))
-from cluster import PROGRAM, Cluster  # type: ignore  # noqa: E402
-from machines import run, with_machine  # type: ignore  # noqa: E402
+from harness.cluster import PROGRAM, Cluster  # type: ignore  # noqa: E402
+from user_machine.machines import run, with_machine  # type: ignore  # noqa: E402
 
 
 def rate(cluster: Cluster, *load: str) -> float:

@@ -14,7 +14,7 @@ import sys
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "tests/system"))
-from cluster import PROGRAM, Cluster  # noqa: E402
+from harness.cluster import PROGRAM, Cluster  # noqa: E402
 
 KEYS = int(sys.argv[1]) if len(sys.argv) > 1 else 1_000_000
 

@@ -17,8 +17,8 @@ import time
 from collections.abc import Iterator
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "tests/system"))
-from client import Client  # type: ignore  # noqa: E402
-from cluster import PROGRAM, Cluster, cpu_seconds  # type: ignore  # noqa: E402
+from harness.client import Client  # type: ignore  # noqa: E402
+from harness.cluster import PROGRAM, Cluster, cpu_seconds  # type: ignore  # noqa: E402
 
 STEPS = 1_000  # The number of writes in one transaction.
 PATIENT = {"timeout_ms": 60_000}

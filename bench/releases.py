@@ -21,7 +21,7 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "tests/system"))
-from cluster import PROGRAM, Cluster, cpu_seconds  # type: ignore  # noqa: E402
+from harness.cluster import PROGRAM, Cluster, cpu_seconds  # type: ignore  # noqa: E402
 
 MANY = "--clients 4 --in-flight 64"
 RANDOM_VALUES = "--values random --value-bytes 100"

@@ -24,8 +24,8 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "tests/system"))
-from client import Client  # noqa: E402
-from cluster import PROGRAM, Cluster, eventually, free_ports  # noqa: E402
+from harness.client import Client  # noqa: E402
+from harness.cluster import PROGRAM, Cluster, eventually, free_ports  # noqa: E402
 
 
 def chunks(items, size):

@@ -79,7 +79,7 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
               systemd; plays the Dockerfile and the compose file. Needs root
   unit        tests launch/raftbus.service with build/raftbus under a real systemd, without building
               anything. Needs root
-  upgrade     builds earlier revisions (default: tests/system/old_releases.txt), and takes a
+  upgrade     builds earlier revisions (default: tests/system/upgrades/old_releases.txt), and takes a
               cluster of each to build/raftbus, back, and there again, node by node under load. It
               stays mixed under faults for SECONDS (default 3600)
   fuzz        runs each libFuzzer target of tests/fuzz, MINUTES long (default 5); does nothing if
@@ -279,14 +279,14 @@ if [[ ${1:-} == upgrade ]]; then
     fi
     revisions=("${@:3}")
     ((${#revisions[@]})) ||
-        mapfile -t revisions < <(awk '/^[0-9a-f]/ {print $1}' tests/system/old_releases.txt)
-    for revision in "${revisions[@]:-none in tests/system/old_releases.txt}"; do
+        mapfile -t revisions < <(awk '/^[0-9a-f]/ {print $1}' tests/system/upgrades/old_releases.txt)
+    for revision in "${revisions[@]:-none in tests/system/upgrades/old_releases.txt}"; do
         revision=$(git rev-parse --short=7 "$revision^{commit}")
         echo "==== from $revision"
         build_old "$revision"
         RAFTBUS_OLD_BIN=$PWD/build/upgrade/$revision/build/raftbus RAFTBUS_MIXED_SECONDS=${2:-3600} \
             "$python" tests/system/run.py upgrade_test released_data_test
-        ! grep -q "^$revision 8$" tests/system/old_releases.txt ||
+        ! grep -q "^$revision 8$" tests/system/upgrades/old_releases.txt ||
             RAFTBUS_OLD_BIN=$PWD/build/upgrade/$revision/build/raftbus \
                 "$python" tests/system/run.py released_log_test
         [[ $revision != e02126b ]] || RAFTBUS_OLD_ETCD_BIN=$PWD/build/upgrade/$revision/build/raftbus \
@@ -363,7 +363,7 @@ if [[ ${1:-} == races ]]; then
     source launch/jobs.sh
     cmake --preset tsan >/dev/null
     cmake --build --preset tsan --target raftbus -j "$(build_jobs)"
-    TSAN_OPTIONS=suppressions=$PWD/tests/system/tsan_suppressions.txt RAFTBUS_BIN=$PWD/build/tsan/raftbus \
+    TSAN_OPTIONS=suppressions=$PWD/tests/system/process/tsan_suppressions.txt RAFTBUS_BIN=$PWD/build/tsan/raftbus \
         RAFTBUS_WHOLE_NODE_SECONDS=${2:-60} exec "$python" tests/system/run.py whole_node_test
 fi
 

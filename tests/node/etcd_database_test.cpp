@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
-// The readers and the writer of etcd's files. tests/system/etcd_takeover_test.py checks them
-// against a real etcd.
+// The readers and the writer of etcd's files. tests/system/etcd_takeover/etcd_takeover_test.py
+// checks them against a real etcd.
 #include <gtest/gtest.h>
 
 #include <map>

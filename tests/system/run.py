@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: MPL-2.0
-"""Runs the tests of this folder against real processes and ends with one line of counts.
+"""Runs the tests below this folder against real processes and ends with one line of counts.
 
 usage: python3 tests/system/run.py [-j N] [--group GROUP] [NAME...]
-  NAME  protocol_ops_test, failover_test.AllDie, …: these only (default: all of *_test.py)
+  NAME  protocol_ops_test, failover_test.AllDie, …: these only (default: all of */*_test.py);
+        the name of a folder selects all of its *_test.py
   -j N  N files at a time (default 1); what each of them says is printed when it has ended
   --group GROUP   only the files of a group: core, alone, interop or sanitized
 
@@ -21,7 +22,7 @@ import subprocess
 import sys
 import unittest
 
-import cluster
+from harness import cluster
 
 os.environ["RAFTBUS_KEY"] = "none"  # whatever key the user has for another cluster
 HERE = pathlib.Path(__file__).resolve().parent
@@ -50,7 +51,7 @@ def main():
     asked = options.parse_args()
     if not os.access(cluster.PROGRAM, os.X_OK):
         sys.exit(f"there is no program at {cluster.PROGRAM}: build it, or set RAFTBUS_BIN")
-    names = asked.names or every_file()
+    names = [file for name in asked.names for file in files_of(name)] or every_file()
     if asked.group:
         names = list(filter(GROUPS[asked.group], names))
     if asked.jobs > 1:
@@ -61,14 +62,27 @@ def main():
     return 1 if failed else 0
 
 
-def every_file():
-    names = sorted(path.stem for path in HERE.glob("*_test.py"))
+def files_of(name):
+    """The files of tests in the folder of that name; any other name selects only itself."""
+    return every_file(name) if (HERE / name).is_dir() else [name]
+
+
+def with_folder(name):
+    """failover_test.AllDie becomes raft.failover_test.AllDie."""
+    paths = list(HERE.glob(f"*/{name.partition('.')[0]}.py"))
+    if len(paths) != 1:
+        sys.exit(f"{len(paths)} files below tests/system have the name in {name}; there must be exactly one")
+    return f"{paths[0].parent.name}.{name}"
+
+
+def every_file(folder="*"):
+    names = sorted(path.stem for path in HERE.glob(f"{folder}/*_test.py"))
     return sorted(names, key=lambda name: LONG.index(name) if name in LONG else len(LONG))
 
 
 def run_here(names):
     """(passed, failed, skipped) of these tests, one after the other."""
-    suite = unittest.TestLoader().loadTestsFromNames(names)
+    suite = unittest.TestLoader().loadTestsFromNames([with_folder(name) for name in names])
     result = unittest.TextTestRunner(verbosity=2, stream=sys.stdout).run(suite)
     print(f"{sum(os.times()[:4]):.0f} s of CPU time")
     # A test with several failed subtests is one failed test.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 // limits_test: the library against a cluster whose limits are lowered, and calls that it refuses.
-// tests/system/library_test.py runs it.
+// tests/system/client_libraries/library_test.py runs it.
 #include <gtest/gtest.h>
 #include <raftbus.h>
 #include <sys/wait.h>

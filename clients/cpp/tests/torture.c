@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0
- * torture: the driver that tests/system/torture.py describes, with one thread that polls.
+ * torture: the driver that tests/system/client_libraries/torture.py describes, with one thread that polls.
  * Owns: the load; not the verdict. */
 #include <inttypes.h>
 #include <poll.h>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 // vectors_test: the library and its C functions against protocol-vectors.json, which
-// tests/system/library_test.py has turned into msgpack.
+// tests/system/client_libraries/library_test.py has turned into msgpack.
 //
 // Owns: what each kind of reply has to be read as.
 #include <gtest/gtest.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// client_test: the package against the cluster and the lossy proxy of tests/system/clients_test.py.
+// client_test: the package against the cluster and the lossy proxy of tests/system/client_libraries/clients_test.py.
 // Owns: what the package promises, except across failing nodes, which is the torture's part.
 
 import { deepEqual, equal, match, ok, rejects, throws } from "node:assert/strict";

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 // limits_test: the package against a cluster whose limits are lowered.
-// tests/system/clients_test.py runs it.
+// tests/system/client_libraries/clients_test.py runs it.
 
 import { deepEqual, equal, rejects } from "node:assert/strict";
 import test from "node:test";

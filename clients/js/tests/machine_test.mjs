@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// machine_test: the package against a counter machine. tests/system/clients_test.py runs it.
+// machine_test: the package against a counter machine. tests/system/client_libraries/clients_test.py runs it.
 
 import { deepEqual, ok } from "node:assert/strict";
 import { Client } from "raftbus";

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// torture: the driver that tests/system/torture.py describes. Owns: the load; not the verdict.
+// torture: the driver that tests/system/client_libraries/torture.py describes. Owns: the load; not the verdict.
 
 import { Client, Op, Txn } from "raftbus";
 

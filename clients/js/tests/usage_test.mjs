@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 // usage_test: the package as programs really use it: arguments in other forms, aborts, workers.
-// tests/system/clients_test.py runs it against one node with authentication.
+// tests/system/client_libraries/clients_test.py runs it against one node with authentication.
 
 import { deepEqual, equal, match, ok, rejects, throws } from "node:assert/strict";
 import { execFileSync } from "node:child_process";

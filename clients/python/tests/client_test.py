@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MPL-2.0
-"""The package against the real cluster and the lossy proxy of tests/system/clients_test.py.
+"""The package against the real cluster and the lossy proxy of tests/system/client_libraries/clients_test.py.
 
 Owns: what the package promises, except across failing nodes, which is the torture's part.
 """

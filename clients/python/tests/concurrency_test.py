@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MPL-2.0
-"""The recipes in clients/examples/coordination, which tests/system/clients_test.py copies beside this file.
+"""The recipes in clients/examples/coordination, which tests/system/client_libraries/clients_test.py copies beside this file.
 
 Owns: what each recipe promises while several clients compete.
 """

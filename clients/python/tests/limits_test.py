@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MPL-2.0
-"""The package against a cluster whose limits are lowered. tests/system/clients_test.py runs it."""
+"""The package against a cluster whose limits are lowered. tests/system/client_libraries/clients_test.py runs it."""
 
 import os
 import unittest

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MPL-2.0
 """The package as programs really use it: arguments in other forms, forks, signals, cancellation.
 
-tests/system/clients_test.py runs it against one node with authentication.
+tests/system/client_libraries/clients_test.py runs it against one node with authentication.
 """
 
 import ast

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MPL-2.0
-"""The package against protocol-vectors.json. tests/system/clients_test.py runs it.
+"""The package against protocol-vectors.json. tests/system/client_libraries/clients_test.py runs it.
 
 Owns: what each kind of reply has to be read as.
 """

@@ -1,0 +1,268 @@
+# SPDX-License-Identifier: MPL-2.0
+"""The packages of clients/, installed in an empty folder as a stranger would: their types, their
+own tests, the programs of their pages, and the torture.
+
+Owns: the installation and the clusters. JavaScript is skipped where npm's registry cannot be
+reached, as its recipe is. RAFTBUS_CLIENT_KILLS: how many leaders the torture kills (50);
+RAFTBUS_CLIENT_WRITES: how many writes it awaits before each kill (0).
+"""
+
+import json
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+
+from harness.cluster import ROOT, Cluster, eventually
+from client_libraries.long_count_proxy import long_count_proxy
+from client_libraries.lossy_proxy import lossy_proxy
+from user_machine.machines import with_machine
+from process.names_test import machines
+from harness.namespaces import WORKSTATION
+from client_libraries.recipes_test import LIMIT, NO_REGISTRY
+from harness.secure import SecureCluster
+from client_libraries.shrinking_proxy import shrinking_proxy
+from client_libraries.torture import torture
+
+BUILT = shutil.ignore_patterns("node_modules", "dist", "build", "*.tgz", "*.egg-info", ".*_cache")
+VERSION = re.search(r"project\(raftbus VERSION (\S+)", (ROOT / "CMakeLists.txt").read_text())[1]
+LICENCE = (ROOT / "LICENSE").read_text()
+RECIPES = "clients/examples/coordination"
+
+
+class Package:
+    """What is asked of each package. It is copied to `source`, and installed in `app`."""
+
+    FOLDER = None  # in clients/, if it is not NAME
+
+    @classmethod
+    def setUpClass(cls):
+        folder = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
+        cls.source = shutil.copytree(ROOT / "clients" / (cls.FOLDER or cls.NAME), folder / "source",
+                                     ignore=BUILT)
+        cls.app = shutil.copytree(cls.source / "tests", folder / "app")
+        shutil.copy(ROOT / "docs/protocol-vectors.json", cls.app)
+        cls.environment = {**os.environ, "RAFTBUS_KEY": "", "XDG_CONFIG_HOME": str(folder)}
+        page = (ROOT / "docs/clients" / cls.PAGE).read_text()
+        page += "".join(readme.read_text() for readme in cls.source.glob("README.md"))
+        cls.examples = {}  # file: what it prints
+        blocks = re.findall(rf"```{cls.NAME}\n(.*?)```\s*(?:```text\n(.*?)```)?", page, re.DOTALL)
+        for number, (code, output) in enumerate(blocks):
+            (cls.app / f"example{number}.{cls.SUFFIX}").write_text(code)
+            cls.examples[f"example{number}.{cls.SUFFIX}"] = output
+        cls.install()
+        cls.start_during_a_long_election()
+
+    @classmethod
+    def start_during_a_long_election(cls):
+        """The first example waits beyond the usual default timeout, while the other tests run."""
+        command = cls.command(f"example0.{cls.SUFFIX}")
+        cluster = cls.enterClassContext(Cluster(options=["--lease-duration", "15s"]))
+        eventually(lambda: cluster.ask(1, "ELECT")["ok"], "a node leads")
+        cluster.node(cluster.wait_until_ready()).kill()
+        endpoints = ",".join(node.client for node in cluster.nodes.values())
+        cls.waiting = cls.enterClassContext(subprocess.Popen(
+            command, cwd=cls.app, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True,
+            env={**cls.environment, "RAFTBUS_ENDPOINTS": endpoints, "RAFTBUS_KEY": "none"}))
+        cls.addClassCleanup(cls.waiting.kill)
+
+    @classmethod
+    def call(cls, *command, folder=None, **variables):
+        done = subprocess.run(command, cwd=folder or cls.app, env={**cls.environment, **variables},
+                              stdin=subprocess.DEVNULL, capture_output=True, text=True,
+                              timeout=LIMIT, check=False)
+        if done.returncode and command[0] == "npm" and (why := NO_REGISTRY.search(done.stderr)):
+            raise unittest.SkipTest(f"npm's registry cannot be reached: {why[1]}")
+        assert done.returncode == 0, f"{command}: {done.returncode}\n{done.stdout}{done.stderr}"
+        return done
+
+    @classmethod
+    def command(cls, file):
+        """What runs this file of `app`."""
+        return [cls.RUNNER, file]
+
+    def start_cluster(self):
+        cluster = self.enterContext(Cluster())
+        cluster.wait_until_ready()
+        return [node.client for node in cluster.nodes.values()]
+
+    def test_its_own_tests(self):
+        endpoints = self.start_cluster()
+        with lossy_proxy(endpoints[0], self.app / "proxy.key") as proxy:
+            self.call(*self.command(f"client_test.{self.SUFFIX}"), LOSSY_PROXY=proxy,
+                      RAFTBUS_ENDPOINTS=",".join(endpoints))
+
+    def test_lowered_limits(self):
+        with Cluster(1) as cluster, shrinking_proxy(cluster) as proxy:
+            cluster.wait_until_ready()
+            self.call(*self.command(f"limits_test.{self.SUFFIX}"), SHRINKING_PROXY=proxy,
+                      RAFTBUS_ENDPOINTS=cluster.node(1).client)
+
+    def test_a_machine_runs_a_command_whose_reply_is_lost_and_a_slow_query_once(self):
+        with with_machine(Cluster(1)) as cluster, lossy_proxy(
+                cluster.node(1).client, self.app / "machine.key", expects_parcels=False) as proxy:
+            cluster.wait_until_ready()
+            self.call(*self.command(f"machine_test.{self.SUFFIX}"), RAFTBUS_ENDPOINTS=proxy,
+                      RAFTBUS_KEY=self.app / "machine.key")
+            self.assertEqual(cluster.node(1).log.read_text().count("a slow query begins"), 1)
+
+    def test_vectors(self):
+        self.call(*self.command(f"vectors_test.{self.SUFFIX}"),
+                  RAFTBUS_ENDPOINTS=",".join(self.start_cluster()))
+
+    def test_the_programs_of_its_page_print_what_it_shows(self):
+        endpoints = ",".join(self.start_cluster())
+        self.assertTrue(self.examples)
+        for file, output in self.examples.items():
+            done = self.call(*self.command(file), RAFTBUS_ENDPOINTS=endpoints, RAFTBUS_KEY="none")
+            self.assertEqual((done.stdout, done.stderr), (output, ""))
+
+    def test_it_finds_its_key_and_tells_of_a_revocation(self):
+        with SecureCluster(1) as cluster:
+            endpoint, first = cluster.node(1).client, f"example0.{self.SUFFIX}"
+            cluster.add("app", "--write", "")
+            usual = cluster.directory / "raftbus/keys" / endpoint.removeprefix("tcp://")
+            usual.parent.mkdir(parents=True)
+            usual.write_text(pathlib.Path(cluster.file("app")).read_text(), "utf-16", newline="\r\n")  # as on Windows
+            self.call(*self.command(first), RAFTBUS_ENDPOINTS=endpoint,
+                      XDG_CONFIG_HOME=cluster.directory)
+            cluster.cli("keys", "revoke", "app")
+            with self.assertRaisesRegex(AssertionError, "the credential of app was revoked"):
+                self.call(*self.command(first), RAFTBUS_ENDPOINTS=endpoint, RAFTBUS_KEY=usual)
+
+    def test_it_tries_each_address_of_a_name(self):
+        with machines() as site:
+            network, program = site.network, self.command(f"example0.{self.SUFFIX}")
+            network.publish("six", network.ipv6("db1"))
+            site.start("six")
+            for name in "six", "db1":  # The node does not listen on the IPv4 address of db1.
+                self.call(*network.on(WORKSTATION), "env", "-C", self.app, *program,
+                          RAFTBUS_ENDPOINTS=f"{name}:7238", RAFTBUS_KEY="none")
+
+    def test_with_the_default_timeout_a_call_outlasts_an_election(self):
+        output, _ = self.waiting.communicate(timeout=LIMIT)
+        self.assertEqual((self.waiting.returncode, output), (0, self.examples[f"example0.{self.SUFFIX}"]))
+
+    def test_torture(self):
+        print(torture(self.command(f"torture.{self.SUFFIX}"), cwd=self.app, env=self.environment))
+
+
+class ScriptPackage(Package):
+    """What is asked of the packages for Python and JavaScript in addition."""
+
+    def test_usage(self):
+        with SecureCluster(1) as cluster:
+            plain = f"ipc://{cluster.directory}/plain"
+            cluster.node(1).options += ["--plain-client", plain]
+            cluster.restart(1)
+            cluster.done(1, "KEYS")
+            self.call(*self.command(f"usage_test.{self.SUFFIX}"), RAFTBUS_KEY=cluster.key_file,
+                      RAFTBUS_ENDPOINTS=cluster.node(1).client, PLAIN_ENDPOINT=plain)
+
+    def test_a_long_count_is_restarted_only_once(self):
+        (self.app / f"count.{self.SUFFIX}").write_text({
+            "py": "import raftbus\nwith raftbus.SyncClient(timeout=100) as client:\n    client.count('')\n",
+            "mjs": "import { Client } from 'raftbus';\nconst client = new Client({ timeoutMs: 100_000 });\n"
+                   "await client.count({ prefix: '' });\nawait client.close();\n"}[self.SUFFIX])
+        with long_count_proxy() as (proxy, timed_out):
+            self.call(*self.command(f"count.{self.SUFFIX}"), RAFTBUS_ENDPOINTS=proxy, RAFTBUS_KEY="none")
+            self.assertEqual(len(timed_out), 1)
+
+    def repository(self, *paths):
+        """The URL of a new git repository with these files and folders of the tree."""
+        top = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        for path in ".gitignore", "LICENSE", "README.md", *paths:
+            if (ROOT / path).is_dir():
+                shutil.copytree(ROOT / path, top / path, symlinks=True, ignore=BUILT)
+            else:
+                shutil.copy(ROOT / path, top)
+        git = "git", "-c", "user.name=test", "-c", "user.email=test@localhost"
+        for words in ["init"], ["add", "."], ["commit", "--no-gpg-sign", "-m", "test"]:
+            self.call(*git, *words, folder=top)
+        return f"git+file://{top}"
+
+    def check_installation(self, folder):
+        """Runs the README's program in a folder where only the package is installed."""
+        program, output = list(self.examples.items())[-1]
+        shutil.copy(self.app / program, folder)
+        done = self.call(self.RUNNER, program, folder=folder, RAFTBUS_KEY="none",
+                         RAFTBUS_ENDPOINTS=",".join(self.start_cluster()))
+        self.assertEqual(done.stdout, output)
+
+
+class Python(ScriptPackage, unittest.TestCase):
+    NAME, PAGE, SUFFIX, RUNNER = "python", "python.md", "py", sys.executable
+    INSTALL = ("/usr/bin/python3", "-m", "pip", "install", "--no-index", "--no-build-isolation",
+               "--no-deps", "--target")
+
+    @classmethod
+    def install(cls):
+        cls.call(*cls.INSTALL, cls.app, cls.source)
+        cls.recipes = [shutil.copy(file, cls.app) for file in (ROOT / RECIPES).glob("*.py")]
+
+    def test_the_page_links_to_every_recipe(self):
+        linked = re.findall(rf"{RECIPES}/([\w.]+)", (ROOT / "docs/clients/coordination.md").read_text())
+        self.assertCountEqual(linked, map(os.path.basename, self.recipes))
+
+    def test_the_recipes_of_etcd(self):
+        self.call(*self.command("concurrency_test.py"),
+                  RAFTBUS_ENDPOINTS=",".join(self.start_cluster()))
+
+    def test_it_installs_from_a_git_url_with_readme_licence_and_version(self):
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        url = self.repository("clients/python")
+        self.call(*self.INSTALL, folder, f"{url}#subdirectory=clients/python")
+        self.check_installation(folder)
+        metadata = folder / f"raftbus-{VERSION}.dist-info"
+        self.assertIn((self.source / "README.md").read_text(), (metadata / "METADATA").read_text())
+        self.assertEqual([path.read_text() for path in metadata.rglob("LICENSE")], [LICENCE])
+
+    def test_types(self):
+        self.assertTrue((self.app / "raftbus/py.typed").exists())
+        self.call("/usr/bin/mypy", "--strict", "--config-file", self.source / "pyproject.toml",
+                  "--cache-dir", os.devnull, "raftbus", *self.examples, *self.recipes)
+
+
+class JavaScript(ScriptPackage, unittest.TestCase):
+    NAME, PAGE, SUFFIX, RUNNER = "js", "javascript.md", "mjs", "node"
+    INSTALL = ("npm", "install", "--prefix", ".", "--no-audit", "--no-fund", "--prefer-offline",
+               "--fetch-retries=1")
+
+    @classmethod
+    def install(cls):
+        # zeromq brings its binaries; its install script would only compile what is missing.
+        cls.call(*cls.INSTALL, "--ignore-scripts", folder=cls.source)
+        cls.call("npm", "pack", folder=cls.source)
+        cls.call(*cls.INSTALL, "--ignore-scripts", *cls.source.glob("*.tgz"))
+        # V8 would let its young heap grow for a while, which the torture could take for a leak.
+        cls.environment["NODE_OPTIONS"] = "--max-semi-space-size=4"
+
+    def test_the_package_has_readme_licence_and_version(self):
+        package = self.app / "node_modules/raftbus"
+        self.assertTrue((package / "README.md").exists())
+        self.assertEqual((package / "LICENSE").read_text(), LICENCE)
+        done = self.call("node", "-e", 'import("raftbus").then((m) => console.log(m.version))')
+        self.assertEqual(done.stdout.strip(), VERSION)
+        own, top = (json.loads((path / "package.json").read_text()) for path in (package, ROOT))
+        self.assertEqual(own["version"], VERSION)
+        for field in "name", "version", "license", "engines", "dependencies", "devDependencies":
+            self.assertEqual(top[field], own[field], field)
+
+    def test_it_installs_from_a_git_url(self):
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        self.call(*self.INSTALL, self.repository("package.json", "clients/js"), folder=folder)
+        self.check_installation(folder)
+
+    def test_types(self):
+        modules = self.source / "node_modules"
+        self.call(modules / ".bin/tsc", "--strict", "--noEmit", "--allowJs", "--checkJs",
+                  "--skipLibCheck", "--module", "node16", "--lib", "es2022",
+                  "--typeRoots", modules / "@types", *self.examples)
+
+
+if __name__ == "__main__":
+    unittest.main()

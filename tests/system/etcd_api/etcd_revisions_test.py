@@ -1,0 +1,185 @@
+# SPDX-License-Identifier: MPL-2.0
+"""What the etcd port reports is true at the revision in its header, also after a restart or a snapshot."""
+
+import concurrent.futures
+import itertools
+import json
+import os
+import threading
+import unittest
+
+from harness.cluster import eventually
+from etcd_api.etcd_port import EtcdCluster, JsonClient
+
+ITEMS = {"key": "item/", "range_end": "item0"}
+SHORT_LOG = ["--segment-bytes", "64KiB", "--log-keep-bytes", "0"]
+UNAVAILABLE = 14
+
+
+def put_all(client, values):
+    client.done("kv/txn", success=[{"request_put": {"key": key, "value": value}} for key, value in values.items()])
+
+
+def write_beyond_window(cluster, node):
+    """Writes more than a leader sends to a follower that does not answer, and returns the last revision."""
+    with cluster.client(node) as client:
+        return [client.done("SET", key=f"k{number}", value=os.urandom(500_000)) for number in range(24)][-1]["revision"]
+
+
+def drop_logs(cluster, nodes):
+    """Compacts the logs. The nodes restart, because they also keep their newest entries in memory."""
+    for node in nodes:
+        assert cluster.ask(node, "GET", key="any")["ok"]  # The node has now applied every write.
+        assert cluster.ask(node, "SNAPSHOT")["ok"]
+    for node in nodes:
+        cluster.node(node).kill()
+    cluster.start(*nodes)
+    cluster.wait_for_leader(nodes)
+
+
+class WithClients(unittest.TestCase):
+    def client(self, node):
+        return self.enterContext(JsonClient(node.etcd))
+
+    def first_response(self, node, path, **fields):
+        """Returns the response to the first call for which a starting node accepts a connection."""
+        def attempt():
+            try:
+                return self.client(node).ask(path, **fields)
+            except ConnectionRefusedError:
+                return None
+        return eventually(attempt, node.log_tail)
+
+
+class Counts(WithClients):
+    def test_a_count_of_several_turns_belongs_to_the_revision_in_its_header(self):
+        node = self.enterContext(EtcdCluster(1)).node(1)
+        reader, writer, keys, stop = self.client(node), self.client(node), 25_600, threading.Event()
+        for first in range(0, keys, 128):
+            put_all(writer, {f"item/{number}": "" for number in range(first, first + 128)})
+        writer.put("total", str(keys))
+
+        def add_items():
+            for total in itertools.takewhile(lambda _: not stop.is_set(), itertools.count(keys + 1)):
+                put_all(writer, {f"item/{total}": "", "total": str(total)})
+
+        adding = self.enterContext(concurrent.futures.ThreadPoolExecutor(1)).submit(add_items)
+        self.addCleanup(stop.set)
+        count = {**ITEMS, "count_only": True}
+        for _ in range(5):
+            counted = reader.done("kv/range", **count)
+            total = reader.done("kv/range", key="total", revision=counted["header"]["revision"])
+            self.assertEqual(counted["count"], int(total["kvs"][0]["value"]))
+            txn = reader.done("kv/txn", success=[{"request_range": count}, {"request_range": {"key": "total"}}])
+            counted, total = (one["response_range"] for one in txn["responses"])
+            self.assertEqual(counted["count"], int(total["kvs"][0]["value"]))
+        stop.set()
+        adding.result()
+
+    def test_a_remembered_count_ends_with_its_revision(self):
+        client = self.client(self.enterContext(EtcdCluster(1)).node(1))
+        put_all(client, dict.fromkeys(("item/a", "item/b", "item/c"), "v"))
+        listed = client.done("kv/range", **ITEMS, limit=1)["header"]["revision"]
+        rest = {**ITEMS, "key": "item/a\0", "count_only": True, "revision": listed}
+        newest = client.put("item/d")
+        counted = client.done("kv/range", **rest)
+        self.assertEqual(counted["count"], 2)
+        self.assertGreaterEqual(counted["header"]["revision"], newest)
+        client.done("kv/compaction", revision=newest)
+        self.assertIn("has been compacted", client.ask("kv/range", **rest).get("error", ""))
+
+
+class Restarts(WithClients):
+    def test_status_reports_no_revision_from_before_a_crash(self):
+        cluster = self.enterContext(EtcdCluster(2))
+        node = cluster.node(1)
+        written = self.client(node).put("k")
+        cluster.kill_all()
+        cluster.start(1)
+        alone = self.first_response(node, "maintenance/status")
+        self.assertNotIn("revision", alone["header"])
+        self.assertIn("the revision is unknown", " ".join(alone["errors"]))
+        cluster.start(2)
+        revision = eventually(lambda: self.client(node).done("maintenance/status")["header"].get("revision"),
+                              "Status has a revision")
+        self.assertGreaterEqual(revision, written)
+
+    def test_a_restart_after_a_compaction_reports_no_lack_of_space(self):
+        cluster = self.enterContext(EtcdCluster(1))
+        node = cluster.node(1)
+        client = self.client(node)
+        client.put("a")
+        self.assertTrue(cluster.ask(1, "SNAPSHOT")["ok"])
+        tables = set(node.data.glob("state/*.sst"))
+        client.done("kv/compaction", revision=client.put("b"))
+        eventually(lambda: tables - set(node.data.glob("state/*.sst")), "the history's file is removed")
+        node.kill()
+        cluster.start()
+        cluster.wait_until_ready()
+        self.assertNotIn("history_cut", cluster.status(1))
+        self.assertNotIn("shorter than configured", node.log.read_text())
+
+
+class LaggingMembers(WithClients):
+    def test_a_linearizable_member_list_is_current_and_needs_a_quorum(self):
+        cluster = self.enterContext(EtcdCluster())
+        leader = cluster.wait_until_ready()
+        asked, removed = cluster.others(leader)
+        client = self.client(cluster.node(asked))
+        self.assertTrue(cluster.ask(leader, "REMOVE", node=removed)["ok"])
+
+        def member_list(linearizable):
+            return client.raw("/v3/cluster/member/list", json.dumps({"linearizable": linearizable}))[1]
+
+        self.assertEqual({int(one["ID"]) for one in member_list(True)["members"]}, {leader, asked})
+        cluster.node(leader).kill()
+        self.assertEqual(member_list(True).get("code"), UNAVAILABLE)
+        self.assertEqual(len(member_list(False)["members"]), 2)
+
+    def test_a_watch_that_a_snapshot_overtakes_reports_the_real_compaction(self):
+        cluster = self.enterContext(EtcdCluster(3, SHORT_LOG))
+        leader = cluster.wait_until_ready()
+        late = cluster.node(cluster.others(leader)[0])
+        watcher = self.enterContext(cluster.client(late.number))
+        watcher.done("WATCH", key="quiet")
+        late.pause()
+        compacted = write_beyond_window(cluster, leader)
+        client = self.client(cluster.node(leader))
+        client.done("kv/compaction", revision=compacted)
+        client.put("later")
+        drop_logs(cluster, cluster.others(late.number))
+        late.resume()
+        ended = watcher.receive()
+        self.assertEqual((ended["error"], ended["first"]), ("COMPACTED", compacted))
+
+    def test_a_watch_from_a_future_revision_outlives_an_earlier_compaction(self):
+        cluster = self.enterContext(EtcdCluster(3, SHORT_LOG))
+        leader = cluster.wait_until_ready()
+        late = cluster.node(cluster.others(leader)[0])
+        start = self.client(cluster.node(leader)).put("now") + 300
+
+        def watch():
+            stream = self.client(late).stream("watch", {"create_request": {"key": "watched", "start_revision": start}})
+            return next(stream).get("created") and stream
+
+        responses = eventually(watch, "the watch begins")
+        late.pause()
+        compacted = write_beyond_window(cluster, leader)
+        client = self.client(cluster.node(leader))
+        client.done("kv/compaction", revision=compacted)
+        self.assertLess(client.put("later"), start)
+        drop_logs(cluster, cluster.others(late.number))
+        late.resume()
+        eventually(lambda: "installed a snapshot" in late.log.read_text(), "a snapshot overtakes the watch")
+        with cluster.client(late.number) as writer:
+            while (revision := writer.done("SET", key="watched", value="v")["revision"]) < start:
+                pass
+        response = next(responses)
+        # A port that notices the transfer of a snapshot ends its streams, and etcd's clients resume them.
+        if response.get("error", {}).get("code") == UNAVAILABLE:
+            response = next(eventually(watch, "the watch resumes"))
+        self.assertEqual([event["kv"]["mod_revision"] for event in response.get("events", [])], [revision], response)
+
+
+if __name__ == "__main__":
+    unittest.main()
