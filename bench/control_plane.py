@@ -20,9 +20,9 @@ import sys
 import time
 from collections.abc import Iterator
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "tests/system"))
-from k8s.api_server import MAPS, ApiServer  # type: ignore  # noqa: E402
-from etcd_takeover.etcd_switch import RAFTBUS, Members, run_tool  # type: ignore  # noqa: E402
+import optimized  # noqa: F401
+from k8s.api_server import MAPS, ApiServer  # type: ignore
+from etcd_takeover.etcd_switch import RAFTBUS, Members, run_tool  # type: ignore
 
 STORES = {"raftbus": RAFTBUS, "etcd": ["etcd", "--quota-backend-bytes", str(8 << 30)]}
 API_OBJECTS = 20_000

@@ -150,8 +150,8 @@ def report_peak(server: subprocess.Popen[bytes]) -> None:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.ArgumentDefaultsHelpFormatter)
-    parser.add_argument("--program", default=str(pathlib.Path(__file__).resolve().parents[1] / "build/raftbus"),
-                        help="the raftbus to measure")
+    parser.add_argument("--program", help="the raftbus to measure",
+                        default=str(pathlib.Path(__file__).resolve().parents[1] / "build/release/raftbus"))
     parser.add_argument("--megabytes", type=int, default=2_000, help="the size of etcd's database")
     parser.add_argument("--value-bytes", type=int, default=1_800, help="the size of each value")
     parser.add_argument("--memory", default="512MiB", help="the memory budget of raftbus")

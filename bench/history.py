@@ -13,9 +13,9 @@ import sys
 import time
 from collections.abc import Callable
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "tests/system"))
-from harness.client import Client  # type: ignore  # noqa: E402
-from harness.cluster import PROGRAM, Cluster  # type: ignore  # noqa: E402
+import optimized  # noqa: F401
+from harness.client import Client  # type: ignore
+from harness.cluster import PROGRAM, Cluster  # type: ignore
 
 ROUNDS = 3
 # Values of this size fill the history quickly, and are not yet stored as large values.

@@ -11,13 +11,12 @@ the counts depend on the sizes of the batches.
 """
 
 import os
-import pathlib
 import re
 import statistics
 import subprocess
 import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "tests/system"))
+import optimized  # noqa: F401
 os.environ["RAFTBUS_KEY"] = "none"
 from harness.cluster import PROGRAM, Cluster, eventually  # noqa: E402
 

@@ -16,8 +16,8 @@ import subprocess
 import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "tests/system"))
-from harness.cluster import PROGRAM, Cluster  # noqa: E402
+import optimized  # noqa: F401
+from harness.cluster import PROGRAM, Cluster
 
 REQUESTS = 150_000
 

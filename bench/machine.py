@@ -9,13 +9,12 @@ usage: bench/machine.py [ROUNDS]
 """
 
 import json
-import pathlib
 import statistics
 import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "tests/system"))
-from harness.cluster import PROGRAM, Cluster  # type: ignore  # noqa: E402
-from user_machine.machines import run, with_machine  # type: ignore  # noqa: E402
+import optimized  # noqa: F401
+from harness.cluster import PROGRAM, Cluster  # type: ignore
+from user_machine.machines import run, with_machine  # type: ignore
 
 
 def rate(cluster: Cluster, *load: str) -> float:

@@ -13,8 +13,8 @@ import subprocess
 import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "tests/system"))
-from harness.cluster import PROGRAM, Cluster  # noqa: E402
+import optimized  # noqa: F401
+from harness.cluster import PROGRAM, Cluster
 
 KEYS = int(sys.argv[1]) if len(sys.argv) > 1 else 1_000_000
 

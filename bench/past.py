@@ -16,9 +16,9 @@ import sys
 import time
 from collections.abc import Iterator
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "tests/system"))
-from harness.client import Client  # type: ignore  # noqa: E402
-from harness.cluster import PROGRAM, Cluster, cpu_seconds  # type: ignore  # noqa: E402
+import optimized  # noqa: F401
+from harness.client import Client  # type: ignore
+from harness.cluster import PROGRAM, Cluster, cpu_seconds  # type: ignore
 
 STEPS = 1_000  # The number of writes in one transaction.
 PATIENT = {"timeout_ms": 60_000}

@@ -11,17 +11,15 @@ import argparse
 import contextlib
 import json
 import os
-import pathlib
 import random
 import statistics
 import subprocess
-import sys
 import time
 from collections.abc import Callable, Iterator
 from typing import Any
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "tests/system"))
-from harness.cluster import PROGRAM, Cluster, cpu_seconds  # type: ignore  # noqa: E402
+import optimized  # noqa: F401
+from harness.cluster import PROGRAM, Cluster, cpu_seconds  # type: ignore
 
 MANY = "--clients 4 --in-flight 64"
 RANDOM_VALUES = "--values random --value-bytes 100"

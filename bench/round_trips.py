@@ -4,7 +4,7 @@
 
 Each node has its own network namespace. Packets between nodes pass through delay.cpp, and clients
 reach the nodes without a delay. The run needs root, g++ and iproute2, and takes under four minutes.
-RAFTBUS_BIN names the program (default: build/raftbus).
+RAFTBUS_BIN names the program (default: build/release/raftbus).
 
 Owns: the namespaces, the processes and the method. Must not know: Raft; it asks STATUS.
 """
@@ -27,7 +27,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[1]
 sys.path.insert(0, str(ROOT / "clients/python"))
 import raftbus  # noqa: E402
 
-PROGRAM = os.environ.get("RAFTBUS_BIN") or str(ROOT / "build/raftbus")
+PROGRAM = os.environ.get("RAFTBUS_BIN") or str(ROOT / "build/release/raftbus")
 NODES = (1, 2, 3)
 DEFAULT = ("50ms", "300ms-600ms")
 # Round-trip time in milliseconds: the heartbeat and election timeout to compare with the defaults.

@@ -23,9 +23,9 @@ import tempfile
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "tests/system"))
-from harness.client import Client  # noqa: E402
-from harness.cluster import PROGRAM, Cluster, eventually, free_ports  # noqa: E402
+import optimized  # noqa: F401
+from harness.client import Client
+from harness.cluster import PROGRAM, Cluster, eventually, free_ports
 
 
 def chunks(items, size):

@@ -5,7 +5,7 @@
 usage: bench/web_ui.py [KEYS]     (default 10000000; the small store has a tenth of that)
 
 Half of the keys are in one folder, and the other half are spread over 100 folders. Each figure is the
-median of seven requests for different keys. RAFTBUS_BIN names the program (default: build/raftbus).
+median of seven requests for different keys. RAFTBUS_BIN names the program (default: build/release/raftbus).
 """
 
 import contextlib
@@ -22,7 +22,8 @@ import urllib.request
 from collections.abc import Callable, Iterator
 from typing import Any
 
-PROGRAM = os.environ.get("RAFTBUS_BIN") or str(pathlib.Path(__file__).resolve().parents[1] / "build/raftbus")
+ROOT = pathlib.Path(__file__).resolve().parents[1]
+PROGRAM = os.environ.get("RAFTBUS_BIN") or str(ROOT / "build/release/raftbus")
 ROUNDS = 7
 FOLDERS = 100
 # Each request is a function of the round, so that a cache does not answer the later rounds.

@@ -18,18 +18,12 @@ build() {
     # shellcheck source=launch/packages.sh
     source "$top/launch/packages.sh"
     install_missing "$top/cmake/packages.txt" || exit 1
-    # shellcheck source=launch/jobs.sh
-    source "$top/launch/jobs.sh"
-    [[ -x $bin ]] || echo "building build/raftbus; this takes a few minutes the first time" >&2
+    # shellcheck source=launch/build.sh
+    source "$top/launch/build.sh"
     will_create "$home/build.log"
     (
         exec 9>&- # A compiler cache's server would keep the lock.
-        cd "$top" || exit 1
-        cmake -S . -B build -G Ninja >"$home/build.log" 2>&1 || {
-            tail -n 30 "$home/build.log" >&2
-            exit 1
-        }
-        cmake --build build --target raftbus -j "$(build_jobs)" >&2
+        cd "$top" && build_program "$home/build.log"
     ) || fail "the build failed (above)" \
         "rm -rf $(quoted "$top/build")   # if the sources are not the cause"
 }

@@ -44,7 +44,7 @@ scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 
 if ! {
-    cmake -S . -B "$build" -G Ninja -DCMAKE_BUILD_TYPE=Release &&
+    cmake -S . -B "$build" -G Ninja -DCMAKE_BUILD_TYPE=Quick &&
         cmake --build "$build" --target planted -j "$jobs"
 } >"$scratch/build.log" 2>&1; then
     tail -n 30 "$scratch/build.log" >&2

@@ -13,7 +13,7 @@ usage() {
     cat <<'END'
 usage: tests/run.sh [SUITE...]
 
-Without arguments, runs these suites on the release build:
+Without arguments, runs these suites on the launcher's build:
   unit        the unit tests
   sim         the tests in virtual time; 200 simulated minutes under all faults
   bats        launch/cluster.sh and the commands, as typed
@@ -102,11 +102,11 @@ build() {
 }
 
 # build_programs SUITE...: builds what the suites' real processes run. RAFTBUS_BIN names another
-# release build, which must have raftbus-sim and the programs named raftbus-test… beside it.
+# optimized build, which must have raftbus-sim and the programs named raftbus-test… beside it.
 build_programs() {
     title "building the programs"
     if [[ -z ${RAFTBUS_BIN:-} && $* =~ sim|bats|system|interop|quick ]]; then
-        build release raftbus raftbus_sim_program raftbus_test_{program,machine,bugs} || return
+        build quick raftbus raftbus_sim_program raftbus_test_{program,machine,bugs} || return
     fi
     [[ $* != *sanitizers* ]] || build dev raftbus raftbus_sim_program
 }
@@ -122,7 +122,7 @@ unit_tests() {
     fi
     results=$(mktemp -d)
     local build=build/$preset
-    [[ $preset != release ]] || build=build
+    [[ $preset != quick ]] || build=build
     shards_of "$build" "$results" "$@" >"$results/list"
     xargs -a "$results/list" -P "$jobs" -L 1 tests/shard.sh 2>&1 || true
     count_junit "$suite" "$results"
@@ -179,7 +179,7 @@ unit_tests_in_real_time() {
 
 # ---- the suites
 
-suite_unit() { unit_tests_in_real_time release; }
+suite_unit() { unit_tests_in_real_time quick; }
 
 # The tests in virtual time are too slow under the sanitizers, so a few seeds run there instead.
 suite_sanitizers() {
@@ -202,7 +202,7 @@ suite_quick_system() {
 suite_sim() {
     local log=$scratch/sim.log programs
     mapfile -t programs < <(test_programs tests/sim/CMakeLists.txt)
-    unit_tests release "${programs[@]}"
+    unit_tests quick "${programs[@]}"
     title "simulator: seeds 1 to 200, 60 virtual seconds each"
     # In 10000023 snapshots outlast 30 s, in 10018502 a watch at a former member does. In 10016871 a
     # recovered node sends a snapshot right after its start. In 11013365 a second node claims a term.

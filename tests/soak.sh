@@ -396,8 +396,8 @@ esac
 cd "$top"
 raftbus=${RAFTBUS_BIN:-build/raftbus}
 if [[ ! -x $raftbus ]]; then
-    cmake --preset release >/dev/null
-    cmake --build build --target raftbus -j "$(nproc)"
+    cmake --preset quick >/dev/null
+    cmake --build build --target raftbus_sim_program -j "$(nproc)"
 fi
 mkdir -p build
 next=$(cat build/soak-next 2>/dev/null || echo 1000000)
