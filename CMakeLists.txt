@@ -84,7 +84,7 @@ add_subdirectory(cli)
 if(PROJECT_IS_TOP_LEVEL)
     include(cmake/install.cmake)
 endif()
-add_subdirectory(cli/library)
+add_subdirectory(node/library)  # Its library raftbus::machine also contains the commands.
 if(RAFTBUS_LIBRARY)
     add_subdirectory(clients/cpp)
 endif()

@@ -1,6 +1,6 @@
 # The commands, and the programs.
 add_subdirectory(bench/load)
-raftbus_library(cli EXCEPT "^(main.cpp|bench/load/|library/|sim/)")
+raftbus_library(cli EXCEPT "^(main.cpp|bench/load/|machine_program/|sim/)")
 target_link_libraries(raftbus_cli PUBLIC raftbus_node raftbus_load PRIVATE PkgConfig::LIBEDIT)
 # A source that a build step generates would make this layer wait for all the others.
 include(help/message_texts.cmake)

@@ -59,7 +59,7 @@ for source in $sources; do
     # Each of these sources is a program of its own.
     [[ $source != clients/cpp/tests/* && $source != bench/* && $source != docs/* ]] || floor=${source//\//_}
     [[ $source != tests/toolkit/core_test.cpp ]] || floor=core_test # it is compiled alone
-    [[ $source != cli/library/* ]] || floor=library # Its Node is not the bus's.
+    [[ $source != node/library/* ]] || floor=library # Its Node is not the bus's.
     [[ $source != */private_logging.cpp && $source != */buggy_machines.cpp && $source != */machine_user/* ]] ||
         floor=${source//\//_}
     echo "#include \"$source\"  // NOLINT" >>"$scratch/${floor%%/*}.cpp"
@@ -67,6 +67,6 @@ done
 echo "clang-tidy: $(wc -w <<<"$sources") sources"
 find "$scratch" -name '*.cpp' -print0 | xargs -0 -r -P "$(nproc)" -I {} \
     "${tidy[@]}" --quiet --config-file=.clang-tidy {} -- -std=c++20 -I. -fno-caret-diagnostics \
-    -I./clients/cpp/include -I./cli/library/include -DMSGPACK_NO_BOOST -DSPDLOG_COMPILED_LIB -DSPDLOG_FMT_EXTERNAL \
+    -I./clients/cpp/include -I./node/library/include -DMSGPACK_NO_BOOST -DSPDLOG_COMPILED_LIB -DSPDLOG_FMT_EXTERNAL \
     -DRAFTBUS_SIM -DRAFTBUS_VERSION='"0"' || exit 1
 [[ ${1:-} != --record ]] || git rev-parse HEAD >"$record"

@@ -5,9 +5,9 @@
 #include <algorithm>
 #include <iostream>
 
-#include "cli/library/fake_system.hpp"
-#include "cli/library/machine_name.hpp"
+#include "cli/machine_program/fake_system.hpp"
 #include "cli/runner.hpp"
+#include "node/library/machine_name.hpp"
 #include "storage/machine/machine.hpp"
 
 namespace raftbus {

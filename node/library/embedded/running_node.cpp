@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MPL-2.0
-#include "cli/library/embedded/running_node.hpp"
+#include "node/library/embedded/running_node.hpp"
 
 #include <absl/cleanup/cleanup.h>
 
 #include <optional>
 
-#include "cli/library/embedded/embedded_settings.hpp"
+#include "node/library/embedded/embedded_settings.hpp"
 #include "os/thread.hpp"
 
 namespace raftbus::embedded {

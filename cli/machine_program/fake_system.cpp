@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-#include "cli/library/fake_system.hpp"
+#include "cli/machine_program/fake_system.hpp"
 
 #include <absl/cleanup/cleanup.h>
 #include <dlfcn.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-#include "cli/library/embedded/call_thread.hpp"
+#include "node/library/embedded/call_thread.hpp"
 
 #include "os/thread.hpp"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-#include "cli/library/embedded/embedded_settings.hpp"
+#include "node/library/embedded/embedded_settings.hpp"
 
 #include <algorithm>
 

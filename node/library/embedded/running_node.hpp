@@ -9,8 +9,8 @@
 #include <raftbus/node.hpp>
 #include <thread>
 
-#include "cli/library/embedded/call_thread.hpp"
 #include "node/instance.hpp"
+#include "node/library/embedded/call_thread.hpp"
 #include "storage/machine/machine_type.hpp"
 
 namespace raftbus::embedded {

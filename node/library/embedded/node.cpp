@@ -2,8 +2,8 @@
 #include <algorithm>
 #include <raftbus/node.hpp>
 
-#include "cli/library/embedded/running_node.hpp"
-#include "cli/library/machine_name.hpp"
+#include "node/library/embedded/running_node.hpp"
+#include "node/library/machine_name.hpp"
 
 namespace raftbus::embedded {
 namespace {

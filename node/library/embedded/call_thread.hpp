@@ -7,7 +7,7 @@
 #include <thread>
 #include <vector>
 
-#include "cli/library/embedded/local_calls.hpp"
+#include "node/library/embedded/local_calls.hpp"
 
 namespace raftbus::cli {
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-#include "cli/library/embedded/local_calls.hpp"
+#include "node/library/embedded/local_calls.hpp"
 
 #include <algorithm>
 #include <vector>

@@ -12,7 +12,8 @@ if(NOT RAFTBUS_MACHINE)
     return()
 endif()
 
-add_library(raftbus_machine_entry STATIC run.cpp fake_system.cpp)
+add_library(raftbus_machine_entry STATIC
+    ${PROJECT_SOURCE_DIR}/cli/machine_program/run.cpp ${PROJECT_SOURCE_DIR}/cli/machine_program/fake_system.cpp)
 target_link_libraries(raftbus_machine_entry PRIVATE raftbus_cli)
 add_library(raftbus_private_logging STATIC private_logging.cpp)
 target_link_libraries(raftbus_private_logging PRIVATE spdlog::spdlog)
