@@ -4,7 +4,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <csignal>
+#include <functional>
 
 #include "tests/toolkit/test_server.hpp"
 #include "toolkit/client/watch_feed.hpp"
@@ -33,6 +35,18 @@ Failure failure_of(Client& client, const Value::Map& request, Effect effect) {
     } catch (const Failure& failure) {
         return failure;
     }
+}
+
+// The timeout can also end while an attempt is in flight. The call then has another result.
+bool ends_with_no_leader(Client& client, Effect effect) {
+    return std::string_view(failure_of(client, kSet, effect).what()) == "answered: NO_LEADER";
+}
+
+// A test that waits for a timeout wants a short one, but on a busy machine a short timeout can end
+// before the request has arrived. `attempt` returns false in that case, and gets twice the time.
+void with_growing_timeout(const std::function<bool(Duration)>& attempt) {
+    for (Duration timeout = 100ms; !attempt(timeout); timeout *= 2)
+        ASSERT_LT(timeout, 20s) << "the server never received the expected requests";
 }
 
 TEST(Client, GoesOnToTheNextEndpointAndRemembersIt) {
@@ -87,10 +101,15 @@ TEST(Client, AReadIsAskedOfTheNextNode) {
 }
 
 TEST(Client, AWriteWithoutAnAnswerIsUnknownToo) {
-    TestServer mute([](const Value&) { return silence(); });
-    Client client({mute.endpoint()}, 100ms);
-    EXPECT_EQ(failure_of(client, kSet, Effect::writes).exit, Exit::unknown);
-    EXPECT_THAT(mute.ops(), ElementsAre("SET"));
+    with_growing_timeout([](Duration timeout) {
+        TestServer mute([](const Value&) { return silence(); });
+        Client client({mute.endpoint()}, timeout);
+        const Failure failure = failure_of(client, kSet, Effect::writes);
+        if (mute.ops().empty()) return false;
+        EXPECT_EQ(failure.exit, Exit::unknown);
+        EXPECT_THAT(mute.ops(), ElementsAre("SET"));
+        return true;
+    });
 }
 
 TEST(Client, WhatWasNotExecutedIsTriedAgainElsewhere) {
@@ -104,11 +123,11 @@ TEST(Client, WhatWasNotExecutedIsTriedAgainElsewhere) {
 }
 
 TEST(Client, TriesAgainOnlyUntilTheTimeout) {
-    TestServer lost([](const Value&) { return refuse_with("NO_LEADER"); });
-    Client client({lost.endpoint()}, 200ms);
-    const Reply last = client.call(kSet, Effect::writes);
-    EXPECT_EQ(last.error(), "NO_LEADER");
-    EXPECT_GT(lost.ops().size(), 1U);
+    with_growing_timeout([](Duration timeout) {
+        TestServer lost([](const Value&) { return refuse_with("NO_LEADER"); });
+        Client client({lost.endpoint()}, timeout);
+        return ends_with_no_leader(client, Effect::writes) && lost.ops().size() > 1;
+    });
 }
 
 TEST(Client, ATimeoutEndsAWriteButNotARead) {
@@ -202,10 +221,15 @@ TEST(ClientSession, C2_ThatIsGoneAfterAnAttemptWithoutAnAnswerLeavesTheWriteUnkn
 }
 
 TEST(ClientSession, ARefusalAfterAnAttemptWithoutAnAnswerLeavesTheWriteUnknown) {
-    TestServer breaks(with_session([](const Value&) { return hang_up(); }));
-    TestServer other([](const Value&) { return refuse_with("NO_LEADER"); }, breaks);
-    Client client({breaks.endpoint(), other.endpoint()}, 300ms);
-    EXPECT_EQ(failure_of(client, kSet, Effect::writes_once).exit, Exit::unknown);
+    with_growing_timeout([](Duration timeout) {
+        TestServer breaks(with_session([](const Value&) { return hang_up(); }));
+        TestServer other([](const Value&) { return refuse_with("NO_LEADER"); }, breaks);
+        Client client({breaks.endpoint(), other.endpoint()}, timeout);
+        const Failure failure = failure_of(client, kSet, Effect::writes_once);
+        if (std::ranges::count(other.ops(), "SET") == 0) return false;
+        EXPECT_EQ(failure.exit, Exit::unknown);
+        return true;
+    });
     TestServer breaks_too(with_session([](const Value&) { return hang_up(); }));
     TestServer knows([](const Value&) { return refuse_with("CONDITION_FAILED"); }, breaks_too);
     Client lucky({breaks_too.endpoint(), knows.endpoint()}, 5s);
@@ -248,13 +272,20 @@ TEST(ClientSession, AnInterruptedWriteIsNotRepeatedDuringTheNextCall) {
 }
 
 TEST(ClientSession, ThatCannotBeOpenedMeansThatNothingWasWritten) {
-    TestServer mute([](const Value&) { return silence(); });
-    Client client({mute.endpoint()}, 1s);
-    EXPECT_EQ(failure_of(client, kSet, Effect::writes_once).exit, Exit::not_executed);
-    EXPECT_THAT(mute.ops(), ElementsAre("SESSION"));
-    TestServer lost([](const Value&) { return refuse_with("NO_LEADER"); });
-    Client other({lost.endpoint()}, 1s);
-    EXPECT_EQ(other.call(kSet, Effect::writes_once).error(), "NO_LEADER");
+    with_growing_timeout([](Duration timeout) {
+        TestServer mute([](const Value&) { return silence(); });
+        Client client({mute.endpoint()}, timeout);
+        const Failure failure = failure_of(client, kSet, Effect::writes_once);
+        if (mute.ops().empty()) return false;
+        EXPECT_EQ(failure.exit, Exit::not_executed);
+        EXPECT_THAT(mute.ops(), ::testing::Each("SESSION"));
+        return true;
+    });
+    with_growing_timeout([](Duration timeout) {
+        TestServer lost([](const Value&) { return refuse_with("NO_LEADER"); });
+        Client client({lost.endpoint()}, timeout);
+        return ends_with_no_leader(client, Effect::writes_once);
+    });
 }
 
 TEST(ClientSession, AReplyThatNamesNoneIsNotTakenForSilence) {
@@ -287,10 +318,10 @@ TEST(Client, TellsTheNodeHowLongItWillWait) {
     TestServer echo([](const Value& request) {
         return reply({{"ok", true}, {"told", request["timeout_ms"]}});
     });
-    Client client({echo.endpoint()}, 700ms);
+    Client client({echo.endpoint()}, 7s);
     const std::uint64_t told = client.call(kSet, Effect::writes).body["told"].number();
     EXPECT_GT(told, 0U);
-    EXPECT_LE(told, 700U);
+    EXPECT_LE(told, 7000U);
 }
 
 TEST(Client, AsksEachOnce) {

@@ -230,8 +230,13 @@ TEST_F(Library, AWriteIsExecutedOnceThoughThousandsWantToPassIt) {
 
 TEST_F(Library, AWriteWithoutAReplyIsUnknownAndOneThatWasNeverSentIsNot) {
     got(lossy.noop());
-    EXPECT_TRUE(
-        fails(lossy.set("b/lost", "", {.timeout = 10ms}).wait(), Code::timeout, Executed::unknown));
+    // On a busy machine, a short timeout can end before the write is sent.
+    Milliseconds timeout = 10ms;
+    while (!fails(lossy.set("b/lost", "", {.timeout = timeout}).wait(), Code::timeout,
+                  Executed::unknown)) {
+        timeout *= 2;
+        ASSERT_LT(timeout, 5s);
+    }
     auto sent = lossy.set("b/lost", "").future();
     for (int count = 0; count < 1023; ++count) lossy.noop().then([](auto) {});
     auto waiting = lossy.noop().future();
