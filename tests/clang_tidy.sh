@@ -7,20 +7,22 @@ set -euo pipefail
 
 usage() {
     cat <<'END'
-usage: tests/clang_tidy.sh [REVISION | --all | --record]
+usage: tests/clang_tidy.sh [REVISION | --all]
 
 Checks the sources that have changed since REVISION, also those that git does not track yet. The
-default is the commit named in tests/lint/clang_tidy_passed.txt, so that no commit escapes the check.
---record does the same, and then writes the current commit to that file: commit the file.
+default is the commit named in tests/lint/clang_tidy_base.txt. A source that has passed on this
+machine is not checked again until it changes; ~/.cache/raftbus/clang-tidy lists those sources.
+--all checks every source.
 The exit code is 1 if anything is found, and 2 if the revision is missing. .clang-tidy is written for
-version 14. Other versions have other checks, so their findings are only warnings, and they cannot
-record a pass.
+version 14. Other versions have other checks, so their findings are only warnings, and their passes
+are not remembered.
 END
 }
 
 cd "$(dirname "$(realpath "${BASH_SOURCE[0]}")")/.."
 git() { command git -c safe.directory="$PWD" "$@"; }
-record=tests/lint/clang_tidy_passed.txt
+# Each line of this file has the hash and the name of a source that has passed with this configuration.
+passed=${XDG_CACHE_HOME:-$HOME/.cache}/raftbus/clang-tidy/$(git hash-object .clang-tidy)
 
 # changed_since REVISION: lists the sources whose content is new. A file that was only moved is left out.
 changed_since() {
@@ -33,23 +35,25 @@ changed_since() {
         git ls-files --others --exclude-standard -- '*.?pp'
 }
 
+# with_hashes: prints a line of $passed for each name on stdin.
+with_hashes() { xargs -r sha1sum; }
+
+not_passed_yet() { with_hashes | { grep -vxFf <(cat "$passed" 2>/dev/null) || true; } | awk '{ print $2 }'; }
+
 case ${1:-} in
 -h | --help)
     usage
     exit 0
     ;;
 --all) sources=$(git ls-files --cached --others --exclude-standard -- '*.?pp') ;;
-'' | --record) sources=$(changed_since "$(cat "$record")") ;;
-*) sources=$(changed_since "$1") ;;
+*) sources=$(changed_since "${1:-$(<tests/lint/clang_tidy_base.txt)}" | not_passed_yet) ;;
 esac
+hashes=$(with_hashes <<<"$sources") # A source may change while clang-tidy runs.
 
 tidy=(clang-tidy-14)
 if ! command -v clang-tidy-14 >/dev/null; then
-    if [[ ${1:-} == --record ]]; then
-        echo "tests/clang_tidy.sh: --record needs clang-tidy-14, which is not installed" >&2
-        exit 2
-    fi
     tidy=(clang-tidy '--warnings-as-errors=-*')
+    hashes=
 fi
 
 scratch=$(mktemp -d)
@@ -59,6 +63,7 @@ for source in $sources; do
     # Each of these sources is a program of its own.
     [[ $source != clients/cpp/tests/* && $source != bench/* && $source != docs/* ]] || floor=${source//\//_}
     [[ $source != tests/toolkit/core_test.cpp ]] || floor=core_test # it is compiled alone
+    [[ $source != cli/sim/forward.cpp ]] || floor=forward # It defines run_sim() too.
     [[ $source != node/library/* ]] || floor=library # Its Node is not the bus's.
     [[ $source != */private_logging.cpp && $source != */buggy_machines.cpp && $source != */machine_user/* ]] ||
         floor=${source//\//_}
@@ -69,4 +74,4 @@ find "$scratch" -name '*.cpp' -print0 | xargs -0 -r -P "$(nproc)" -I {} \
     "${tidy[@]}" --quiet --config-file=.clang-tidy {} -- -std=c++20 -I. -fno-caret-diagnostics \
     -I./clients/cpp/include -I./node/library/include -DMSGPACK_NO_BOOST -DSPDLOG_COMPILED_LIB -DSPDLOG_FMT_EXTERNAL \
     -DRAFTBUS_SIM -DRAFTBUS_VERSION='"0"' || exit 1
-[[ ${1:-} != --record ]] || git rev-parse HEAD >"$record"
+if [[ -n $hashes ]] && mkdir -p "${passed%/*}"; then echo "$hashes" >>"$passed"; fi

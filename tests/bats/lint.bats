@@ -10,6 +10,7 @@ bats_require_minimum_version 1.5.0
 # Creates a repository whose only commit has faulty, exempt files.
 setup() {
     cd "$BATS_TEST_TMPDIR" || return
+    export XDG_CACHE_HOME=$BATS_TEST_TMPDIR/cache
     git init --quiet repository
     cd repository || return
     write old.py 'import os' 'def untyped(x): return x + y'
@@ -22,7 +23,7 @@ setup() {
     cp -r "$BATS_TEST_DIRNAME/../lint" tests/
     cp "$BATS_TEST_DIRNAME/../clang_tidy.sh" tests/
     cp "$BATS_TEST_DIRNAME/../../.clang-tidy" .
-    git rev-parse HEAD >tests/lint/clang_tidy_passed.txt
+    git rev-parse HEAD >tests/lint/clang_tidy_base.txt
     write tests/lint/exempt.txt "commit $(git rev-parse HEAD)" "$(git ls-files)"
 }
 
@@ -70,24 +71,38 @@ reported() {
     [[ $output == *"new.py is new"* ]]
 }
 
-@test "clang-tidy reports new sources in every folder, tracked or not, and records no pass" {
+@test "clang-tidy reports new sources in every folder, tracked or not, and remembers no failure" {
     command -v clang-tidy-14 >/dev/null || skip "clang-tidy-14 is not installed"
     local file
     for file in messages/a.cpp bench/b.cpp bench/c.cpp tests/fuzz/d.cpp; do
         write "$file" 'int main(int a, char**) { return a == a; }'
     done
-    git add bench/b.cpp tests/lint/clang_tidy_passed.txt
+    git add bench/b.cpp tests/lint/clang_tidy_base.txt
     git -c user.name=test -c user.email=test@localhost commit --quiet --no-gpg-sign -m new
-    run -1 tests/clang_tidy.sh --record
+    run -1 tests/clang_tidy.sh
     output=${output//"$PWD/"/}
     output=${output//.\//}
     reported messages/a.cpp:1 bench/b.cpp:1 bench/c.cpp:1 tests/fuzz/d.cpp:1
-    git diff --quiet
+    [ ! -e "$XDG_CACHE_HOME/raftbus" ]
+}
+
+@test "clang-tidy checks a source that has passed only after it changes, and leaves the tree alone" {
+    command -v clang-tidy-14 >/dev/null || skip "clang-tidy-14 is not installed"
+    write messages/a.cpp 'int main() { return 0; }'
+    local before
+    before=$(git status --porcelain)
+    run -0 tests/clang_tidy.sh
+    [ "${lines[0]}" = "clang-tidy: 1 sources" ]
+    run -0 tests/clang_tidy.sh
+    [ "${lines[0]}" = "clang-tidy: 0 sources" ]
+    [ "$(git status --porcelain)" = "$before" ]
+    write messages/a.cpp 'int main(int a, char**) { return a == a; }'
+    run -1 tests/clang_tidy.sh
 }
 
 @test "a check whose base commit is missing fails" {
     local missing=0123456789012345678901234567890123456789
-    echo "$missing" >tests/lint/clang_tidy_passed.txt
+    echo "$missing" >tests/lint/clang_tidy_base.txt
     run -2 tests/clang_tidy.sh
     [[ $output == *"lacks the base commit '$missing'"* ]]
     sed -i "1s/.*/commit $missing/" tests/lint/exempt.txt
