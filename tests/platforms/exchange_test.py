@@ -11,7 +11,7 @@ import struct
 import subprocess
 import unittest
 
-from cluster import PATIENCE, PROGRAM, Cluster, eventually
+from harness.cluster import PATIENCE, PROGRAM, Cluster, eventually
 
 OTHER = os.environ["RAFTBUS_OTHER_BIN"]
 SMALL = ["--segment-bytes", "64KiB", "--log-keep-bytes", "64KiB", "--log-keep-entries", "10", "--history", "1h"]

@@ -68,11 +68,11 @@ def files_of(name):
 
 
 def with_folder(name):
-    """failover_test.AllDie becomes raft.failover_test.AllDie."""
+    """failover_test.AllDie becomes raft.failover_test.AllDie. A module from PYTHONPATH keeps its name."""
     paths = list(HERE.glob(f"*/{name.partition('.')[0]}.py"))
-    if len(paths) != 1:
-        sys.exit(f"{len(paths)} files below tests/system have the name in {name}; there must be exactly one")
-    return f"{paths[0].parent.name}.{name}"
+    if len(paths) > 1:
+        sys.exit(f"several folders of tests/system have a file {paths[0].name}; rename one of those files")
+    return f"{paths[0].parent.name}.{name}" if paths else name
 
 
 def every_file(folder="*"):
