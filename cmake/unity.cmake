@@ -34,6 +34,15 @@ function(raftbus_hot)
     endforeach()
 endfunction()
 
+# raftbus_hottest(layer...): these layers lose the most without that inlining, so the build type Quick
+# allows some of it too.
+function(raftbus_hottest)
+    foreach(layer ${ARGN})
+        target_compile_options(raftbus_${layer} PRIVATE
+            $<$<AND:$<CONFIG:Quick>,$<CXX_COMPILER_ID:GNU>>:--param=inline-unit-growth=150>)
+    endforeach()
+endfunction()
+
 # raftbus_cold(level layer...): no request passes through these layers inside a node, so they are
 # compiled for a short build, with the optimization option `level` in a Release build.
 function(raftbus_cold level)

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MPL-2.0
+# shellcheck disable=SC2154 # helpers.bash sets `top`.
 # launch/build.sh, on a small project that has a cheap and an expensive unit.
 
 load helpers
