@@ -22,7 +22,8 @@ Without arguments, runs these suites on the launcher's build:
 "extra" runs the other suites, which need more packages and two more builds:
   sanitizers  the unit tests and whole nodes under ASan and UBSan, and the bus under TSan
   interop     the clients in other languages, and other programs that read our formats
-  lint        clang-tidy on changed C++ sources; linters and type checkers on new scripts
+  lint        the syntax of the benchmarks and planted bugs; clang-tidy on changed C++ sources;
+              linters and type checkers on new scripts
 
 "all" runs all seven. "quick" checks a small change: it runs the unit tests, the source rules,
 16 seeds and a new user's path.
@@ -228,6 +229,7 @@ suite_sim() {
 }
 
 suite_lint() {
+    check syntax tests/syntax.py
     check clang-tidy tests/clang_tidy.sh
     title "linters and type checkers"
     run "$scratch/lint.log" tests/lint/run.py || true
