@@ -117,10 +117,9 @@ class ScheduledBackups(unittest.TestCase):
         self.assertEqual(run(PROGRAM, "restore", "--volumes", "-e", self.cluster.node(2).client)[0], 0)
         for other in 2, 3:
             self.cluster.node(other).kill()
-        self.node.start()
-        eventually(lambda: self.cluster.status(1), "the node answers")
+        self.cluster.start(1)
         eventually(lambda: figure(self.node, "backup_last_success_timestamp_seconds"), "the old backup is found")
-        self.cluster.start()
+        self.cluster.start(2, 3)
         eventually(lambda: self.newest_has("restored"), "the newest backup has the key")
         self.assertEqual(figure(self.node, "backup_failures_total"), 0)
 
