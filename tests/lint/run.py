@@ -84,6 +84,18 @@ class Tree:
         return [file for file in self.files(language) if "tests" not in Path(file).parts]
 
 
+def follow_moves(files: set[str], baseline: str) -> set[str]:
+    """Adds the later names of these files. Git finds a move only if the content stays similar, so this
+    function looks at each commit, and then at the working tree."""
+    options = ("-z", "--name-status", "--find-renames", "-l0", "--diff-filter=R")
+    fields = git("log", "--reverse", "--format=", *options, f"{baseline}..HEAD") + git("diff", *options, "HEAD")
+    names = set(files)
+    for source, target in zip(fields[1::3], fields[2::3]):
+        if source in names:
+            names.add(target)
+    return names
+
+
 def check_exemptions(tree: Tree) -> None:
     """The list may only shrink: each entry exists, and is a file of the baseline, possibly moved."""
     if gone := sorted(tree.exempt - tree.languages.keys()):
@@ -92,8 +104,7 @@ def check_exemptions(tree: Tree) -> None:
         old = git("ls-tree", "-z", "-r", "--name-only", tree.baseline)
     except Failed:
         raise Failed(f"This clone lacks the base commit {tree.baseline}. Run 'git fetch --unshallow'.") from None
-    moved = git("diff", "-z", "--name-only", "--find-renames", "-l0", "--diff-filter=R", tree.baseline)
-    if added := sorted(tree.exempt.difference(old, moved)):
+    if added := sorted(tree.exempt - follow_moves(set(old), tree.baseline)):
         raise Failed("\n".join(f"{file} is new and cannot be exempt. Remove it from tests/lint/exempt.txt."
                                for file in added))
 
