@@ -14,6 +14,9 @@ namespace {
 // A linearizable list waits for a commit in this many steps of this length at most.
 constexpr int kCommitPollsMax = 500;
 constexpr Duration kCommitPoll = std::chrono::milliseconds(10);
+// A promotion waits for a started learner in this many steps of this length at most.
+constexpr int kLearnerPollsMax = 40;
+constexpr Duration kLearnerPoll = std::chrono::milliseconds(50);
 
 struct MemberAddResponse {
     ResponseHeader header = {};
@@ -163,11 +166,33 @@ bool is_last_voter(const ValueView& status, std::uint64_t id) {
     });
 }
 
-// A member announces its name once it has caught up.
-bool has_caught_up(const ValueView& status, std::uint64_t id) {
-    return !member_in(status, id)["name"].empty() &&
-           std::ranges::none_of(status["unreachable"].list(),
-                                [&](const ValueView& peer) { return peer["node"].number() == id; });
+bool is_unreachable(const ValueView& status, std::uint64_t id) {
+    return std::ranges::any_of(status["unreachable"].list(),
+                               [&](const ValueView& peer) { return peer["node"].number() == id; });
+}
+
+// A member announces its name once it has caught up, and then reports that it is ready. The other
+// members may learn a moment later that they can reach it, so a script that promotes it at once
+// must not be refused.
+void promote_learner(Exchange& exchange, std::uint64_t id, int polls) {
+    const auto try_again = [&exchange, id, polls] {
+        if (polls == kLearnerPollsMax) return exchange.finish(learner_not_ready());
+        exchange.run_after(kLearnerPoll,
+                           [&exchange, id, polls] { promote_learner(exchange, id, polls + 1); });
+    };
+    before_change_of(exchange, id, [&exchange, id, try_again](const ValueView& status) {
+        const ValueView& member = member_in(status, id);
+        if (!stays_learner(member))
+            return exchange.finish(
+                etcd_error(Code::failed_precondition, "can only promote a learner member"));
+        if (member["name"].empty()) return exchange.finish(learner_not_ready());
+        if (is_unreachable(status, id)) return try_again();
+        exchange.try_to({{"op", "PROMOTE"}, {"node", id}},
+                        [&exchange, try_again](const ValueView& reply) {
+                            if (is_throttled(reply)) return try_again();
+                            reply_with_members(exchange, reply);
+                        });
+    });
 }
 
 }  // namespace
@@ -231,16 +256,7 @@ void serve_member_update(Exchange& exchange, const MemberRequest& request) {
 }
 
 void serve_member_promote(Exchange& exchange, const MemberRequest& request) {
-    before_change_of(exchange, request.id, [&exchange, id = request.id](const ValueView& status) {
-        if (!stays_learner(member_in(status, id)))
-            return exchange.finish(
-                etcd_error(Code::failed_precondition, "can only promote a learner member"));
-        if (!has_caught_up(status, id)) return exchange.finish(learner_not_ready());
-        exchange.try_to({{"op", "PROMOTE"}, {"node", id}}, [&exchange](const ValueView& reply) {
-            if (is_throttled(reply)) return exchange.finish(learner_not_ready());
-            reply_with_members(exchange, reply);
-        });
-    });
+    promote_learner(exchange, request.id, 0);
 }
 
 }  // namespace raftbus::etcd

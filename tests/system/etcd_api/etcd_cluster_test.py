@@ -66,6 +66,19 @@ class Members(WithMembers):
         second.start(cluster_of(first, second), EXISTING)
         self.assertIn("the cluster has this member with the peer URL https", second.refusal())
 
+    def test_a_learner_can_be_promoted_as_soon_as_it_reports_that_it_is_ready(self):
+        members = [self.one()]
+        with JsonClient(members[0].url.removeprefix("http://")) as client:
+            for learner in self.member(), self.member():
+                members[0].ctl("member", "add", learner.name, "--learner", "--peer-urls", learner.peer_url)
+                request = json.dumps({"ID": int(members[0].id_of(learner), 16)})
+                members[0].logs(f"{learner.peer_port} cannot be reached")
+                members.append(learner)
+                learner.start(cluster_of(*members), EXISTING)
+                learner.logs("ready to serve client requests")
+                status, body = client.raw("/v3/cluster/member/promote", request)
+                self.assertEqual(status, 200, body)
+
     def test_a_learner_joins_over_tls_and_is_promoted_moved_and_removed(self):
         first, second = self.tls_peer(), self.tls_peer()
         self.start(first)
