@@ -23,9 +23,14 @@ END
     echo 'set -euo pipefail; source launch/build.sh; build_program log' >build.bash
 }
 
+need_terminal() {
+    script -qec true /dev/null </dev/null >/dev/null 2>&1 || skip "this machine has no pseudo-terminals"
+}
+
 on_terminal() { TERM=xterm script --quiet --return --command 'bash build.bash' /dev/null; }
 
 @test "a terminal gets an estimate, and one bar that follows the cost of the units" {
+    need_terminal
     run -0 on_terminal
     [[ ${lines[0]} == "building build/raftbus; on this machine that takes about "*" minutes"* ]]
     [ "${#lines[@]}" = 2 ]
@@ -47,6 +52,7 @@ on_terminal() { TERM=xterm script --quiet --return --command 'bash build.bash' /
 }
 
 @test "the compiler's errors stay visible beside the bar, and the build fails" {
+    need_terminal
     echo 'int main() { return misspelt; }' >small.cpp
     run -1 on_terminal
     says "small.cpp:1" "misspelt"

@@ -14,6 +14,7 @@ import time
 import unittest
 
 from harness.cluster import PATIENCE, eventually
+from harness.terminal import open_terminal
 from etcd_api.etcd_members import WithMembers, cluster_of, fetch
 from etcd_api.etcd_port import JsonClient
 from etcd_api.grpc_client import MAX_CONCURRENT_STREAMS, GrpcClient, decode, encode
@@ -220,7 +221,7 @@ class Flags(WithMembers):
         member.stop()
         lines = [json.loads(line) for line in member.log.read_text().splitlines()]
         self.assertTrue(all({"level", "ts", "msg"} <= set(line) for line in lines), lines)
-        screen, terminal = os.openpty()
+        screen, terminal = open_terminal()
         self.addCleanup(os.close, screen)
         self.addCleanup(os.close, terminal)
         member.log, file = pathlib.Path(os.ttyname(terminal)), member.log

@@ -22,14 +22,19 @@ def _begin_session() -> None:
         signal.signal(number, signal.SIG_DFL)
 
 
+def open_terminal() -> tuple[int, int]:
+    """Returns both ends of a new pseudo-terminal. Skips the test on a system without any, such as a chroot."""
+    try:
+        return pty.openpty()
+    except OSError as error:
+        raise unittest.SkipTest(f"this system has no pseudo-terminals: {error}") from error
+
+
 class Terminal:
     """A context manager: on the way out, the command has ended."""
 
     def __init__(self, command: list[str], columns: int = 80, locale: str = "C.UTF-8") -> None:
-        try:
-            self._fd, theirs = pty.openpty()
-        except OSError as error:
-            raise unittest.SkipTest(f"this system has no pseudo-terminals: {error}") from error
+        self._fd, theirs = open_terminal()
         self._shown = b""
         self.resize(columns)
         environment = {name: value for name, value in os.environ.items()
