@@ -104,6 +104,8 @@ class Cpp(Library, unittest.TestCase):
     def test_a_strangers_cmake_project(self):
         project = self.app / "stranger/CMakeLists.txt"
         endpoints = ",".join(self.start_cluster())
+        # A project that asks for an earlier release must find this one.
+        project.write_text(project.read_text().replace("raftbus CONFIG", "raftbus 0.1 CONFIG"))
         for target, shared in ("raftbus::client)", True), ("raftbus::client_static)", False):
             project.write_text(project.read_text().replace("raftbus::client)", target))
             self.call("cmake", "-S", "stranger", "-B", "made", f"-DCMAKE_PREFIX_PATH={self.prefix}",
