@@ -23,15 +23,15 @@ RUN_HERE = {"console", "sh", "python"}
 NOTATIONS = {"mermaid", "abnf"}
 # (page, the test that reads it, the languages that it takes)
 RUN_ELSEWHERE = [
-    ("docs/clients/python.md", "system/clients_test.py", "python"),
-    ("docs/clients/javascript.md", "system/clients_test.py", "js"),
-    ("docs/clients/cpp.md", "system/library_test.py", "cpp"),
-    ("docs/clients/c.md", "system/library_test.py", "c"),
-    ("docs/clients/raw-zeromq.md", "system/recipes_test.py", "python js cpp"),
-    *((f"docs/operations/{page}.md", "system/runbooks_test.py", "sh")
+    ("docs/clients/python.md", "system/client_libraries/clients_test.py", "python"),
+    ("docs/clients/javascript.md", "system/client_libraries/clients_test.py", "js"),
+    ("docs/clients/cpp.md", "system/client_libraries/library_test.py", "cpp"),
+    ("docs/clients/c.md", "system/client_libraries/library_test.py", "c"),
+    ("docs/clients/raw-zeromq.md", "system/client_libraries/recipes_test.py", "python js cpp"),
+    *((f"docs/operations/{page}.md", "system/manual/runbooks_test.py", "sh")
       for page in ("deploy", "membership", "recovery", "credentials", "backup", "etcd")),
-    ("docs/operations/kubernetes.md", "system/kubernetes_soak.py", "sh"),
-    ("docs/start/tutorials/machine.md", "system/machine_examples_test.py", "cmake cpp diff console"),
+    ("docs/operations/kubernetes.md", "system/k8s/kubernetes_soak.py", "sh"),
+    ("docs/start/tutorials/machine.md", "system/user_machine/machine_examples_test.py", "cmake cpp diff console"),
     ("docs/reference/protocol.md", "messages/protocol_page_test.cpp", "hex"),
 ]
 # reason: (the language of a block that may give it, what that block has to contain)
