@@ -458,6 +458,8 @@ void GatewayReads::give(RequestKey key, const StateRead& state, const Answer& an
         replies_.give(key, client::GetReply{*get, applied_for(*get), at(get->as_of)});
     else if (const auto* scan = std::get_if<ScanAnswer>(&answer))
         replies_.give(key, client::ScanReply{*scan, applied_for(*scan), at(scan->as_of)});
+    else if (const auto* page = std::get_if<PackedScan>(&answer))
+        replies_.give(key, client::PackedScanReply{*page, applied_for(*page), at(page->as_of)});
     else if (const auto* timed = std::get_if<TtlAnswer>(&answer))
         replies_.give(key, client::TtlReply{{timed->get, applied, state.applied}, timed->ttl});
     else if (const auto* count = std::get_if<CountAnswer>(&answer))

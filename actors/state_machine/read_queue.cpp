@@ -6,6 +6,8 @@
 #include <numeric>
 #include <utility>
 
+#include "actors/state_machine/packed_scans.hpp"
+
 namespace raftbus {
 namespace {
 
@@ -276,6 +278,7 @@ bool ReadQueue::answer(const ReadState& read, const Envelope& envelope,
     }
     CHECK(!reply.answers.empty(), "the gateway sends a query, and takes its answer");
     answered_bytes_ += bytes;
+    pack_long_scans(reply);
     context_.reply(envelope, std::move(reply));
     reader_.fetch(std::move(later), envelope);
     if (missed.read.queries.empty()) return true;

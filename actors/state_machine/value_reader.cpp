@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "actors/state_machine/packed_scans.hpp"
 #include "messages/check.hpp"
 
 namespace raftbus {
@@ -28,6 +29,7 @@ std::string ValueReader::on_job_done() {
         values_.end_fetch(*job->fetch);
     else
         std::ranges::fill(reply.answers, Answer(NoAnswer{job->damage}));
+    pack_long_scans(reply);
     if (!reply.answers.empty()) context_.reply(asked, std::move(reply));
     return of_old_state ? std::string() : job->damage;
 }

@@ -165,6 +165,15 @@ struct ScanAnswer {
     bool with_version = false;
     RAFTBUS_FIELDS(ScanAnswer, items, more, bytes_read, as_of, with_version);
 };
+// A long ScanAnswer, whose items are already encoded as the client receives them. They pass the bus
+// as one frame, instead of being encoded and decoded one by one.
+struct PackedScan {
+    SharedBytes items;  // A msgpack array.
+    bool more = false;
+    LogIndex as_of = {};  // 0: what is applied
+    bool with_version = false;
+    RAFTBUS_FIELDS(PackedScan, items, more, as_of, with_version);
+};
 struct CountAnswer {
     std::uint64_t count = 0;
     LogIndex as_of;
@@ -258,7 +267,7 @@ struct Unfinished {
 };
 using Answer = std::variant<GetAnswer, ScanAnswer, NoAnswer, LaterAnswer, AskAgain, CountAnswer,
                             HistoryAnswer, OutOfReach, LeaseAnswer, QuotaAnswer, RevisionTooLarge,
-                            Unfinished, TtlAnswer, MachineAnswer>;
+                            Unfinished, TtlAnswer, MachineAnswer, PackedScan>;
 
 // gateway -> state machine: Reads keys once a given entry is applied.
 struct ReadState {

@@ -31,6 +31,11 @@ struct ScanReply {
     std::optional<LogIndex> applied;  // local reads only
     LogIndex at = {};                 // the revision that was read
 };
+struct PackedScanReply {
+    const PackedScan& answer;
+    std::optional<LogIndex> applied;  // local reads only
+    LogIndex at = {};                 // the revision that was read
+};
 struct CountReply {
     const CountAnswer& answer;
     std::optional<LogIndex> applied;  // local reads only

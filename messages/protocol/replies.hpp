@@ -81,6 +81,9 @@ void append_event(std::string& out, KeyEvent event, std::string_view key, std::s
                   std::uint64_t revision, std::string_view traceparent = {},
                   const Previous& previous = {}, const std::optional<VersionFields>& version = {});
 
+// The reply to the result has the same bytes as the reply to `answer`.
+PackedScan pack_scan(const ScanAnswer& answer);
+
 // Each appends one map to `out`.
 void append_reply(std::string& out, const ReplyHead& head, const Failure& failure);
 void append_reply(std::string& out, const ReplyHead& head, const WriteReply& reply);
@@ -89,6 +92,7 @@ void append_reply(std::string& out, const ReplyHead& head, const TxnReply& reply
 void append_reply(std::string& out, const ReplyHead& head, const GetReply& reply);
 void append_reply(std::string& out, const ReplyHead& head, const TtlReply& reply);
 void append_reply(std::string& out, const ReplyHead& head, const ScanReply& reply);
+void append_reply(std::string& out, const ReplyHead& head, const PackedScanReply& reply);
 void append_reply(std::string& out, const ReplyHead& head, const CountReply& reply);
 void append_reply(std::string& out, const ReplyHead& head, const HistoryReply& reply);
 void append_reply(std::string& out, const ReplyHead& head, const LeasesReply& reply);

@@ -149,6 +149,24 @@ void append_reply(std::string& out, const ReplyHead& head, const ScanReply& repl
     if (reply.applied) map.field("applied", *reply.applied);
 }
 
+PackedScan pack_scan(const ScanAnswer& answer) {
+    constexpr std::size_t kItemHeadsBytes = 48;  // The most that msgpack adds to a key and a value.
+    std::size_t bytes = kItemHeadsBytes;
+    for (const Item& item : answer.items)
+        bytes += item.key.size() + item.value.size() + kItemHeadsBytes;
+    std::string items;
+    items.reserve(bytes);
+    MapWriter(items, PairsOnly()).write(Items{answer});
+    return {SharedBytes::own(std::move(items)), answer.more, answer.as_of, answer.with_version};
+}
+
+void append_reply(std::string& out, const ReplyHead& head, const PackedScanReply& reply) {
+    MapWriter map(out, head);
+    map.raw("items", reply.answer.items.view()).field("more", reply.answer.more);
+    map.field("at", reply.at);
+    if (reply.applied) map.field("applied", *reply.applied);
+}
+
 void append_reply(std::string& out, const ReplyHead& head, const CountReply& reply) {
     MapWriter map(out, head);
     map.field("count", reply.answer.count).field("at", reply.answer.as_of);

@@ -38,6 +38,9 @@ inline std::size_t long_bytes(const client::ScanReply& reply) {
     constexpr std::size_t item_bytes = 32;  // besides its key and value
     return reply.answer.bytes_read + reply.answer.items.size() * item_bytes;
 }
+inline std::size_t long_bytes(const client::PackedScanReply& reply) {
+    return reply.answer.items.size();
+}
 inline std::size_t long_bytes(const client::QueryReply& reply) {
     return reply.answer.value.size();
 }
