@@ -64,8 +64,10 @@ void Recorded::on_job_done(JobId id) {
 
 void Recorded::on_drained() {
     if (self_.actor == ActorName::election) return;  // it answers each message at once
+    drains_ = true;
     const Listening turn =
         begin_with([&] { return write_drained(memory_, self_.actor, now(), cause()); });
+    drains_ = false;
     actor_->on_drained();
 }
 

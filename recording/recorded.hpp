@@ -31,6 +31,8 @@ public:
 
     // While it rests nothing is written. Only for an actor that asks no witness.
     void rest(bool rests) { rests_ = rests, long_bytes_ = 0; }
+    // Returns true while the turn that is about to begin is that of on_drained().
+    bool drains() const { return drains_; }
     bool rests() const { return rests_; }
     // Of the long bodies that were written since the last call.
     std::uint64_t take_long_bytes() { return std::exchange(long_bytes_, 0); }
@@ -90,6 +92,7 @@ private:
     mutable std::string memory_;                              // for one step
     mutable Splices splices_;                                 // of that step
     bool rests_ = false;
+    bool drains_ = false;
     mutable std::uint64_t long_bytes_ = 0;
     std::unique_ptr<Actor> actor_;
 };

@@ -37,6 +37,8 @@ void Photographer::before_turn(Recorded& recorded) {
     } else if (now < rests_until_) {
         return;
     }
+    // Until it is drained, the gateway holds its replies, which may have megabytes.
+    if (thrift.hashes && recorded.drains()) return;
     std::string members = members_(thrift.picture_bytes_max);
     if (members.empty()) return rest(recorded);
     tape_.add_picture(bytes_of(DataPicture{world_.self(), recorded.rests(), now, world_.wall_time(),
