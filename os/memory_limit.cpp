@@ -61,6 +61,15 @@ void share_one_heap() {
 #endif
 }
 
+// A page of a list passes through a few buffers of several megabytes. By default, their memory
+// returns to the system after each page, and the next page faults it in again.
+void keep_page_buffers() {
+#ifdef __GLIBC__
+    ::mallopt(M_MMAP_THRESHOLD, 8 << 20);
+    ::mallopt(M_TRIM_THRESHOLD, 24 << 20);
+#endif
+}
+
 // `ulimit -d` counts a thread's whole stack, by default 8 MiB, although little of it is used.
 void shrink_stacks() {
     constexpr std::size_t kStackBytes = 1 << 20;
@@ -84,7 +93,10 @@ std::uint64_t memory_limit(const std::filesystem::path& root) {
 void economize_memory(std::uint64_t budget) {
     // The threads' own heaps can retain about 100 MiB of free memory.
     constexpr std::uint64_t kAmpleBytes = 2ULL << 30, kAmpleBudget = 512 << 20;
-    if (memory_limit() < kAmpleBytes || budget < kAmpleBudget) share_one_heap();
+    if (memory_limit() < kAmpleBytes || budget < kAmpleBudget)
+        share_one_heap();
+    else
+        keep_page_buffers();
     if (data_limit() != RLIM_INFINITY) shrink_stacks();
 }
 
