@@ -1,2 +1,2 @@
 raftbus_library(storage SECOND_UNIT "^(audit|disk|log)/")
-target_link_libraries(raftbus_storage PUBLIC raftbus_messages absl::btree absl::flat_hash_set absl::fixed_array PRIVATE RocksDB::rocksdb-shared Threads::Threads)
+target_link_libraries(raftbus_storage PUBLIC raftbus_messages absl::btree absl::flat_hash_map absl::flat_hash_set absl::fixed_array PRIVATE RocksDB::rocksdb-shared Threads::Threads)

@@ -9,12 +9,12 @@
 // wrong, because a process uses no place twice. Must not know: keys.
 #pragma once
 
-#include <absl/container/btree_set.h>
+#include <absl/container/flat_hash_map.h>
 
+#include <array>
 #include <atomic>
 #include <deque>
 #include <optional>
-#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -41,76 +41,81 @@ public:
     }
     // Drops other values if the cache is full. Does nothing unless admits() holds.
     void add(ValuePlace place, SharedBytes value) {
-        if (!admits(value.size()) || entries_.contains(entry_at(place))) return;
+        if (!admits(value.size()) || shards_[shard_of(place)].contains(key_of(place))) return;
         const std::uint64_t needed = value.size() + kOverheadBytes;
         shrink_to(capacity_ - needed);
-        entries_.insert({place.file, place.offset, store(std::move(value))});
+        shards_[shard_of(place)].emplace(key_of(place), store({place, std::move(value)}));
         set_bytes(bytes() + needed);
     }
     // Removes the value, and returns it if it was cached.
     std::optional<SharedBytes> take(ValuePlace place) {
-        const auto found = entries_.find(entry_at(place));
-        if (found == entries_.end()) return std::nullopt;
-        return remove(found);
+        const std::optional<std::uint32_t> slot = slot_of(place);
+        return slot ? std::optional(remove(*slot)) : std::nullopt;
     }
     std::optional<SharedBytes> find(ValuePlace place) const {
-        const auto found = entries_.find(entry_at(place));
-        if (found == entries_.end()) return std::nullopt;
-        return slots_[found->slot];
+        const std::optional<std::uint32_t> slot = slot_of(place);
+        return slot ? std::optional(slots_[*slot]->value) : std::nullopt;
     }
 
-    bool empty() const { return entries_.empty(); }
+    bool empty() const { return bytes() == 0; }
     // Any thread may call this method.
     std::uint64_t bytes() const { return bytes_.load(std::memory_order_relaxed); }
 
 private:
-    // A list looks up one entry for each key, in random places. With the values outside the tree,
-    // the tree is small enough to stay in the CPU's cache.
-    struct Entry {
-        FileNumber file = 0;
-        std::uint32_t offset = 0;
-        std::uint32_t slot = 0;  // The value's position in slots_.
-        bool operator<(const Entry& other) const {
-            return std::tie(file, offset) < std::tie(other.file, other.offset);
-        }
+    struct Slot {
+        ValuePlace place;
+        SharedBytes value;
     };
-    using Entries = absl::btree_set<Entry>;
-    static Entry entry_at(ValuePlace place) { return {place.file, place.offset}; }
+    // A list looks up one place for each key, in random order, and a tree would miss the CPU's
+    // cache at every level. One hash table would pause the main thread for too long when it grows.
+    using Key = std::pair<FileNumber, std::uint32_t>;
+    using Shard = absl::flat_hash_map<Key, std::uint32_t>;  // It is never iterated.
+    static constexpr int kShardBits = 6;
 
-    // The victims are taken in turn from all places, so every value stays for about equally long.
+    static Key key_of(ValuePlace place) { return {place.file, place.offset}; }
+    static std::size_t shard_of(ValuePlace place) {
+        constexpr std::uint64_t kFibonacci = 0x9e3779b97f4a7c15;
+        return (place.file + place.offset) * kFibonacci >> (64 - kShardBits);
+    }
+    std::optional<std::uint32_t> slot_of(ValuePlace place) const {
+        const Shard& shard = shards_[shard_of(place)];
+        const auto found = shard.find(key_of(place));
+        return found == shard.end() ? std::nullopt : std::optional(found->second);
+    }
+
+    // The victims are taken in turn from all slots, so every value stays for about equally long.
     void shrink_to(std::uint64_t limit) {
-        while (bytes() > limit) {
-            auto victim = entries_.upper_bound(last_victim_);
-            if (victim == entries_.end()) victim = entries_.begin();
-            last_victim_ = *victim;
-            remove(victim);
+        for (; bytes() > limit; ++next_victim_) {
+            if (next_victim_ >= slots_.size()) next_victim_ = 0;
+            if (slots_[next_victim_]) remove(next_victim_);
         }
     }
-    std::uint32_t store(SharedBytes value) {
+    std::uint32_t store(Slot content) {
         if (free_slots_.empty()) {
-            slots_.push_back(std::move(value));
+            slots_.emplace_back(std::move(content));
             return static_cast<std::uint32_t>(slots_.size() - 1);
         }
         const std::uint32_t slot = free_slots_.back();
         free_slots_.pop_back();
-        slots_[slot] = std::move(value);
+        slots_[slot] = std::move(content);
         return slot;
     }
-    SharedBytes remove(Entries::iterator entry) {
-        SharedBytes value = std::exchange(slots_[entry->slot], {});
-        free_slots_.push_back(entry->slot);
-        entries_.erase(entry);
+    SharedBytes remove(std::uint32_t slot) {
+        auto [place, value] = std::exchange(slots_[slot], std::nullopt).value();
+        free_slots_.push_back(slot);
+        shards_[shard_of(place)].erase(key_of(place));
         set_bytes(bytes() - value.size() - kOverheadBytes);
-        return value;
+        return std::move(value);
     }
     void set_bytes(std::uint64_t bytes) { bytes_.store(bytes, std::memory_order_relaxed); }
 
-    Entries entries_;
-    std::deque<SharedBytes> slots_;  // There are as many slots as there ever were values at once.
+    std::array<Shard, 1 << kShardBits> shards_;  // They map each place to its slot.
+    // There are as many slots as there ever were values at once.
+    std::deque<std::optional<Slot>> slots_;
     std::vector<std::uint32_t> free_slots_;
     std::uint64_t capacity_ = 0;
     std::atomic<std::uint64_t> bytes_ = 0;  // Only the owner's thread changes it.
-    Entry last_victim_;
+    std::uint32_t next_victim_ = 0;
 };
 
 }  // namespace raftbus
