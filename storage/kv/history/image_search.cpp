@@ -38,20 +38,29 @@ bool ImageSearch::advance(const HistoryView& view, SegmentSource& source,
 }
 
 // Records and values are read last, because the search drops most of the images that it finds. The
-// records are read in the order of the query, so that those beyond the limit of bytes are not read.
+// records are read in groups, in the order of the query, so that few beyond the limit of bytes are
+// read. Within a group they are read in the order of their places, so that each page is read once.
 bool ImageSearch::read_records(SegmentSource& source, bool may_read) {
-    std::vector<std::string> keys;
+    constexpr std::size_t kGroupGrowth = 8;
+    std::vector<std::pair<RecordPlace, std::string>> records;
     for (const auto& [key, image] : images_)
-        if (image.record) keys.push_back(key);
-    if (keys.empty() || !may_read) return keys.empty();
-    if (query_.reverse) std::ranges::reverse(keys);
+        if (image.record) records.emplace_back(*image.record, key);
+    if (records.empty() || !may_read) return records.empty();
+    if (query_.reverse) std::ranges::reverse(records);
+    const auto page_of = [](const auto& record) {
+        return std::pair(record.first.segment, record.first.page);
+    };
+    for (std::size_t begin = 1; begin < records.size(); begin *= kGroupGrowth) {
+        const std::size_t end = std::min(begin * kGroupGrowth, records.size());
+        std::ranges::stable_sort(std::span(records).subspan(begin, end - begin), {}, page_of);
+    }
     std::optional<SegmentReader> reader;
-    for (const std::string& key : keys) {
+    for (const auto& [place, key] : records) {
         const auto found = images_.find(key);
-        if (found == images_.end()) break;
-        const auto [segment, revision, page, offset] = found->second.record.value();
-        if (!reader || reader->segment() != segment) reader.emplace(source, segment);
-        found->second = image_of(reader->record_of({key, revision, page, offset}));
+        if (found == images_.end()) continue;
+        if (!reader || reader->segment() != place.segment) reader.emplace(source, place.segment);
+        found->second =
+            image_of(reader->record_of({key, place.revision, place.page, place.offset}));
         bytes_ += found->second.size();
         enforce_limits();
     }
