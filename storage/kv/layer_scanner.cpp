@@ -28,6 +28,7 @@ public:
     void next() override {
         CHECK(valid(), "a step past the end leaves the range");
         reverse_ ? --high_ : ++low_;
+        if (!reverse_) prefetch_next();
     }
     void seek(std::string_view key) override {
         if (!valid() || (this->key() >= key) != reverse_) return;
@@ -43,6 +44,15 @@ public:
     KeyOrigin origin() const override { return record().origin(); }
 
 private:
+    // The entries lie in the order of their writes, so a scan would miss the CPU's cache at each.
+    void prefetch_next() const {
+        auto ahead = low_;
+        if (ahead == high_ || ++ahead == high_) return;
+        __builtin_prefetch(ahead->second->record);
+        if (++ahead == high_) return;
+        __builtin_prefetch(ahead->second);
+        __builtin_prefetch(ahead->first.view().data());
+    }
     KvTable::Map::const_iterator at() const { return reverse_ ? std::prev(high_) : low_; }
     const KvTable::Record& record() const {
         CHECK(!erased(), "a deleted key has no value and no revision");
