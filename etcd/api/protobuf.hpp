@@ -8,10 +8,11 @@
 
 #include "etcd/api/decoding.hpp"
 #include "etcd/api/messages.hpp"
+#include "messages/check.hpp"
 
 namespace raftbus::etcd::protobuf {
 
-// A message is written twice: to a SizeCounter, and then to an Appender. With the sizes known,
+// A message is written twice: to a SizeCounter, and then to a Filler. With the sizes known,
 // encoding allocates once, and moves no bytes to insert a length.
 struct SizeCounter {
     void varint(std::uint64_t value) {
@@ -20,11 +21,22 @@ struct SizeCounter {
     void bytes(std::string_view content) { size += content.size(); }
     std::size_t size = 0;
 };
-struct Appender {
-    void varint(std::uint64_t value) { protozero::add_varint_to_buffer(&out, value); }
-    void bytes(std::string_view content) { out += content; }
-    std::string& out;
+// The memory from `at` on must have the size that a SizeCounter has found.
+struct Filler {
+    void varint(std::uint64_t value) { at += protozero::add_varint_to_buffer(at, value); }
+    void bytes(std::string_view content) { at += content.copy(at, content.size()); }
+    char* at;
 };
+
+// Appends the `size` bytes that `write` gives to a Filler.
+template <class Write>
+void append(std::string& out, std::size_t size, const Write& write) {
+    out.resize(out.size() + size);
+    char* const end = out.data() + out.size();
+    Filler filler{end - size};
+    write(filler);
+    CHECK(filler.at == end, "the bytes were measured as they are written");
+}
 
 // Writes a field's key, and then its number or its length.
 template <class Out>
@@ -78,12 +90,17 @@ void write_fields(Out& out, const Message& message) {
     });
 }
 
+template <class T>
+void append_field(std::string& bytes, std::uint32_t number, const T& value, bool present = false) {
+    SizeCounter counter;
+    write_field(counter, number, value, present);
+    append(bytes, counter.size, [&](Filler& out) { write_field(out, number, value, present); });
+}
+
 template <class Message>
 std::string encode(const Message& message) {
     std::string bytes;
-    bytes.reserve(encoded_size(message));
-    Appender out{bytes};
-    write_fields(out, message);
+    append(bytes, encoded_size(message), [&](Filler& out) { write_fields(out, message); });
     return bytes;
 }
 

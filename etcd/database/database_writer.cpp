@@ -28,11 +28,10 @@ DatabaseWriter::DatabaseWriter(std::uint64_t revision, WriterMode mode)
 
 void DatabaseWriter::add_key(const KeyView& key) {
     CHECK(!keys_ended_, "the keys come first");
-    bolt_.add(name_of_revision(revision_, keys_++), protobuf::encoded_size(key),
-              [&key](std::string& content) {
-                  protobuf::Appender out{content};
-                  protobuf::write_fields(out, key);
-              });
+    const std::size_t size = protobuf::encoded_size(key);
+    bolt_.add(name_of_revision(revision_, keys_++), size, [&](std::string& content) {
+        protobuf::append(content, size, [&](auto& out) { protobuf::write_fields(out, key); });
+    });
 }
 
 void DatabaseWriter::end_keys() {

@@ -26,7 +26,16 @@ std::uint64_t EncodedKeys::size_of(std::span<const KeyView> keys) {
 
 void EncodedKeys::add(std::span<const KeyView> keys) {
     expected_size_ = size_ + size_of(keys);
-    write_kvs(*this, keys);
+    for (std::size_t i = 0; i < keys.size(); ++i) {
+        const std::span<const KeyView> one = keys.subspan(i, 1);
+        const std::uint64_t size = size_of(one);
+        if (blocks_.empty() || blocks_.back().capacity() - blocks_.back().size() < size) {
+            write_kvs(*this, one);  // This slower way can continue in the next block.
+            continue;
+        }
+        protobuf::append(blocks_.back(), size, [&](protobuf::Filler& out) { write_kvs(out, one); });
+        size_ += size;
+    }
     CHECK(size_ == expected_size_, "the keys were measured as they are written");
 }
 

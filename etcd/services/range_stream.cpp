@@ -24,10 +24,11 @@ struct RangeStreamResponse {
 void send_chunk(Exchange& exchange, std::span<const KeyView> keys) {
     EncodedKeys chunk(exchange.translator().blocks());
     chunk.add(keys);
-    std::string head;
-    protobuf::Appender out{head};
+    std::string head(2 * std::size_t{protozero::max_varint_length}, '\0');
+    protobuf::Filler out{head.data()};
     protobuf::write_head(out, kRangeResponseField, protozero::pbf_wire_type::length_delimited,
                          chunk.size());
+    head.resize(static_cast<std::size_t>(out.at - head.data()));
     exchange.send_parts(chunk.take(std::move(head)));
 }
 

@@ -284,9 +284,8 @@ private:
             }
             std::string message;
             message.reserve(header.size() + 1 + protozero::max_varint_length);
-            protobuf::Appender out{message};
-            out.bytes(header);
-            protobuf::write_field(out, kWatchIdField, id);
+            message += header;
+            protobuf::append_field(message, kWatchIdField, id);
             exchange_.send_bytes(std::move(message));
         }
     }
