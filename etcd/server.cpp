@@ -111,7 +111,7 @@ std::unique_ptr<net::Session> Server::open_session(const net::Stream& stream,
 }
 
 void Server::on_woken() {
-    for (const SharedBytes& reply : gateway_.take_replies()) translator_.on_reply(reply);
+    for (const auto& [body, shared] : gateway_.take_replies()) translator_.on_reply(body, shared);
     logins_.finish_jobs();
     scrapes_.deliver();
     if (!drain_wanted_ || drained_by_) return;

@@ -282,10 +282,10 @@ ClientPort::UnreadReplies& ClientPort::unread_of(ByConnection& all, const Shared
 // A client that has read everything may be sent the next message beyond the limits, but a long one
 // only within a reserve.
 SendResult ClientPort::send(const StreamFrame& frame) {
-    const std::uint64_t bytes = frame.body.size() + frame.route.size();
+    const std::uint64_t bytes = frame.body.size() + frame.shared.pairs.size() + frame.route.size();
     if (bytes < kInlineBytesMax) {
         if (short_messages_.lags(client_of(frame.route.view()))) return SendResult::full;
-        return send(frame.route, short_messages_.frame(frame.route.view(), frame.body.view()));
+        return send(frame.route, short_messages_.frame(frame.route.view(), frame.whole().view()));
     }
     const ClientPortOptions& options = shared_.config.client_port;
     UnreadReplies& unread = unread_of(streams_, frame.route);
@@ -298,7 +298,7 @@ SendResult ClientPort::send(const StreamFrame& frame) {
         return SendResult::full;
     unread.given += bytes;
     streams_left_ += bytes;
-    return send(frame.route, counted_frame(frame.body, bytes, unread.taken));
+    return send(frame.route, counted_frame(frame.whole(), bytes, unread.taken));
 }
 
 SendResult ClientPort::send(const SharedBytes& to, zmq::message_t body) {

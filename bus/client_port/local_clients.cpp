@@ -66,7 +66,7 @@ void LocalClients::set_flow(std::uint64_t route, LocalFlow flow) {
         paused_[route] = flow == LocalFlow::paused;
 }
 
-std::vector<SharedBytes> LocalClients::take_replies() {
+std::vector<LocalClients::Reply> LocalClients::take_replies() {
     replies_ready_.take(1);
     const std::lock_guard lock(mutex_);
     if (!queued_.clients.empty()) requests_ready_.wake();
@@ -108,10 +108,10 @@ bool LocalClients::take(std::size_t) {
     return more;
 }
 
-void LocalClients::enqueue(const SharedBytes& body) {
+void LocalClients::enqueue(Reply reply) {
     if (replies_.empty()) replies_ready_.wake();
-    replies_.push_back(body);
-    reply_bytes_ += body.size();
+    reply_bytes_ += reply.body.size() + reply.shared.pairs.size();
+    replies_.push_back(std::move(reply));
 }
 
 ClientReplies LocalClients::divert(const ClientReplies& replies) {
@@ -122,7 +122,7 @@ ClientReplies LocalClients::divert(const ClientReplies& replies) {
             others.frames.push_back(frame);
             continue;
         }
-        enqueue(frame.body.value());
+        enqueue({frame.body.value(), {}});
         // The gateway counts a reply of this size as unread until it is told otherwise.
         if (const std::uint64_t bytes = frame.body->size() + frame.route.size();
             bytes >= kInlineBytesMax)
@@ -150,7 +150,7 @@ StreamReplies LocalClients::divert(const StreamReplies& replies, std::vector<Str
         if (cut_short) {
             stopped.push_back(current);
         } else {
-            enqueue(frame.body);
+            enqueue({frame.body, frame.shared});
             ++current.taken;
         }
     }

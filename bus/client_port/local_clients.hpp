@@ -31,7 +31,11 @@ public:
     int reply_descriptor() const { return replies_ready_.fd(); }
     void wake_receiver() { replies_ready_.wake(); }
     // Returns the replies and events in the order in which the gateway sent them.
-    std::vector<SharedBytes> take_replies();
+    struct Reply {
+        SharedBytes body;
+        SharedFields shared;  // Only an event may have such fields, which `body` then lacks.
+    };
+    std::vector<Reply> take_replies();
 
     // ---- for the bus's thread
 
@@ -57,7 +61,7 @@ private:
 
     SharedBytes packed(std::uint64_t route) const;
     std::optional<std::uint64_t> number_of(const SharedBytes& route) const;
-    void enqueue(const SharedBytes& body);
+    void enqueue(Reply reply);
 
     // Every local route begins with these random bytes, so no remote client can choose one.
     const std::string mark_;
@@ -67,7 +71,7 @@ private:
 
     std::mutex mutex_;  // It guards the remaining members.
     std::deque<Request> requests_;
-    std::vector<SharedBytes> replies_;
+    std::vector<Reply> replies_;
     std::uint64_t reply_bytes_ = 0;
     RepliesTaken queued_, taken_;  // The long replies in replies_, and those that have left it.
     std::unordered_map<std::uint64_t, bool>

@@ -16,16 +16,9 @@ public:
           fragments_(fragments),
           memory_(exchange.translator().budget(), Pool::events) {}
 
-    // Takes the native event that is being handled.
-    void add(const ValueView& native) {
-        const std::string_view key = native["key"].text();
-        const bool put = native["event"].text() == "set";
-        events_.push_back(
-            {{put ? EventType::put : EventType::erase, key_value_of<std::string_view>(key, native),
-              previous_in<std::string_view>(key, native)},
-             exchange_.translator().native().current_reply()});
-        memory_.add(memory_of(events_.back()));
-        if (!native["more"].is_true()) complete_ = events_.size();
+    void add(DecodedEvent event, bool ends_revision) {
+        memory_.add(memory_of(events_.emplace_back(std::move(event))));
+        if (ends_revision) complete_ = events_.size();
     }
     std::uint64_t bytes() const { return memory_.bytes(); }
     bool has_complete_revision() const { return complete_ > 0; }
@@ -53,16 +46,12 @@ public:
 
 private:
     using Response = BasicWatchResponse<std::string_view>;
-    struct Held {
-        BasicEvent<std::string_view> event;
-        SharedBytes message;  // The event's keys and values are views into these bytes.
-    };
 
     static std::uint64_t size_of(const BasicEvent<std::string_view>& event) {
         return bytes_of(event.kv) + (event.prev_kv ? bytes_of(*event.prev_kv) : 0);
     }
-    static std::uint64_t memory_of(const Held& held) {
-        return std::max<std::uint64_t>(size_of(held.event), held.message.size());
+    static std::uint64_t memory_of(const DecodedEvent& held) {
+        return std::max<std::uint64_t>(size_of(held.event), held.bytes.size());
     }
 
     // Some clients resume after the header's revision, so it must not be beyond the events.
@@ -77,7 +66,7 @@ private:
     Exchange& exchange_;
     const std::int64_t watch_id_;
     const bool fragments_;
-    std::deque<Held> events_;
+    std::deque<DecodedEvent> events_;
     std::size_t complete_ = 0;  // This many of the first events belong to complete revisions.
     Charge memory_;
 };

@@ -50,9 +50,10 @@ void await_change(Exchange& exchange, NativeRequest watch, std::int64_t after,
         if (is_throttled(message) || lost_its_key(message))
             return exchange.run_after(kLockRetry, [then] { then(0); });
         if (!succeeded(message)) return exchange.finish(status_of(message));
-        if (message["event"].empty()) return;
+        const auto event = exchange.translator().native().current_event(message);
+        if (!event) return;
         exchange.cancel_watch(message["id"].number());
-        then(signed_in(message["revision"]));
+        then(event->revision());
     });
 }
 

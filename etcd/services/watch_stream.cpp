@@ -161,7 +161,8 @@ private:
     // ---- messages of the gateway
 
     void on_message(std::int64_t id, const ValueView& message) {
-        if (succeeded(message) && !message["event"].empty()) return on_event(id, message);
+        if (auto event = exchange_.translator().native().current_event(message))
+            return on_event(id, *std::move(event), message);
         if (!succeeded(message)) {
             on_failure(id, message);
         } else if (message["watching"].is_true()) {
@@ -175,20 +176,22 @@ private:
         serve_queue();
     }
 
-    void on_event(std::int64_t id, const ValueView& event) {
+    void on_event(std::int64_t id, DecodedEvent event, const ValueView& message) {
+        const std::int64_t revision = event.revision();
+        const bool more = message["more"].is_true();
         Watcher& watcher = watchers_.at(id);
         const Budget& budget = exchange_.translator().budget();
         if (watcher.partial_revision == 0 &&
             (exchange_.stalled() || budget.used(Pool::events) >= 2 * budget.share()))
-            return suspend(id, signed_in(event["revision"]));
-        watcher.partial_revision = event["more"].is_true() ? signed_in(event["revision"]) : 0;
-        watcher.parts = event["part"].number() + 1;
-        if (signed_in(event["revision"]) < watcher.request.start_revision ||
+            return suspend(id, revision);
+        watcher.partial_revision = more ? revision : 0;
+        watcher.parts = message["part"].number() + 1;
+        if (revision < watcher.request.start_revision ||
             (watcher.filters(FilterType::no_put) && watcher.filters(FilterType::no_delete)))
             return;
         EventBatch& events = watcher.events;
         const bool was_due = events.has_complete_revision();
-        events.add(event);
+        events.add(std::move(event), !more);
         watcher.idle = false;
         if (events.bytes() >= kBatchBytes) events.flush();
         if (events.bytes() > budget.share())

@@ -23,7 +23,7 @@ void NativeClient::cancel(const LocalRoute& route, std::uint64_t id) {
 }
 
 // The handler leaves the map while it runs, because it may forget its own request, or send others.
-void NativeClient::on_reply(const SharedBytes& body) {
+void NativeClient::on_reply(const SharedBytes& body, const SharedFields& shared) {
     const ParsedReply reply(body.view());
     const std::uint64_t id = reply.root()["id"].number();
     auto found = pending_.find(id);
@@ -31,8 +31,10 @@ void NativeClient::on_reply(const SharedBytes& body) {
     OnReply handler = std::exchange(found->second.on_reply, nullptr);
     if (found->second.replies == Replies::one) pending_.erase(found);
     current_reply_ = body;
+    current_shared_ = shared;
     if (handler) handler(reply.root());
     current_reply_ = {};
+    current_shared_ = {};
     found = pending_.find(id);
     if (found != pending_.end()) found->second.on_reply = std::move(handler);
 }

@@ -13,6 +13,7 @@
 
 #include "bus/client_port/local_route.hpp"
 #include "etcd/translator/budget.hpp"
+#include "etcd/translator/event_decoder.hpp"
 #include "etcd/translator/native_request.hpp"
 #include "etcd/translator/value_view.hpp"
 #include "messages/bytes.hpp"
@@ -40,9 +41,14 @@ public:
     bool idle() const { return pending_.empty(); }
 
     // Takes one message of the gateway.
-    void on_reply(const SharedBytes& body);
+    void on_reply(const SharedBytes& body, const SharedFields& shared);
     // Returns the message whose handler is running. A copy keeps the texts of its views valid.
     const SharedBytes& current_reply() const { return current_reply_; }
+    // Returns the event in that message, whose parsed form is `message`; nullopt if it has none.
+    std::optional<DecodedEvent> current_event(const ValueView& message) {
+        return events_.decode(message, current_reply_, current_shared_);
+    }
+    void end_turn() { events_.clear(); }
 
 private:
     struct Pending {
@@ -56,6 +62,8 @@ private:
     std::uint64_t last_id_ = 0;
     absl::flat_hash_map<std::uint64_t, Pending> pending_;  // It is never iterated.
     SharedBytes current_reply_;
+    SharedFields current_shared_;
+    EventDecoder events_;
 };
 
 }  // namespace raftbus::etcd

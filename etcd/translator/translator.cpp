@@ -72,6 +72,7 @@ void Translator::start_waiting() {
 
 void Translator::advance(Moment now) {
     now_ = now;
+    native_.end_turn();
     while (!timers_.empty() && timers_.begin()->first <= now_)
         timers_.extract(timers_.begin()).mapped()();
     while (lists_.due())

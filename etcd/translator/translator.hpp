@@ -71,7 +71,9 @@ public:
 
     // The responder must live until the exchange has finished or was abandoned.
     std::shared_ptr<Exchange> begin(Call call, Responder& responder);
-    void on_reply(const SharedBytes& body) { native_.on_reply(body); }
+    void on_reply(const SharedBytes& body, const SharedFields& shared = {}) {
+        native_.on_reply(body, shared);
+    }
     // Sets the time, and runs the functions that are due.
     void advance(Moment now);
     std::optional<Moment> next_due() const;

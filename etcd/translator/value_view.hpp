@@ -64,11 +64,14 @@ class ParsedReply {
 public:
     // The bytes must be one msgpack value that this node has written, and must outlive the object.
     explicit ParsedReply(std::string_view bytes);
+    // Reads that many pairs without a head as one map.
+    ParsedReply(std::string_view pairs, std::uint32_t count);
 
     const ValueView& root() const { return root_; }
 
 private:
     void read(MsgpackReader& reader, ValueView& view);
+    void read_parts(MsgpackReader& reader, ValueView& view);
 
     alignas(ValueView) std::array<std::byte, 64 * sizeof(ValueView)> buffer_;
     std::pmr::monotonic_buffer_resource memory_{buffer_.data(), buffer_.size()};

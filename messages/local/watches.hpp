@@ -96,12 +96,25 @@ struct WatchEnded {
     RAFTBUS_FIELDS(WatchEnded, watch, first, why, incarnation);
 };
 
+// The fields of an event that reaches many watches. Their messages refer to one copy of the fields,
+// and so the etcd port also decodes them once.
+struct SharedFields {
+    SharedBytes pairs = {};    // As in WatchEvent. It is empty if the message shares nothing.
+    std::uint32_t count = 0;   // The number of those pairs.
+    std::uint32_t offset = 0;  // Their place among the message's other bytes.
+    // Returns the msgpack map `body` with these fields in it.
+    SharedBytes joined_with(const SharedBytes& body) const;
+    RAFTBUS_FIELDS(SharedFields, pairs, count, offset);
+};
 // One message to a client that answers no single request.
 struct StreamFrame {
     std::uint64_t stream = 0;  // the gateway's number of the client
     SharedBytes route;
-    SharedBytes body;
-    RAFTBUS_FIELDS(StreamFrame, stream, route, body);
+    SharedBytes body;  // A msgpack map, without the shared fields.
+    SharedFields shared = {};
+    // Returns the message as a remote client receives it.
+    SharedBytes whole() const { return shared.joined_with(body); }
+    RAFTBUS_FIELDS(StreamFrame, stream, route, body, shared);
 };
 // gateway -> bus: Hands over watch events for sending to clients. Each client has a stream, whose
 // frames keep their order. The bus answers with StreamsTaken.

@@ -74,6 +74,8 @@ public:
         packer_.pack_array(static_cast<std::uint32_t>(size));
         sink_.flushed();
     }
+    // Returns the offset in the string at which the next field will begin.
+    std::size_t end() { return sink_.flushed().size(); }
     // Adds `count` pairs that are encoded already.
     void pairs(std::string_view msgpack, std::uint32_t count) {
         size_ += count;

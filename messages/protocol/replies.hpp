@@ -81,6 +81,9 @@ void append_event(std::string& out, KeyEvent event, std::string_view key, std::s
                   std::uint64_t revision, std::string_view traceparent = {},
                   const Previous& previous = {}, const std::optional<VersionFields>& version = {});
 
+// Replaces `out` by the reply without the event's own fields, and returns those.
+SharedFields write_sharing_reply(std::string& out, const ReplyHead& head,
+                                 const WatchEventReply& reply);
 // The reply to the result has the same bytes as the reply to `answer`.
 PackedScan pack_scan(const ScanAnswer& answer);
 

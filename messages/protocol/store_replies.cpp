@@ -34,6 +34,18 @@ void add_event(MapWriter& map, KeyEvent event, std::string_view key, std::string
     map.field("revision", revision);
 }
 
+std::uint32_t count_pairs(const WatchEvent& event) {
+    constexpr std::uint32_t kEventFields = 4;  // event, key, value, revision
+    const bool traced = event.pairs.view().starts_with("\xabtraceparent");
+    return kEventFields + traced + event.previous +
+           (event.with_version ? VersionFields::kCount : 0);
+}
+
+void add_place(MapWriter& map, const WatchEventReply& reply) {
+    map.field("part", reply.part).field("seq", reply.seq);
+    if (reply.more) map.field("more", true);
+}
+
 }  // namespace
 
 // ---- writes
@@ -242,13 +254,18 @@ void append_reply(std::string& out, const ReplyHead& head, const WatchingReply& 
 }
 
 void append_reply(std::string& out, const ReplyHead& head, const WatchEventReply& reply) {
-    constexpr std::uint32_t kEventFields = 4;  // event, key, value, revision
-    const bool traced = reply.event.pairs.view().starts_with("\xabtraceparent");
     MapWriter map(out, head);
-    map.pairs(reply.event.pairs.view(), kEventFields + traced + reply.event.previous +
-                                            (reply.event.with_version ? VersionFields::kCount : 0));
-    map.field("part", reply.part).field("seq", reply.seq);
-    if (reply.more) map.field("more", true);
+    map.pairs(reply.event.pairs.view(), count_pairs(reply.event));
+    add_place(map, reply);
+}
+
+SharedFields write_sharing_reply(std::string& out, const ReplyHead& head,
+                                 const WatchEventReply& reply) {
+    out.clear();
+    MapWriter map(out, head);
+    const auto offset = static_cast<std::uint32_t>(map.end());
+    add_place(map, reply);
+    return {reply.event.pairs, count_pairs(reply.event), offset};
 }
 
 void append_reply(std::string& out, const ReplyHead& head, const ProgressReply& reply) {

@@ -173,8 +173,8 @@ Value BackupScheduler::ask(Value::Map request) {
     gateway_.send({}, pack(Value(std::move(request))));
     gateway_.flush();
     for (;;) {
-        for (const SharedBytes& body : gateway_.take_replies()) {
-            Value reply = unpack(body.view()).value();
+        for (const LocalClients::Reply& taken : gateway_.take_replies()) {
+            Value reply = unpack(taken.body.view()).value();
             if (reply["ok"].is_true()) return reply;
             const bool passes =
                 client::retry_after(reply["error"].text()) == client::RetryWhen::soon;

@@ -149,7 +149,8 @@ ClientEvents::Heard EtcdPorts::on_stream(const StreamFrame& frame) {
     const auto [port, route] = find(frame.route.view());
     if (!port || !port->flows.contains(route) || port->flows.at(route) == LocalFlow::closed)
         return ClientEvents::Heard::gone;
-    on_reply({frame.route, frame.body});
+    Port& receiver = *port;
+    receiver.act([&] { receiver.translator.on_reply(frame.body, frame.shared); });
     return ClientEvents::Heard::taken;
 }
 

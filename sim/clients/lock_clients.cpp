@@ -135,7 +135,7 @@ void LockClients::on_reply(const ClientFrame& frame) {
 ClientEvents::Heard LockClients::on_stream(const StreamFrame& frame) {
     const auto [number, attempt] = client_and_attempt(frame.route);
     if (all_.at(number).attempt != attempt) return ClientEvents::Heard::gone;
-    receive(number, unpack_reply(frame.body.view()));
+    receive(number, unpack_reply(frame.whole().view()));
     return ClientEvents::Heard::taken;
 }
 

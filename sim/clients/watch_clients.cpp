@@ -87,7 +87,7 @@ ClientEvents::Heard WatchClients::on_stream(const StreamFrame& frame) {
     One& one = all_.at(number);
     if (one.attempt != attempt) return ClientEvents::Heard::gone;
     if (one.random.below(one.full) == 0) return ClientEvents::Heard::full;
-    const Value reply = unpack_reply(frame.body.view());
+    const Value reply = unpack_reply(frame.whole().view());
     if (reply["id"].number() != attempt) throw RuleBroken("a reply that is not one");
     if (calm_ || !chance(one.random, one.dropped)) take(one, reply);
     return ClientEvents::Heard::taken;

@@ -212,7 +212,7 @@ ClientEvents::Heard Workload::on_stream(const StreamFrame& frame) {
     if (EtcdPorts::own(frame.route.view())) return etcd_.ports.on_stream(frame);
     if (WatchClients::own(frame.route)) return watchers_.on_stream(frame);
     if (LockClients::own(frame.route)) return lockers_.on_stream(frame);
-    on_reply({frame.route, frame.body});
+    on_reply({frame.route, frame.whole()});
     return Heard::taken;
 }
 

@@ -38,7 +38,7 @@ void SceneClient::on_reply(const ClientFrame& frame) {
 }
 
 SceneClient::Heard SceneClient::on_stream(const StreamFrame& frame) {
-    on_reply({frame.route, frame.body});
+    on_reply({frame.route, frame.whole()});
     return Heard::taken;
 }
 

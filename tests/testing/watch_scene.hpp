@@ -63,7 +63,7 @@ public:
             last_burst = burst;
             for (const StreamFrame& frame : burst.frames)
                 if (frame.route.view() == client)
-                    all.push_back(Json::from_msgpack(frame.body.view()));
+                    all.push_back(Json::from_msgpack(frame.whole().view()));
         }
         return all;
     }

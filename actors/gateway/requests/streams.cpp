@@ -26,7 +26,8 @@ ClientStreams::ClientStreams(Context& context, const StreamLimits& limits, Liste
                              TimerId retry)
     : context_(context), limits_(limits), listener_(listener), retry_(context, retry) {}
 
-void ClientStreams::add(const SharedBytes& route, SharedBytes body, WatchNumber mark) {
+void ClientStreams::add(const SharedBytes& route, SharedBytes body, WatchNumber mark,
+                        SharedFields shared) {
     const auto [place, fresh] = routes_.try_emplace(std::string(route.view()), 0);
     if (fresh) {
         place->second = ++last_stream_;
@@ -37,9 +38,9 @@ void ClientStreams::add(const SharedBytes& route, SharedBytes body, WatchNumber 
     }
     CHECK(routes_.size() == streams_.size(), "each route has one stream");
     Stream& stream = streams_.at(place->second);
-    stream.bytes += body.size();
-    bytes_ += body.size();
-    stream.queue.push_back({std::move(body), mark});
+    stream.queue.push_back({std::move(body), mark, std::move(shared)});
+    stream.bytes += stream.queue.back().size();
+    bytes_ += stream.queue.back().size();
 }
 
 bool ClientStreams::full(const SharedBytes& route, std::uint64_t bytes) const {
@@ -78,9 +79,9 @@ void ClientStreams::send_waiting() {
         std::uint64_t bytes = 0;
         while (stream.at_the_bus < std::min<std::uint64_t>(stream.queue.size(), kBurstMessages) &&
                bytes < kBurstBytes) {
-            const SharedBytes& body = stream.queue[stream.at_the_bus++].body;
-            bytes += body.size();
-            replies.frames.push_back({number, stream.route, body});
+            const Message& message = stream.queue[stream.at_the_bus++];
+            bytes += message.size();
+            replies.frames.push_back({number, stream.route, message.body, message.shared});
         }
         burst.emplace_back(number, stream.at_the_bus);
     }
@@ -125,8 +126,8 @@ void ClientStreams::left(std::uint64_t number, std::uint64_t count) {
     for (std::uint64_t i = 0; i < count; ++i) {
         const Message& message = stream.queue.front();
         if (message.mark) marks.push_back(message.mark);
-        stream.bytes -= message.body.size();
-        bytes_ -= message.body.size();
+        stream.bytes -= message.size();
+        bytes_ -= message.size();
         stream.queue.pop_front();
     }
     if (count > 0) {

@@ -55,7 +55,8 @@ public:
     ClientStreams(Context& context, const StreamLimits& limits, Listener& listener, TimerId retry);
 
     // Appends a message to the client's queue. Mark 0: nobody is told when it was sent.
-    void add(const SharedBytes& route, SharedBytes body, WatchNumber mark = {});
+    void add(const SharedBytes& route, SharedBytes body, WatchNumber mark = {},
+             SharedFields shared = {});
     // True if a limit is reached, so that a message of that size should not be added now if it can
     // be had again later. A client without a queue may add a short message beyond the limit for
     // all.
@@ -76,7 +77,10 @@ private:
     struct Message {
         SharedBytes body;
         WatchNumber mark;
-        RAFTBUS_STATE(body, mark);
+        SharedFields shared;
+        // Shared fields count for each client, because the bus copies them for each remote one.
+        std::uint64_t size() const { return body.size() + shared.pairs.size(); }
+        RAFTBUS_STATE(body, mark, shared);
     };
     struct Stream {
         SharedBytes route;

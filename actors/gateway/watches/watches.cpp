@@ -31,6 +31,13 @@ bool proxied(std::string_view route) {
     return next && !next->empty();
 }
 
+// Returns true if an event reaches two watches or more on average.
+bool fans_out(const WatchEvents& events) {
+    std::size_t deliveries = 0;
+    for (const WatchShare& share : events.shares) deliveries += share.events.size();
+    return deliveries >= 2 * events.events.size();
+}
+
 }  // namespace
 
 GatewayWatches::GatewayWatches(Context& context, const GatewayOptions& options, InFlight& in_flight,
@@ -268,11 +275,24 @@ bool GatewayWatches::take(const Watching& watching) {
 }
 
 bool GatewayWatches::take(const WatchEvents& events) {
-    return inbox_.for_each_share(events,
-                                 [&](const WatchShare& share) { send_share(events, share); });
+    SharedEvents shared(fans_out(events) ? events.events.size() : 0);
+    return inbox_.for_each_share(
+        events, [&](const WatchShare& share) { send_share(events, share, shared); });
 }
 
-void GatewayWatches::send_share(const WatchEvents& events, const WatchShare& share) {
+// The event is copied, because a queue must not keep the memory of the whole WatchEvents alive.
+void GatewayWatches::say_shared(const Watched& watched, const client::WatchEventReply& reply,
+                                WatchNumber mark, std::optional<WatchEvent>& copy) {
+    if (!copy) copy.emplace(reply.event).pairs = SharedBytes::copy(reply.event.pairs.view());
+    SharedFields fields = client::write_sharing_reply(own_fields_, {watched.id, {}},
+                                                      {*copy, reply.more, reply.part, reply.seq});
+    replies_.count_event(watched.route, watched.caller, watched.key.view(),
+                         own_fields_.size() + fields.pairs.size());
+    streams_.add(watched.route, SharedBytes::copy(own_fields_), mark, std::move(fields));
+}
+
+void GatewayWatches::send_share(const WatchEvents& events, const WatchShare& share,
+                                SharedEvents& shared) {
     const auto at = watches_.find(share.watch);
     if (at == watches_.end()) return;
     Watched& watched = at->second;
@@ -303,7 +323,11 @@ void GatewayWatches::send_share(const WatchEvents& events, const WatchShare& sha
         const std::uint64_t weight = WatchInbox::weight_of(event);
         unchecked += weight;
         inbox_.spend(weight);
-        say(watched, client::WatchEventReply{event, more, watched.parts++, ++watched.seq}, mark);
+        const client::WatchEventReply reply{event, more, watched.parts++, ++watched.seq};
+        if (shared.empty())
+            say(watched, reply, mark);
+        else
+            say_shared(watched, reply, mark, shared[share.events[i]]);
     }
     note_told(watched, share.up_to);
     set_present(watched, !share.past);

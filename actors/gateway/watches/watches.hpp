@@ -153,7 +153,11 @@ private:
     bool take(const Watching& watching);
     bool take(const WatchEnded& ended);
     bool take(LogIndex applied);
-    void send_share(const WatchEvents& events, const WatchShare& share);
+    // The copies of the events that their messages share; empty if the messages share nothing.
+    using SharedEvents = std::vector<std::optional<WatchEvent>>;
+    void send_share(const WatchEvents& events, const WatchShare& share, SharedEvents& shared);
+    void say_shared(const Watched& watched, const client::WatchEventReply& reply, WatchNumber mark,
+                    std::optional<WatchEvent>& copy);
     std::optional<client::Failure> refusal(const InFlightRequest& request,
                                            const client::Watch& watch);
     bool make_room();
@@ -204,7 +208,8 @@ private:
     absl::btree_map<RequestKey, WatchNumber> unanswered_;  // those that have not begun
     WatchNumber last_watch_;
     LogIndex applied_;
-    LogIndex told_max_;  // No watch has a greater `told`, unless that is at most applied_.
+    LogIndex told_max_;       // No watch has a greater `told`, unless that is at most applied_.
+    std::string own_fields_;  // say_shared() keeps it only for its memory.
     RAFTBUS_STATE(streams_, progress_timer_, progress_at_, awaits_report_, inbox_, leader_,
                   leaderless_, watches_, clients_, by_connection_, bytes_, by_name_, expelled_,
                   room_again_, due_, unanswered_, last_watch_, applied_, told_max_);

@@ -98,8 +98,8 @@ void LocalCalls::send(v1::detail::Body& body, std::uint64_t id, Duration timeout
 }
 
 void LocalCalls::read_replies() {
-    for (const SharedBytes& bytes : gateway_.take_replies()) {
-        const Reply reply(bytes.view());
+    for (const LocalClients::Reply& taken : gateway_.take_replies()) {
+        const Reply reply(taken.body.view());
         const std::uint64_t id = reply["id"].number;
         if (const auto found = pending_.find(id); found != pending_.end())
             on_reply(found->second, reply);
