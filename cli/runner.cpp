@@ -20,6 +20,7 @@
 #include "clients/cpp/core/endpoints.hpp"
 #include "clients/cpp/core/user_files.hpp"
 #include "messages/duration.hpp"
+#include "messages/protocol/field.hpp"
 #include "messages/raft/versions.hpp"
 #include "os/memory_limit.hpp"
 #include "os/text_file.hpp"
@@ -48,10 +49,11 @@ using namespace std::chrono_literals;
 // A new cluster raises its version just after the first election, and rejects the requests of
 // newer versions until then.
 bool is_raising_version(const Value& status) {
-    const Value::List& members = status["members"].list();
+    const Value::List& members = status[Field::members].list();
     return !members.empty() && std::ranges::all_of(members, [&](const Value& member) {
-        const Value::List& versions = member["speaks"].list();
-        return !versions.empty() && versions.back().number() > status["cluster_version"].number();
+        const Value::List& versions = member[Field::speaks].list();
+        return !versions.empty() &&
+               versions.back().number() > status[Field::cluster_version].number();
     });
 }
 
@@ -63,7 +65,7 @@ bool ends_the_wait(const std::vector<Answer>& answers, Awaited awaited) {
         if (!answer.reply) continue;
         ++responding;
         const Value& status = answer.reply->body;
-        if (status["leader"].number() != 0 && !is_raising_version(status)) ++ready;
+        if (status[Field::leader].number() != 0 && !is_raising_version(status)) ++ready;
     }
     return ready > 0 && ready == (awaited == Awaited::all_nodes ? answers.size() : responding);
 }

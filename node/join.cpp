@@ -8,6 +8,7 @@
 #include "clients/cpp/core/endpoints.hpp"
 #include "clients/cpp/core/user_files.hpp"
 #include "messages/peers/machine_cluster.hpp"
+#include "messages/protocol/field.hpp"
 #include "messages/raft/membership.hpp"
 #include "os/this_process.hpp"
 #include "toolkit/client/client.hpp"
@@ -43,7 +44,7 @@ public:
         // If the node was added by hand, as a voter or a learner, that is kept.
         const Value reply = awaited_ ? ask({{"op", "MEMBERS"}}, Effect::reads) : add();
         identity.members.clear();
-        for (const Value& member : reply["members"].list())
+        for (const Value& member : reply[Field::members].list())
             identity.members.push_back(member_from(member));
         identity.joining = false;
         save(identity);
@@ -78,11 +79,11 @@ private:
 
     std::string cluster() {
         const Value status = ask({{"op", "STATUS"}}, Effect::reads);
-        if (status["error"].text() == "UNAUTHORIZED")
-            fail(Exit::unauthorized, std::string(status["message"].text()), "");
+        if (status[Field::error].text() == "UNAUTHORIZED")
+            fail(Exit::unauthorized, std::string(status[Field::message].text()), "");
         const std::string cluster(cluster_name(status));
-        formed_ = status["cluster"].text() != cluster;
-        if (!status["ok"].is_true() || cluster.empty())
+        formed_ = status[Field::cluster].text() != cluster;
+        if (!status[Field::ok].is_true() || cluster.empty())
             fail(Exit::refused, "that is not a raftbus node", "give the client address of a node");
         if (machine_of_cluster(cluster) != settings_.machine_name())
             fail(Exit::refused,
@@ -104,14 +105,14 @@ private:
     std::vector<Member> members() {
         const Value reply = ask({{"op", "MEMBERS"}}, Effect::reads);
         std::vector<Member> members;
-        for (const Value& item : reply["members"].list()) {
+        for (const Value& item : reply[Field::members].list()) {
             Member member = member_from(item);
             // Added by hand and never heard: no node relies on anything that it said.
-            const bool awaited = formed_ && !item["bound"].is_true();
+            const bool awaited = formed_ && !item[Field::bound].is_true();
             if (member.node != settings_.id) {
                 members.push_back(std::move(member));
             } else if (awaited && member.peer == self_.peer) {
-                awaited_ = item["client"].text() == self_.client;
+                awaited_ = item[Field::client].text() == self_.client;
             } else if (!begun_ || member.peer != self_.peer) {
                 fail(Exit::refused,
                      fmt::format("ID {} is taken by the node at {}", settings_.id.value,
@@ -124,8 +125,8 @@ private:
     }
 
     Member member_from(const Value& item) const {
-        Member member{NodeId(static_cast<std::uint32_t>(item["node"].number())),
-                      item["kind"].text() == "voter", std::string(item["peer"].text())};
+        Member member{NodeId(static_cast<std::uint32_t>(item[Field::node].number())),
+                      item[Field::kind].text() == "voter", std::string(item[Field::peer].text())};
         if (!member.node || !endpoint_fault(member.peer).empty())
             fail(Exit::refused, "its list of members is malformed",
                  "use the same release on all nodes");
@@ -139,9 +140,9 @@ private:
                                  {"client", self_.client},
                                  {"learner", settings_.learner}},
                                 Effect::writes);
-        if (reply["ok"].is_true()) return reply;
-        const std::string message(reply["message"].text());
-        if (reply["executed"].text() != "no")
+        if (reply[Field::ok].is_true()) return reply;
+        const std::string message(reply[Field::message].text());
+        if (reply[Field::executed].text() != "no")
             fail(Exit::unknown, message, "retry with the same command line");
         if (!begun_) forget_identity(disk_);
         fail(exit_of(reply), message, "");

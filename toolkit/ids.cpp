@@ -8,6 +8,8 @@
 #include <random>
 #include <span>
 
+#include "messages/protocol/field.hpp"
+
 namespace raftbus::cli {
 
 std::uint64_t draw_id() {
@@ -45,8 +47,8 @@ const std::string& build_id() {
 }
 
 std::string cluster_name(const Value& status) {
-    const std::string name(status["cluster_name"].text());
-    return name.empty() ? std::string(status["cluster"].text()) : name;
+    const std::string name(status[Field::cluster_name].text());
+    return name.empty() ? std::string(status[Field::cluster].text()) : name;
 }
 
 }  // namespace raftbus::cli

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "cli/auth/actions.hpp"
+#include "messages/protocol/field.hpp"
 
 namespace raftbus::cli::keys {
 namespace {
@@ -16,7 +17,7 @@ Value change_account(Session& session, auth::AccountAction action, Value::Map fi
     fields.emplace_back("op", "CHANGE-KEY");
     fields.emplace_back("action", to_string(action));
     const Reply reply = session.client->call(std::move(fields), Effect::writes);
-    const std::string_view reason = reply.body["reason"].text();
+    const std::string_view reason = reply.body[Field::reason].text();
     const bool exists = reason == to_string(Incident::Reason::user_exists) ||
                         reason == to_string(Incident::Reason::role_exists);
     const bool may_fail = action == auth::AccountAction::enable;
@@ -28,7 +29,7 @@ Value change_account(Session& session, auth::AccountAction action, Value::Map fi
 void restore_accounts(const auth::Accounts& backup, Session& session) {
     using enum auth::AccountAction;
     if (backup.users.empty() && backup.roles.empty()) return;
-    if (session.client->call({{"op", "KEYS"}}, Effect::reads).body["login_required"].is_true())
+    if (session.client->call({{"op", "KEYS"}}, Effect::reads).body[Field::login_required].is_true())
         return session.output.note(
             "the backup's users with passwords are not restored, because this cluster has its own");
     for (const auth::NamedRole& role : backup.roles) {
@@ -46,7 +47,7 @@ void restore_accounts(const auth::Accounts& backup, Session& session) {
     for (const auth::Account& user : backup.users) {
         const Value added = change_account(
             session, add_user, {{"name", user.name}, {"password_hash", user.password_hash}});
-        if (!added["ok"].is_true())
+        if (!added[Field::ok].is_true())
             change_account(session, set_password,
                            {{"name", user.name}, {"password_hash", user.password_hash}});
         for (const std::string& role : user.roles)
@@ -57,9 +58,9 @@ void restore_accounts(const auth::Accounts& backup, Session& session) {
         "restored {} users with passwords; repeat every change of them made since the backup",
         backup.users.size()));
     if (!backup.required) return;
-    if (const Value enabled = change_account(session, enable, {}); !enabled["ok"].is_true())
+    if (const Value enabled = change_account(session, enable, {}); !enabled[Field::ok].is_true())
         session.output.note(fmt::format("warning: this cluster does not require the passwords: {}",
-                                        enabled["message"].text()));
+                                        enabled[Field::message].text()));
 }
 
 }  // namespace raftbus::cli::keys

@@ -6,6 +6,7 @@
 #include <span>
 
 #include "cli/auth/actions.hpp"
+#include "messages/protocol/field.hpp"
 #include "os/clock.hpp"
 #include "os/curve.hpp"
 #include "toolkit/client/survey.hpp"
@@ -49,7 +50,7 @@ Value::Map request_from(const Options& options) {
 // together.
 Value::Map grant_from(const Options& options, const Value& now) {
     Value::Map request = request_from(options);
-    const std::string role = options.text("role", now.empty() ? "app" : now["role"].text());
+    const std::string role = options.text("role", now.empty() ? "app" : now[Field::role].text());
     request.emplace_back("role", role);
     for (const std::string field : {"read", "write"}) {
         Value::List prefixes =
@@ -63,10 +64,10 @@ Value::Map grant_from(const Options& options, const Value& now) {
             }
         request.emplace_back(field, std::move(prefixes));
     }
-    request.emplace_back("rate", options.number("rate").value_or(now["rate"].number()));
+    request.emplace_back("rate", options.number("rate").value_or(now[Field::rate].number()));
     request.emplace_back(
         "bytes_per_second",
-        options.bytes("bytes-per-second").value_or(now["bytes_per_second"].number()));
+        options.bytes("bytes-per-second").value_or(now[Field::bytes_per_second].number()));
     return request;
 }
 
@@ -74,10 +75,10 @@ void send(Session& session, const Value::Map& request) {
     const Value asked(request);
     try {
         const Reply reply = session.client->call(request, Effect::writes);
-        session.output.note(
-            fmt::format("{} {}: effective from revision {}", asked["action"].text(),
-                        asked["name"].text().empty() ? "all other users" : asked["name"].text(),
-                        succeeded(reply).body["revision"].number()));
+        session.output.note(fmt::format(
+            "{} {}: effective from revision {}", asked[Field::action].text(),
+            asked[Field::name].text().empty() ? "all other users" : asked[Field::name].text(),
+            succeeded(reply).body[Field::revision].number()));
     } catch (Failure& failure) {
         if (failure.exit == Exit::unknown)
             failure.next = "check with raftbus keys show whether the change was applied";
@@ -133,12 +134,14 @@ auth::NodeKeyFile fresh_node_file(Session& session) {
     const Value keyring = ask_keyring(session);
     if (public_key_of(file.server_secret) != session.client->key().server)
         refuse("--node-file", path, "belongs to another cluster");
-    NodeKeys& nodes = file.founding.nodes = {keyring["serial"].number()};
-    for (const Value& node : keyring["nodes"].list())
+    NodeKeys& nodes = file.founding.nodes = {keyring[Field::serial].number()};
+    for (const Value& node : keyring[Field::nodes].list())
         nodes.nodes.push_back(
-            {NodeId(static_cast<NodeId::rep>(node["node"].number())),
-             {std::string(node["public_key"].text()), std::string(node["previous"].text()),
-              WallTime(static_cast<std::int64_t>(node["previous_until_ms"].number()) * 1000)}});
+            {NodeId(static_cast<NodeId::rep>(node[Field::node].number())),
+             {std::string(node[Field::public_key].text()),
+              std::string(node[Field::previous].text()),
+              WallTime(static_cast<std::int64_t>(node[Field::previous_until_ms].number()) *
+                       1000)}});
     // Should the file ever form a cluster again, its admin is one that is honoured today.
     file.founding.admin = session.client->key().own.public_key;
     file.founding.endorsed.clear();
@@ -180,8 +183,8 @@ void grant(Session& session) {
 void rotate(Session& session) {
     const Value now = entry_of(ask_keyring(session), session.options.words[1]);
     const auto old = read_client_key(session.options.text("out"));
-    const bool its_own = old && (old->own.public_key == now["public_key"].text() ||
-                                 old->own.public_key == now["previous"].text());
+    const bool its_own = old && (old->own.public_key == now[Field::public_key].text() ||
+                                 old->own.public_key == now[Field::previous].text());
     send_client_key(session, request_from(session.options),
                     its_own ? Existing::replaced : Existing::refused);
 }
@@ -189,8 +192,8 @@ void rotate(Session& session) {
 void revoke(Session& session) {
     const std::string& name = session.options.words[1];
     const Value members = session.client->ask({{"op", "MEMBERS"}});
-    for (const Value& member : members["members"].list())
-        if (member["node"].number() == auth::node_named(name).value)
+    for (const Value& member : members[Field::members].list())
+        if (member[Field::node].number() == auth::node_named(name).value)
             throw Failure(Exit::refused, name + " is a cluster member, and would be disconnected",
                           "run raftbus members remove first, or replace its credential with "
                           "raftbus keys rotate");
@@ -255,16 +258,16 @@ void revoke_as_in(const auth::Keyring& backup, Session& session) {
         "create them again with raftbus keys add");
     if (!session.client->key()) return;
     const Value keyring = ask_keyring(session);
-    for (const Value& name : keyring["names"].list()) {
-        if (name["account"].is_true() || name["standing"].text() == "revoked" ||
-            !backup.ended(name["public_key"].text()))
+    for (const Value& name : keyring[Field::names].list()) {
+        if (name[Field::account].is_true() || name[Field::standing].text() == "revoked" ||
+            !backup.ended(name[Field::public_key].text()))
             continue;
-        if (name["public_key"].text() == session.client->key().own.public_key)
+        if (name[Field::public_key].text() == session.client->key().own.public_key)
             throw Failure(
                 Exit::unauthorized,
                 "this credential was revoked or rotated in the cluster that the backup came from",
                 "form the new cluster with new key files: raftbus keys init DIR");
-        send(session, request_for("revoke", name["name"].text()));
+        send(session, request_for("revoke", name[Field::name].text()));
     }
 }
 

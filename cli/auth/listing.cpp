@@ -3,6 +3,7 @@
 #include <spdlog/fmt/fmt.h>
 
 #include "cli/auth/actions.hpp"
+#include "messages/protocol/field.hpp"
 #include "os/clock.hpp"
 #include "toolkit/display.hpp"
 #include "toolkit/suggest.hpp"
@@ -15,12 +16,13 @@ WallTime time_in(const Value& ms) {
 }
 
 std::string name_in(const Value& entry) {
-    return entry["name"].empty() ? fmt::format("n{}", entry["node"].number())
-                                 : std::string(entry["name"].text());
+    return entry[Field::name].empty() ? fmt::format("n{}", entry[Field::node].number())
+                                      : std::string(entry[Field::name].text());
 }
 
 Value prefixes_cell(const Value& entry, std::string_view field) {
-    if (entry["role"].text() == "admin" && entry["standing"].text() != "revoked") return "*";
+    if (entry[Field::role].text() == "admin" && entry[Field::standing].text() != "revoked")
+        return "*";
     std::string text;
     for (const Value& prefix : entry[field].list())
         text.append(text.empty() ? "" : " ").append(prefix.text()) += '*';
@@ -29,12 +31,12 @@ Value prefixes_cell(const Value& entry, std::string_view field) {
 
 // What `list` shows of a name or a node.
 Value::Map summary_of(const Value& entry) {
-    const WallTime expires = time_in(entry["expires_at_ms"]);
-    const bool node = entry["name"].empty();
-    std::string_view standing = node ? "active" : entry["standing"].text();
+    const WallTime expires = time_in(entry[Field::expires_at_ms]);
+    const bool node = entry[Field::name].empty();
+    std::string_view standing = node ? "active" : entry[Field::standing].text();
     if (standing == "active" && expires && expires <= wall_now()) standing = "expired";
     return {{"name", name_in(entry)},
-            {"role", node ? "node" : entry["role"]},
+            {"role", node ? "node" : entry[Field::role]},
             {"standing", standing},
             {"read", prefixes_cell(entry, "read")},
             {"write", prefixes_cell(entry, "write")},
@@ -44,14 +46,14 @@ Value::Map summary_of(const Value& entry) {
 // Returns the keys that the account's roles permit it to read, or to write.
 Value permitted_cell(const Value& account, const Value& roles, auth::Access access) {
     std::string text;
-    for (const Value& name : account["roles"].list()) {
+    for (const Value& name : account[Field::roles].list()) {
         if (name.text() == auth::kRoot) return "*";
         for (const Value& role : roles.list()) {
-            if (role["name"].text() != name.text()) continue;
-            for (const Value& one : role["permissions"].list()) {
+            if (role[Field::name].text() != name.text()) continue;
+            for (const Value& one : role[Field::permissions].list()) {
                 const auth::Permission permission{
-                    std::string(one["key"].text()), std::string(one["end"].text()),
-                    auth::access_from(one["access"].text()).value_or(auth::Access::read)};
+                    std::string(one[Field::key].text()), std::string(one[Field::end].text()),
+                    auth::access_from(one[Field::access].text()).value_or(auth::Access::read)};
                 if (!permission.allows(access)) continue;
                 text.append(text.empty() ? "" : " ").append(permission.key);
                 if (!permission.range_end.empty()) text += ".." + permission.end().value_or("");
@@ -64,9 +66,9 @@ Value permitted_cell(const Value& account, const Value& roles, auth::Access acce
 // What `list` shows of a user with a password.
 Value::Map summary_of_account(const Value& account, const Value& roles) {
     std::string names;
-    for (const Value& role : account["roles"].list())
+    for (const Value& role : account[Field::roles].list())
         names.append(names.empty() ? "" : ",").append(role.text());
-    return {{"name", Blob{std::string(account["name"].text())}},
+    return {{"name", Blob{std::string(account[Field::name].text())}},
             {"role", names.empty() ? Value() : Value(Blob{names})},
             {"standing", "password"},
             {"read", permitted_cell(account, roles, auth::Access::read)},
@@ -92,15 +94,15 @@ const Value& entry_of(const Value& keyring, const std::string& name) {
 void list(Session& session) {
     const Value keyring = ask_keyring(session);
     if (session.output.format == Format::json)
-        return print_json(session.output,
-                          Value::Map{{"names", keyring["names"]}, {"nodes", keyring["nodes"]}});
+        return print_json(session.output, Value::Map{{"names", keyring[Field::names]},
+                                                     {"nodes", keyring[Field::nodes]}});
     Records records;
     for (const auto& [column, cell] : summary_of({})) records.columns.push_back(column);
     for (const std::string_view field : {"names", "nodes"})
         for (const Value& entry : keyring[field].list())
-            if (!entry["account"].is_true()) records.add_rows(Value::List{summary_of(entry)});
-    for (const Value& account : keyring["accounts"].list())
-        records.add_rows(Value::List{summary_of_account(account, keyring["roles"])});
+            if (!entry[Field::account].is_true()) records.add_rows(Value::List{summary_of(entry)});
+    for (const Value& account : keyring[Field::accounts].list())
+        records.add_rows(Value::List{summary_of_account(account, keyring[Field::roles])});
     print_list(session.output, records);
 }
 
@@ -112,9 +114,9 @@ void show(Session& session) {
     for (const char* const name : {"rate", "bytes_per_second", "revision"})
         if (entry[std::string_view(name)].number() != 0)
             fields.emplace_back(name, entry[std::string_view(name)]);
-    fields.emplace_back("public_key", entry["public_key"]);
-    if (const WallTime until = time_in(entry["previous_until_ms"]); until > wall_now())
-        fields.emplace_back("previous", fmt::format("{} until {}", entry["previous"].text(),
+    fields.emplace_back("public_key", entry[Field::public_key]);
+    if (const WallTime until = time_in(entry[Field::previous_until_ms]); until > wall_now())
+        fields.emplace_back("previous", fmt::format("{} until {}", entry[Field::previous].text(),
                                                     auth::date_text(until)));
     std::string text;
     for (const auto& [name, cell] : fields)

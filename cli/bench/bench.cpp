@@ -13,6 +13,7 @@
 #include "bus/open_files.hpp"
 #include "cli/bench/load/load.hpp"
 #include "cli/verb.hpp"
+#include "messages/protocol/field.hpp"
 #include "os/clock.hpp"
 #include "os/scheduling.hpp"
 #include "toolkit/client/bulk.hpp"
@@ -201,7 +202,7 @@ std::vector<std::string> targets(Session& session) {
     std::vector<std::string> chosen;
     for (const NodeView& node : survey(*session.client, kBenchSurveyPatience)) {
         if (!node.status) continue;
-        const bool leads = (*node.status)["role"].text() == "leader";
+        const bool leads = (*node.status)[Field::role].text() == "leader";
         if (to == "all" || leads == (to == "leader")) chosen.push_back(node.client);
     }
     std::erase(chosen, "");
@@ -305,12 +306,12 @@ void delete_load_keys(Client& client, const bench::RequestShape& shape) {
                                         {"end", Blob{shape.prefix + ":"}},
                                         {"keys_only", true}},
                                        Effect::reads);
-        for (const Value& item : succeeded(page).body["items"].list()) {
+        for (const Value& item : succeeded(page).body[Field::items].list()) {
             if (bench::is_key_of(shape, item[0].text()))
                 writer.write({{"op", "DELETE"}, {"key", item[0]}});
             start = std::string(item[0].text()) + '\0';
         }
-        more = page.body["more"].is_true();
+        more = page.body[Field::more].is_true();
     }
     writer.finish();
 }

@@ -9,6 +9,7 @@
 
 #include "cli/cluster/setting_text.hpp"
 #include "cli/verb.hpp"
+#include "messages/protocol/field.hpp"
 #include "node/takeover/former_voters.hpp"
 #include "observe/health/mismatch.hpp"
 #include "observe/health/questions.hpp"
@@ -28,9 +29,9 @@ std::string node_name(std::uint64_t node) {
 // "1", or "1..2, cluster 1": the versions that the node speaks, and the one that the cluster speaks
 // if it is not the newest of them.
 std::string versions_text(const Value& status) {
-    const std::uint64_t oldest = status["speaks"][0].number();
-    const std::uint64_t newest = status["speaks"][1].number();
-    const std::uint64_t cluster = status["cluster_version"].number();
+    const std::uint64_t oldest = status[Field::speaks][0].number();
+    const std::uint64_t newest = status[Field::speaks][1].number();
+    const std::uint64_t cluster = status[Field::cluster_version].number();
     const std::string range =
         oldest == newest ? fmt::format("{}", newest) : fmt::format("{}..{}", oldest, newest);
     return cluster == newest ? range : fmt::format("{}, cluster {}", range, cluster);
@@ -45,17 +46,18 @@ std::vector<Value> status_row(const NodeView& view) {
         return row;
     }
     const Value& s = *view.status;
-    const bool hidden = s["applied"].number() > 0 && s["digest"].text() == "0000000000000000";
+    const bool hidden =
+        s[Field::applied].number() > 0 && s[Field::digest].text() == "0000000000000000";
     return {view.node,
-            s["role"],
-            s["term"],
-            s["leader"],
-            s["first"],
-            s["last"],
-            s["commit"],
-            s["applied"],
-            hidden ? Value() : s["keys"],
-            hidden ? Value() : s["digest"],
+            s[Field::role],
+            s[Field::term],
+            s[Field::leader],
+            s[Field::first],
+            s[Field::last],
+            s[Field::commit],
+            s[Field::applied],
+            hidden ? Value() : s[Field::keys],
+            hidden ? Value() : s[Field::digest],
             versions_text(s)};
 }
 
@@ -79,7 +81,7 @@ std::vector<std::string> trouble_cells(const std::vector<NodeView>& views) {
 // True if any member leads or hears a leader.
 bool leader_known(const std::vector<NodeView>& views) {
     return std::ranges::any_of(views, [](const NodeView& view) {
-        return view.status && (*view.status)["leader"].number() != 0 &&
+        return view.status && (*view.status)[Field::leader].number() != 0 &&
                !NodeHealth(*view.status).removed;
     });
 }
@@ -91,14 +93,14 @@ void note_settings(const Output& output, const std::vector<NodeView>& views) {
     if (view == views.end()) return;
     std::vector<std::string> notes;
     std::size_t lines = 0;
-    for (const Value& setting : (*view->status)["settings"].list()) {
-        const std::string_view name = setting["name"].text();
-        const std::uint64_t value = setting["value"].number();
-        if (setting["revision"].number() == 0 || value == 0) continue;
+    for (const Value& setting : (*view->status)[Field::settings].list()) {
+        const std::string_view name = setting[Field::name].text();
+        const std::uint64_t value = setting[Field::value].number();
+        if (setting[Field::revision].number() == 0 || value == 0) continue;
         notes.push_back(
             fmt::format("{} is {} on all nodes, set by raftbus config at revision {}", name,
                         output.err_terminal ? setting_text(name, value) : std::to_string(value),
-                        setting["revision"].number()));
+                        setting[Field::revision].number()));
         if (output.columns > 0) lines += height(notes.back(), output.columns);
     }
     // The table's header and rules, other notes and the prompt need about this many lines.
@@ -116,15 +118,16 @@ void note_machine(const Output& output, const std::vector<NodeView>& views) {
     std::uint64_t in_force = 0;
     for (const NodeView& view : views) {
         if (!view.status) continue;
-        name = (*view.status)["machine"].text();
-        in_force = std::max(in_force, (*view.status)["machine_version"].number());
+        name = (*view.status)[Field::machine].text();
+        in_force = std::max(in_force, (*view.status)[Field::machine_version].number());
     }
     for (const NodeView& view : views)
-        if (const std::uint64_t own = view.status ? (*view.status)["machine_supports"].number() : 0;
+        if (const std::uint64_t own =
+                view.status ? (*view.status)[Field::machine_supports].number() : 0;
             own > in_force)
             remarks += fmt::format("; {} has version {}", node_name(view.node), own);
     for (const NodeView& view : views)
-        if (view.status && (*view.status)["machine_saving"].is_true())
+        if (view.status && (*view.status)[Field::machine_saving].is_true())
             remarks += fmt::format("; {} is saving it", node_name(view.node));
     if (in_force > 0)
         output.note(
@@ -141,10 +144,10 @@ std::string_view cause_of_cut(std::string_view cut) {
 void note_cut_histories(const Output& output, const std::vector<NodeView>& views) {
     for (const NodeView& view : views) {
         if (!view.status) continue;
-        const std::string_view cut = (*view.status)["history_cut"].text();
+        const std::string_view cut = (*view.status)[Field::history_cut].text();
         if (cut.empty()) continue;
         output.note(fmt::format("{} has cut its history before revision {}, because {}",
-                                node_name(view.node), (*view.status)["history_first"].number(),
+                                node_name(view.node), (*view.status)[Field::history_first].number(),
                                 cause_of_cut(cut)));
     }
 }
@@ -222,11 +225,11 @@ std::string way_back_text(const std::vector<NodeView>& views) {
     std::map<std::uint64_t, std::uint64_t> newest;  // by node: its own word, or else another's
     for (const NodeView& view : views) {
         if (!view.status) continue;
-        spoken = std::max(spoken, (*view.status)["cluster_version"].number());
-        newest[view.node] = (*view.status)["speaks"][1].number();
-        for (const Value& member : (*view.status)["members"].list())
-            if (!member["speaks"].list().empty())
-                newest.emplace(member["node"].number(), member["speaks"][1].number());
+        spoken = std::max(spoken, (*view.status)[Field::cluster_version].number());
+        newest[view.node] = (*view.status)[Field::speaks][1].number();
+        for (const Value& member : (*view.status)[Field::members].list())
+            if (!member[Field::speaks].list().empty())
+                newest.emplace(member[Field::node].number(), member[Field::speaks][1].number());
     }
     std::vector<std::string> old;
     for (const auto& [node, version] : newest)
@@ -248,8 +251,8 @@ void note_former_voters(Session& session, const std::vector<NodeView>& views) {
     if (!endpoint.starts_with(kIpc) || view == views.end()) return;
     const auto sockets = std::filesystem::path(endpoint.substr(kIpc.size())).parent_path();
     for (const std::uint32_t node : recorded_former_voters((sockets / "../raftbus").string()))
-        for (const Value& member : (*view->status)["members"].list())
-            if (member["node"].number() == node && member["kind"].text() != "voter")
+        for (const Value& member : (*view->status)[Field::members].list())
+            if (member[Field::node].number() == node && member[Field::kind].text() != "voter")
                 session.output.note("warning: " + former_voter_warning(node));
 }
 
@@ -276,13 +279,13 @@ Exit run_status(Session& session) {
 
 Exit run_heartbeat(Session& session) {
     const Value body = session.client->ask({{"op", "HEARTBEAT"}});
-    const std::chrono::microseconds round_trip(body["round_trip_us"].number());
+    const std::chrono::microseconds round_trip(body[Field::round_trip_us].number());
     print_record(session.output,
-                 {{"leader", body["leader"]},
-                  {"term", body["term"]},
-                  {"round_trip_us", body["round_trip_us"]}},
+                 {{"leader", body[Field::leader]},
+                  {"term", body[Field::term]},
+                  {"round_trip_us", body[Field::round_trip_us]}},
                  fmt::format("leader {} term {}, confirmed by a majority in {} ms",
-                             node_name(body["leader"].number()), body["term"].number(),
+                             node_name(body[Field::leader].number()), body[Field::term].number(),
                              milliseconds_text(round_trip)));
     return Exit::done;
 }
@@ -300,24 +303,24 @@ Exit run_elect(Session& session) {
     if (new_term) request.emplace_back("new_term", true);
     const Value before = new_term ? session.client->ask({{"op", "STATUS"}}) : Value();
     const Value body = session.client->ask(std::move(request), Effect::writes);
-    if (new_term && body["term"].number() <= before["term"].number())
+    if (new_term && body[Field::term].number() <= before[Field::term].number())
         throw Failure(
             Exit::refused,
             fmt::format(
                 "{} leads already, and a node of an older release cannot start a new term there",
-                node_name(body["leader"].number())),
+                node_name(body[Field::leader].number())),
             "upgrade all nodes, or name another node: raftbus elect NODE");
-    print_record(session.output, {{"leader", body["leader"]}, {"term", body["term"]}},
-                 fmt::format("leader {} term {}", node_name(body["leader"].number()),
-                             body["term"].number()));
+    print_record(session.output, {{"leader", body[Field::leader]}, {"term", body[Field::term]}},
+                 fmt::format("leader {} term {}", node_name(body[Field::leader].number()),
+                             body[Field::term].number()));
     return Exit::done;
 }
 
 Exit run_snapshot(Session& session) {
     const Value body = session.client->ask({{"op", "SNAPSHOT"}}, Effect::writes);
-    print_record(session.output, {{"index", body["index"]}},
+    print_record(session.output, {{"index", body[Field::index]}},
                  fmt::format("flushed the state up to index {}, and compacted the log before it",
-                             body["index"].number()));
+                             body[Field::index].number()));
     return Exit::done;
 }
 

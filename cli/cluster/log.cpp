@@ -7,6 +7,7 @@
 #include "cli/cluster/log_reader.hpp"
 #include "cli/cluster/log_table.hpp"
 #include "cli/verb.hpp"
+#include "messages/protocol/field.hpp"
 #include "toolkit/client/survey.hpp"
 #include "toolkit/display.hpp"
 
@@ -44,10 +45,10 @@ struct Window {
 
     // `status` is the STATUS of the reader's node.
     LogPart read(const NodeLogReader& reader, const Value& status) const {
-        const std::uint64_t last = status["last"].number();
+        const std::uint64_t last = status[Field::last].number();
         if (!folded) return {reader.entries(start_below(last), limit)};
         if (from) return reader.rows_from(*from, limit);
-        return reader.newest_rows(std::max<std::uint64_t>(status["first"].number(), 1), last,
+        return reader.newest_rows(std::max<std::uint64_t>(status[Field::first].number(), 1), last,
                                   limit);
     }
 };
@@ -58,30 +59,30 @@ constexpr std::size_t kBoxLines = 4;
 // Returns a note of at most 80 columns for logs of usual length, or an empty text.
 std::string note_on_folded_rows(const Window& window, const LogPart& part, const Value& status) {
     if (part.entries.empty()) return {};
-    const std::uint64_t oldest = part.entries.front()["index"].number();
-    const std::uint64_t newest = part.entries.back()["index"].number();
+    const std::uint64_t oldest = part.entries.front()[Field::index].number();
+    const std::uint64_t newest = part.entries.back()[Field::index].number();
     if (part.gave_up)
         return fmt::format("stopped searching after {} entries; use --from to see {} ones",
                            grouped(part.entries.size()), window.from ? "newer" : "older");
-    if (window.from && newest < status["last"].number())
+    if (window.from && newest < status[Field::last].number())
         return fmt::format("the log continues to index {}; see more with --from or --limit",
-                           status["last"].number());
-    if (!window.from && oldest > status["first"].number())
+                           status[Field::last].number());
+    if (!window.from && oldest > status[Field::first].number())
         return fmt::format("the log begins at index {}; see more with --from or --limit",
-                           status["first"].number());
+                           status[Field::first].number());
     return {};
 }
 
 std::string note_on_entries(const Window& window, const Value::List& entries, const Value& status) {
     if (entries.empty()) return {};
-    const std::uint64_t node = status["node"].number();
-    const std::uint64_t first = status["first"].number();
-    const std::uint64_t last = status["last"].number();
+    const std::uint64_t node = status[Field::node].number();
+    const std::uint64_t first = status[Field::first].number();
+    const std::uint64_t last = status[Field::last].number();
     if (!window.from && window.start_below(last) > first)
         return fmt::format(
             "showing the newest {} of n{}'s entries {} to {}; use --from and --limit to see others",
             entries.size(), node, first, last);
-    if (entries.back()["index"].number() < last)
+    if (entries.back()[Field::index].number() < last)
         return fmt::format("n{}'s log continues to index {}; use --from and --limit to see more",
                            node, last);
     return {};
@@ -90,7 +91,7 @@ std::string note_on_entries(const Window& window, const Value::List& entries, co
 Exit run_one(Session& session) {
     const Output& output = session.output;
     const Reply status = session.client->call({{"op", "STATUS"}}, Effect::reads);
-    const std::uint64_t node = succeeded(status).body["node"].number();
+    const std::uint64_t node = succeeded(status).body[Field::node].number();
     const Window window(session, (output.format == Format::table ? kBoxLines : 1) + 1);
     const NodeLogReader reader(*session.client, status.endpoint);
     const LogPart part = window.read(reader, status.body);
@@ -106,12 +107,12 @@ Exit run_all(Session& session) {
     Client& client = *session.client;
     const auto views = survey(client, std::min<std::chrono::microseconds>(client.timeout(), 1s));
     const NodeView& longest = *std::ranges::max_element(views, {}, [](const NodeView& view) {
-        return view.status ? std::optional((*view.status)["last"].number()) : std::nullopt;
+        return view.status ? std::optional((*view.status)[Field::last].number()) : std::nullopt;
     });
     const auto unreachable =
         std::ranges::count_if(views, [](const NodeView& view) { return !view.status; });
     const Window window(session, kBoxLines + 2 + static_cast<std::size_t>(unreachable));
-    std::uint64_t start = window.start_below((*longest.status)["last"].number());
+    std::uint64_t start = window.start_below((*longest.status)[Field::last].number());
     std::uint64_t count = window.limit;
     // The longest log determines which entries make the rows.
     LogPart model;
@@ -120,7 +121,7 @@ Exit run_all(Session& session) {
                                    NodeLogReader::kSearchedMax / views.size());
         model = window.read(reader, *longest.status);
         count = model.entries.size();
-        if (count > 0) start = model.entries.front()["index"].number();
+        if (count > 0) start = model.entries.front()[Field::index].number();
     }
     std::vector<NodeLog> logs;
     for (const NodeView& view : views) {
@@ -130,10 +131,10 @@ Exit run_all(Session& session) {
         }
         const NodeLogReader reader(client, view.client);
         Value::List entries = reader.entries(start, count);
-        NodeLog log{view.node, (*view.status)["commit"].number(), {}};
+        NodeLog log{view.node, (*view.status)[Field::commit].number(), {}};
         if (window.folded) log.refusals = reader.refusals(entries);
         for (Value& entry : entries) {
-            const std::uint64_t index = entry["index"].number();
+            const std::uint64_t index = entry[Field::index].number();
             log.entries.emplace(index, std::move(entry));
         }
         logs.push_back(std::move(log));

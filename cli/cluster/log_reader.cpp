@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <thread>
 
+#include "messages/protocol/field.hpp"
 #include "os/clock.hpp"
 #include "toolkit/parsing/values.hpp"
 
@@ -60,7 +61,7 @@ private:
 };
 
 bool can_be_refused(const Value& entry) {
-    const std::string_view kind = entry["kind"].text();
+    const std::string_view kind = entry[Field::kind].text();
     return !is_upkeep(entry) && kind != "no-op" && kind != "session" && kind != "config";
 }
 
@@ -75,11 +76,11 @@ Value::List NodeLogReader::entries(std::uint64_t from, std::uint64_t limit) cons
             throw Failure(Exit::unreachable, fmt::format("{}: {}", endpoint_, answer.reason),
                           "check the nodes with `raftbus status`");
         const Value& reply = succeeded(*answer.reply).body;
-        const Value::List& page = reply["entries"].list();
+        const Value::List& page = reply[Field::entries].list();
         if (page.empty()) break;
         entries.insert(entries.end(), page.begin(), page.end());
-        from = entries.back()["index"].number() + 1;
-        if (!reply["more"].is_true()) break;
+        from = entries.back()[Field::index].number() + 1;
+        if (!reply[Field::more].is_true()) break;
     }
     return entries;
 }
@@ -89,7 +90,7 @@ LogPart NodeLogReader::rows_from(std::uint64_t from, std::uint64_t rows) const {
     while (search.wants_more()) {
         Value::List page = entries(from, search.page_size());
         if (page.empty()) break;
-        from = page.back()["index"].number() + 1;
+        from = page.back()[Field::index].number() + 1;
         for (Value& entry : page) search.add(std::move(entry));
     }
     return std::move(search).result();
@@ -101,7 +102,8 @@ LogPart NodeLogReader::newest_rows(std::uint64_t first, std::uint64_t last,
     for (std::uint64_t end = last + 1; end > first && search.wants_more();) {
         const std::uint64_t from = end - std::min(end - first, search.page_size());
         Value::List page = entries(from, end - from);
-        std::erase_if(page, [end](const Value& entry) { return entry["index"].number() >= end; });
+        std::erase_if(page,
+                      [end](const Value& entry) { return entry[Field::index].number() >= end; });
         // The log was compacted meanwhile, or a restore has skipped these indexes.
         if (page.empty()) break;
         std::ranges::reverse(page);
@@ -121,23 +123,23 @@ LogRefusals NodeLogReader::refusals(const Value::List& entries) const {
     constexpr std::uint64_t kEarlierEntries = 1'000;
     std::uint64_t next = 1;  // The outcomes before this index are known.
     for (const Value& entry : entries) {
-        const std::uint64_t index = entry["index"].number();
+        const std::uint64_t index = entry[Field::index].number();
         while (index >= next && can_be_refused(entry)) {
             // An older node ignores `only`, and returns records of other kinds.
             const std::uint64_t from = std::max(next, index - std::min(index, kEarlierEntries));
             const Value::Map request{{"op", "AUDIT"}, {"from", from}, {"only", "refused"}};
             const Answer answer = client_.ask_each({endpoint_}, request, client_.timeout()).front();
             if (!answer.reply || !answer.reply->ok()) return refusals;
-            for (const Value& record : answer.reply->body["records"].list()) {
-                const std::string_view what = record["what"].text();
-                const std::uint64_t at = record["revision"].number();
+            for (const Value& record : answer.reply->body[Field::records].list()) {
+                const std::string_view what = record[Field::what].text();
+                const std::uint64_t at = record[Field::revision].number();
                 if (what == "refused") refusals[at] = {LogRefusal::Kind::no_effect};
                 if (what == "else") refusals[at] = {LogRefusal::Kind::took_else};
                 if (what == "retry")
                     refusals[at] = {LogRefusal::Kind::retry,
-                                    number_from(record["subject"].text()).value_or(0)};
+                                    number_from(record[Field::subject].text()).value_or(0)};
             }
-            next = answer.reply->body["next"].number();
+            next = answer.reply->body[Field::next].number();
             if (next > from) continue;
             if (steady_now() >= patience_end) return refusals;
             std::this_thread::sleep_for(50ms);

@@ -8,6 +8,7 @@
 #include <set>
 #include <span>
 
+#include "messages/protocol/field.hpp"
 #include "toolkit/display.hpp"
 
 namespace raftbus::cli {
@@ -66,7 +67,7 @@ std::set<std::string> versions_at(const std::vector<NodeLog>& logs, std::uint64_
         const auto entry = log.entries.find(index);
         if (entry == log.entries.end()) continue;
         versions.insert(
-            fmt::format("{} {}", entry->second["term"].number(), entry_text(entry->second)));
+            fmt::format("{} {}", entry->second[Field::term].number(), entry_text(entry->second)));
     }
     return versions;
 }
@@ -81,18 +82,18 @@ std::string run_text(std::uint64_t entries, std::uint64_t ticks) {
 }
 
 bool is_tick(const Value& entry) {
-    return entry["kind"].text() == "tick";
+    return entry[Field::kind].text() == "tick";
 }
 
 // Returns an empty text unless the entry was refused.
 std::string refusal_mark(const Value& entry, const LogRefusals& refusals) {
-    const auto refusal = refusals.find(entry["index"].number());
+    const auto refusal = refusals.find(entry[Field::index].number());
     if (refusal == refusals.end()) return {};
     if (refusal->second.kind == LogRefusal::Kind::retry)
         return fmt::format("(retry of {}) ", refusal->second.original);
     const bool ran_else = refusal->second.kind == LogRefusal::Kind::took_else &&
-                          std::ranges::any_of(entry["steps"].list(), [](const Value& step) {
-                              return step["branch"].text() == "else";
+                          std::ranges::any_of(entry[Field::steps].list(), [](const Value& step) {
+                              return step[Field::branch].text() == "else";
                           });
     return ran_else ? "(refused; else ran) " : "(refused) ";
 }
@@ -101,7 +102,8 @@ std::string refusal_mark(const Value& entry, const LogRefusals& refusals) {
 std::string row_text(std::span<const Value> run, const LogRefusals& refusals) {
     if (run.size() == 1) return refusal_mark(run[0], refusals) + entry_text(run[0]);
     const auto ticks = static_cast<std::uint64_t>(std::ranges::count_if(run, is_tick));
-    return fmt::format("{} from index {}", run_text(run.size(), ticks), run[0]["index"].number());
+    return fmt::format("{} from index {}", run_text(run.size(), ticks),
+                       run[0][Field::index].number());
 }
 
 // Returns the entries of each row.
@@ -126,7 +128,8 @@ std::string cell_of(const NodeLog& log, std::uint64_t first, std::uint64_t last)
         std::count_if(begin, end, [](const auto& entry) { return is_tick(entry.second); }));
     const std::string text =
         count > 1 ? run_text(count, ticks) : row_text({&begin->second, 1}, log.refusals);
-    return fmt::format("t{} {}{}", begin->second["term"].number(), shortened(text, kCellColumns),
+    return fmt::format("t{} {}{}", begin->second[Field::term].number(),
+                       shortened(text, kCellColumns),
                        std::prev(end)->first > log.commit ? " (open)" : "");
 }
 
@@ -174,9 +177,9 @@ void print_side_by_side_json(const Output& output, const std::vector<NodeLog>& l
 
 // Returns "colour", "user/*" or "a..b".
 std::string step_keys_text(const Value& step) {
-    if (!step["key"].empty()) return escaped(step["key"].text());
-    if (!step["prefix"].empty()) return escaped(step["prefix"].text()) + "*";
-    return escaped(step["start"].text()) + ".." + escaped(step["end"].text());
+    if (!step[Field::key].empty()) return escaped(step[Field::key].text());
+    if (!step[Field::prefix].empty()) return escaped(step[Field::prefix].text()) + "*";
+    return escaped(step[Field::start].text()) + ".." + escaped(step[Field::end].text());
 }
 
 // Returns " if colour then set colour, delete user/* else get colour".
@@ -184,12 +187,12 @@ std::string steps_text(const Value::List& steps) {
     std::string text;
     std::string_view branch;
     for (const Value& step : steps) {
-        if (step["branch"].text() == branch)
+        if (step[Field::branch].text() == branch)
             text += ",";
-        else if (!text.empty() || step["branch"].text() != "then")
-            text += " " + escaped(step["branch"].text());
-        branch = step["branch"].text();
-        if (!step["kind"].empty()) text += " " + escaped(step["kind"].text());
+        else if (!text.empty() || step[Field::branch].text() != "then")
+            text += " " + escaped(step[Field::branch].text());
+        branch = step[Field::branch].text();
+        if (!step[Field::kind].empty()) text += " " + escaped(step[Field::kind].text());
         text += " " + step_keys_text(step);
     }
     return text;
@@ -198,26 +201,28 @@ std::string steps_text(const Value::List& steps) {
 }  // namespace
 
 std::string entry_text(const Value& entry) {
-    std::string text = escaped(entry["kind"].text());
-    if (text == "apply") return text + " " + escaped(entry["value"].text());
-    const Value::List& steps = entry["steps"].list();
+    std::string text = escaped(entry[Field::kind].text());
+    if (text == "apply") return text + " " + escaped(entry[Field::value].text());
+    const Value::List& steps = entry[Field::steps].list();
     const bool is_quota = text == "quota", may_be_empty = text == "set" || text == "append";
-    const bool has_key =
-        !entry["key"].text().empty() || is_quota || (!entry["key"].empty() && !steps.empty());
+    const bool has_key = !entry[Field::key].text().empty() || is_quota ||
+                         (!entry[Field::key].empty() && !steps.empty());
     if (!has_key) return text + steps_text(steps);
-    text += " " + (steps.empty() ? escaped(entry["key"].text()) : step_keys_text(steps.front()));
+    text +=
+        " " + (steps.empty() ? escaped(entry[Field::key].text()) : step_keys_text(steps.front()));
     if (is_quota) text += "*";
-    if (entry["value"].text().empty() && !may_be_empty) return text;
-    return text + (entry["kind"].text() == "append" ? " += " : " = ") +
-           escaped(entry["value"].text());
+    if (entry[Field::value].text().empty() && !may_be_empty) return text;
+    return text + (entry[Field::kind].text() == "append" ? " += " : " = ") +
+           escaped(entry[Field::value].text());
 }
 
 bool is_upkeep(const Value& entry) {
-    return is_tick(entry) || entry["kind"].text() == "renew";
+    return is_tick(entry) || entry[Field::kind].text() == "renew";
 }
 
 bool share_a_row(const Value& one, const Value& other) {
-    return is_upkeep(one) && is_upkeep(other) && one["term"].number() == other["term"].number();
+    return is_upkeep(one) && is_upkeep(other) &&
+           one[Field::term].number() == other[Field::term].number();
 }
 
 bool folds_log(const Output& output) {
@@ -241,7 +246,8 @@ void print_log(const Output& output, std::uint64_t node, const Value::List& entr
     const auto rows = log_rows(entries, folds_log(output));
     for (const std::span<const Value> row : rows) {
         const Value& entry = row.back();
-        records.rows.push_back({node, entry["index"], entry["term"], "", entry["leader"]});
+        records.rows.push_back(
+            {node, entry[Field::index], entry[Field::term], "", entry[Field::leader]});
     }
     const std::size_t room = value_columns(output, records);
     const bool too_narrow = room < kLeastColumns;

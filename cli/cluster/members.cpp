@@ -7,6 +7,7 @@
 
 #include "cli/verb.hpp"
 #include "clients/cpp/core/endpoints.hpp"
+#include "messages/protocol/field.hpp"
 #include "observe/health/questions.hpp"
 #include "toolkit/display.hpp"
 #include "toolkit/parsing/values.hpp"
@@ -76,10 +77,10 @@ void print_narrow_members(const Output& output, const Records& records) {
 
 void print_members(const Output& output, const Value& reply) {
     Records records{{"node", "kind", "peer", "client"}, {}};
-    if (std::ranges::any_of(reply["members"].list(),
-                            [](const Value& member) { return !member["name"].empty(); }))
+    if (std::ranges::any_of(reply[Field::members].list(),
+                            [](const Value& member) { return !member[Field::name].empty(); }))
         records.columns.insert(records.columns.end(), {"name", "client_urls"});
-    records.add_rows(reply["members"]);
+    records.add_rows(reply[Field::members]);
     if (output.columns == 0 || output.format == Format::json ||
         width_as_list(output, records) <= output.columns)
         print_list(output, records);
@@ -91,9 +92,9 @@ void print_members(const Output& output, const Value& reply) {
 
 std::vector<Known> known_from(const Value& reply) {
     std::vector<Known> members;
-    for (const Value& m : reply["members"].list())
-        members.push_back(
-            {m["node"].number(), m["kind"].text() == "voter", std::string(m["client"].text())});
+    for (const Value& m : reply[Field::members].list())
+        members.push_back({m[Field::node].number(), m[Field::kind].text() == "voter",
+                           std::string(m[Field::client].text())});
     return members;
 }
 

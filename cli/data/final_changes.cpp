@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <chrono>
 
+#include "messages/protocol/field.hpp"
 #include "toolkit/client/cluster_facts.hpp"
 #include "toolkit/client/watch_feed.hpp"
 
@@ -39,13 +40,13 @@ bool mark_final(WatchFeed& feed, std::span<const KeyDifference> changes, std::ui
             feed.next(WatchFeed::Clock::now() + std::chrono::milliseconds(kSilenceMs));
         if (!event) continue;
         if (++events > kEventsPerKeyMax * changes.size()) return false;
-        const std::string_view key = (*event)["key"].text();
+        const std::string_view key = (*event)[Field::key].text();
         const auto found = std::ranges::lower_bound(changes, key, {}, &KeyDifference::key);
         if (found == changes.end() || found->key != key) continue;
         const auto index = static_cast<std::size_t>(found - changes.begin());
-        flags[index] = !seen[index] && (*event)["revision"].number() == revision &&
-                       (*event)["event"].text() != "expire" &&
-                       !(*event)["previous"]["expiring"].is_true();
+        flags[index] = !seen[index] && (*event)[Field::revision].number() == revision &&
+                       (*event)[Field::event].text() != "expire" &&
+                       !(*event)[Field::previous][Field::expiring].is_true();
         seen[index] = true;
     }
     return true;
@@ -59,7 +60,7 @@ std::vector<bool> final_changes(Client& client, std::span<const KeyDifference> c
     if (changes.size() < kWatchedKeysMin) return flags;
     if (ClusterFacts::of(client).version() < kVersionWithExpiring) return flags;
     const std::uint64_t last =
-        client.ask({{"op", "GET"}, {"key", Blob{changes.front().key}}})["at"].number();
+        client.ask({{"op", "GET"}, {"key", Blob{changes.front().key}}})[Field::at].number();
     try {
         WatchFeed feed(client, watch_of(changes, revision), [](std::string_view) {});
         if (mark_final(feed, changes, last, flags)) return flags;

@@ -5,6 +5,7 @@
 #include <thread>
 
 #include "cli/data/requests.hpp"
+#include "messages/protocol/field.hpp"
 #include "toolkit/interrupt.hpp"
 
 namespace raftbus::cli {
@@ -13,14 +14,14 @@ namespace {
 Exit grant_lease(Session& session, const std::string& ttl) {
     const Value reply =
         write(session, {{"op", "LEASE"}, {"ttl_ms", ttl_from({ttl, "lease grant"})}});
-    print_record(session.output, {{"lease", reply["lease"]}, {"ttl_ms", reply["ttl_ms"]}},
-                 std::to_string(reply["lease"].number()));
+    print_record(session.output, {{"lease", reply[Field::lease]}, {"ttl_ms", reply[Field::ttl_ms]}},
+                 std::to_string(reply[Field::lease].number()));
     return Exit::done;
 }
 
 // Returns its time to live, in milliseconds. A renewal may be repeated like a read.
 std::uint64_t renew_lease(Session& session, std::uint64_t lease) {
-    return session.client->ask({{"op", "RENEW"}, {"lease", lease}})["ttl_ms"].number();
+    return session.client->ask({{"op", "RENEW"}, {"lease", lease}})[Field::ttl_ms].number();
 }
 
 // Ends only by a Failure: the lease is gone, or the user has interrupted.
@@ -46,10 +47,11 @@ Exit keep_lease(Session& session, std::uint64_t lease) {
 
 Exit revoke_lease(Session& session, std::uint64_t lease) {
     const Value reply = write(session, {{"op", "REVOKE"}, {"lease", lease}});
-    print_record(session.output,
-                 {{"ok", true}, {"revision", reply["revision"]}, {"deleted", reply["deleted"]}},
-                 fmt::format("OK revision {} deleted {}", reply["revision"].number(),
-                             reply["deleted"].number()));
+    print_record(
+        session.output,
+        {{"ok", true}, {"revision", reply[Field::revision]}, {"deleted", reply[Field::deleted]}},
+        fmt::format("OK revision {} deleted {}", reply[Field::revision].number(),
+                    reply[Field::deleted].number()));
     return Exit::done;
 }
 
@@ -59,8 +61,8 @@ Exit list_leases(Session& session) {
         const std::uint64_t after = records.rows.empty() ? 0 : records.rows.back()[0].number();
         const Value reply = session.client->ask(
             {{"op", "LEASES"}, {"after", after}, {"limit", 10'000}, {"all_ids", true}});
-        records.add_rows(reply["leases"]);
-        more = reply["more"].is_true();
+        records.add_rows(reply[Field::leases]);
+        more = reply[Field::more].is_true();
     }
     print_list(session.output, records);
     return Exit::done;

@@ -13,6 +13,7 @@
 #include "cli/data/guarded_command.hpp"
 #include "cli/verb.hpp"
 #include "messages/duration.hpp"
+#include "messages/protocol/field.hpp"
 #include "messages/text.hpp"
 #include "os/clock.hpp"
 #include "toolkit/client/client.hpp"
@@ -89,8 +90,8 @@ private:
         constexpr std::size_t kHolderColumns = 200;
         const Reply held =
             session_.client->call({{"op", "GET"}, {"key", Blob{lock_.key()}}}, Effect::reads);
-        if (!held.body["found"].is_true()) return {};
-        return " by " + shortened(escaped(held.body["value"].text()), kHolderColumns);
+        if (!held.body[Field::found].is_true()) return {};
+        return " by " + shortened(escaped(held.body[Field::value].text()), kHolderColumns);
     }
 
     void announce_wait() try {

@@ -4,6 +4,7 @@
 
 #include "cli/data/requests.hpp"
 #include "cli/verb.hpp"
+#include "messages/protocol/field.hpp"
 #include "toolkit/display.hpp"
 
 namespace raftbus::cli {
@@ -18,8 +19,8 @@ Value::Map machine_request(const char* op, const Options& options) {
 
 Exit print_machine_reply(const Session& session, const Value& reply) {
     const Output& output = session.output;
-    const bool rejected = reply["rejected"].is_true();
-    const std::string_view value = reply["value"].text();
+    const bool rejected = reply[Field::rejected].is_true();
+    const std::string_view value = reply[Field::value].text();
     if (rejected && output.format != Format::json) {
         output.note("rejected: " + escaped(value));
     } else if (output.format == Format::raw) {

@@ -4,6 +4,7 @@
 
 #include "cli/data/differences.hpp"
 #include "cli/data/requests.hpp"
+#include "messages/protocol/field.hpp"
 #include "toolkit/display.hpp"
 
 namespace raftbus::cli {
@@ -22,8 +23,8 @@ Value read_changes(Session& session, const std::string& key, Records& records) {
             request.emplace_back("at", records.rows.back()[0].number() - 1);
         }
         Value reply = session.client->ask(std::move(request));
-        records.add_rows(reply["events"]);
-        if (!reply["more"].is_true() || reply["events"].list().empty() ||
+        records.add_rows(reply[Field::events]);
+        if (!reply[Field::more].is_true() || reply[Field::events].list().empty() ||
             records.rows.size() >= limit)
             return reply;
     }
@@ -35,13 +36,13 @@ Exit run_history(Session& session) {
     const Value reply = read_changes(session, key, records);
     if (!records.rows.empty() || session.output.format == Format::json)
         print_list(session.output, records);
-    if (reply["more"].is_true())
+    if (reply[Field::more].is_true())
         session.output.note("there are older changes: raise --limit, or continue with --at");
-    else if (reply["first"].number() > 1)
+    else if (reply[Field::first].number() > 1)
         session.output.note(
             fmt::format("changes up to revision {} are not retained; the setting history "
                         "determines how much is kept (raftbus config --help)",
-                        reply["first"].number()));
+                        reply[Field::first].number()));
     if (!records.rows.empty()) return Exit::done;
     session.output.note(fmt::format("no change of key {} is known", in_quotes(key)));
     return Exit::answered_no;

@@ -6,6 +6,7 @@
 #include "cli/observe/traced_request.hpp"
 #include "cli/runner.hpp"
 #include "cli/verb.hpp"
+#include "messages/protocol/field.hpp"
 #include "messages/protocol/needed_version.hpp"
 #include "toolkit/display.hpp"
 
@@ -39,7 +40,7 @@ Exit not_found(const Session& session, const std::string& key) {
 // In the shell a newline ends every answer, even on a pipe.
 void print_value(const Session& session, const std::string& key, const Value& reply) {
     const Output& output = session.output;
-    const Value& value = reply["value"];
+    const Value& value = reply[Field::value];
     switch (output.format_given ? output.format : Format::raw) {
         case Format::raw:
             if (output.out_terminal && !output.format_given)
@@ -56,7 +57,7 @@ void print_value(const Session& session, const std::string& key, const Value& re
                          with_ttl_of(reply, {{"key", Blob{key}},
                                              {"found", true},
                                              {"value", value},
-                                             {"revision", reply["revision"]}}),
+                                             {"revision", reply[Field::revision]}}),
                          "");
     }
 }
@@ -68,16 +69,16 @@ Exit run_get(Session& session) {
     if (session.output.format == Format::json && !session.options.given("at"))
         request.emplace_back("with_ttl", true);
     const Value reply = session.client->ask(std::move(request));
-    if (!reply["found"].is_true()) return not_found(session, key);
+    if (!reply[Field::found].is_true()) return not_found(session, key);
     // The headline of a trace has only the beginning of a long value.
-    if (!session.options.on("trace") || reply["value"].text().size() > kTracedValueColumns)
+    if (!session.options.on("trace") || reply[Field::value].text().size() > kTracedValueColumns)
         print_value(session, key, reply);
     return Exit::done;
 }
 
 // "59.874s", which --ttl accepts, followed by the lease if there is one.
 std::string ttl_text(const Value& reply) {
-    const std::uint64_t ms = reply["ttl_ms"].number(), lease = reply["lease"].number();
+    const std::uint64_t ms = reply[Field::ttl_ms].number(), lease = reply[Field::lease].number();
     if (ms == 0) return "no expiry";
     return fmt::format("{}.{:03}s{}", ms / 1000, ms % 1000,
                        lease ? fmt::format(" lease {}", lease) : "");
@@ -89,7 +90,7 @@ Exit run_ttl(Session& session) {
     add_view(request, session.options);
     client::add_needed_version(request);
     const Value reply = session.client->ask(std::move(request));
-    if (!reply["found"].is_true()) return not_found(session, key);
+    if (!reply[Field::found].is_true()) return not_found(session, key);
     print_record(session.output, with_ttl_of(reply, {{"key", Blob{key}}, {"found", true}}),
                  ttl_text(reply));
     return Exit::done;
@@ -151,10 +152,10 @@ Exit run_sorted_scan(Session& session, Value::Map request, std::uint64_t limit) 
     if (!session.options.on("keys-only")) request.emplace_back("keys_only", true);
     range_in(session.options).add_to(request, *session.client);
     const Value page = session.client->ask(std::move(request));
-    print_items(session.output, page["items"].list(), true);
-    if (page["more"].is_true())
-        session.output.note(
-            fmt::format("these are the first {} keys; more follow", page["items"].list().size()));
+    print_items(session.output, page[Field::items].list(), true);
+    if (page[Field::more].is_true())
+        session.output.note(fmt::format("these are the first {} keys; more follow",
+                                        page[Field::items].list().size()));
     return Exit::done;
 }
 
@@ -182,9 +183,9 @@ Exit run_count(Session& session) {
     request.emplace_back("op", "COUNT");
     range_in(session.options).add_to(request, *session.client);
     const Value reply = session.client->ask(std::move(request));
-    if (reply["count"].number() == 0) hint_if_pattern(session);
-    print_record(session.output, {{"count", reply["count"]}, {"at", reply["at"]}},
-                 std::to_string(reply["count"].number()));
+    if (reply[Field::count].number() == 0) hint_if_pattern(session);
+    print_record(session.output, {{"count", reply[Field::count]}, {"at", reply[Field::at]}},
+                 std::to_string(reply[Field::count].number()));
     return Exit::done;
 }
 
@@ -192,7 +193,7 @@ Exit run_exists(Session& session) {
     const Blob key{session.options.words[0]};
     Value::Map request{{"op", "GET"}, {"key", key}};
     add_view(request, session.options);
-    const bool found = session.client->ask(std::move(request))["found"].is_true();
+    const bool found = session.client->ask(std::move(request))[Field::found].is_true();
     print_record(session.output, {{"key", key}, {"found", found}}, found ? "1" : "0");
     return found ? Exit::done : Exit::answered_no;
 }

@@ -5,6 +5,7 @@
 
 #include <iostream>
 
+#include "messages/protocol/field.hpp"
 #include "messages/protocol/protocol.hpp"
 #include "toolkit/client/cluster_facts.hpp"
 #include "toolkit/files.hpp"
@@ -89,21 +90,22 @@ void KeyRange::add_to(Value::Map& request, Client& client) const {
 
 const Value* ScanItems::item() {
     constexpr std::uint64_t kPageItems = 10'000;
-    if (at_ < page_["items"].list().size()) return &page_["items"][at_];
+    if (at_ < page_[Field::items].list().size()) return &page_[Field::items][at_];
     if (!more_ || left_ == 0) return nullptr;
     Value::Map request = fields_;
     request.insert(request.begin(), {{"op", "SCAN"}, {"limit", std::min(left_, kPageItems)}});
     range_.add_to(request, client_);
     page_ = client_.ask(std::move(request));
     at_ = 0;
-    const Value::List& items = page_["items"].list();
-    more_ = page_["more"].is_true() && !items.empty();
+    const Value::List& items = page_[Field::items].list();
+    more_ = page_[Field::more].is_true() && !items.empty();
     if (items.empty()) return nullptr;
     left_ -= std::min<std::uint64_t>(left_, items.size());
     const Value asked(fields_);
-    if (asked["at"].empty() && page_["at"].number() > 0) fields_.emplace_back("at", page_["at"]);
+    if (asked[Field::at].empty() && page_[Field::at].number() > 0)
+        fields_.emplace_back("at", page_[Field::at]);
     range_.prefix = false;
-    if (asked["reverse"].is_true())
+    if (asked[Field::reverse].is_true())
         range_.end = items.back()[0].text();
     else
         range_.start = std::string(items.back()[0].text()) + '\0';

@@ -6,45 +6,49 @@
 #include "cli/data/txn_input.hpp"
 #include "cli/runner.hpp"
 #include "cli/verb.hpp"
+#include "messages/protocol/field.hpp"
 #include "toolkit/display.hpp"
 
 namespace raftbus::cli {
 namespace {
 
 std::string key_text(const Value& step) {
-    return escaped(step["key"].text());
+    return escaped(step[Field::key].text());
 }
 
 // What one step did, on one line or, for scans, several.
 void print_result(const Output& output, const Value& step, const Value& result) {
-    const std::string_view op = step["op"].text();
+    const std::string_view op = step[Field::op].text();
     if (op == "SET") {
-        output.out << fmt::format("set {}\n", key_text(result["key"].empty() ? step : result));
+        output.out << fmt::format("set {}\n", key_text(result[Field::key].empty() ? step : result));
     } else if (op == "INCREMENT") {
-        output.out << fmt::format("increment {}: {}\n", key_text(step), result["value"].text());
+        output.out << fmt::format("increment {}: {}\n", key_text(step),
+                                  result[Field::value].text());
     } else if (op == "APPEND") {
-        output.out << fmt::format("append {}: {} bytes\n", key_text(step), result["size"].number());
+        output.out << fmt::format("append {}: {} bytes\n", key_text(step),
+                                  result[Field::size].number());
     } else if (op == "COUNT") {
-        output.out << fmt::format("count: {} keys\n", result["count"].number());
-    } else if (!result["deleted"].empty()) {
-        output.out << fmt::format("delete: {} keys\n", result["deleted"].number());
+        output.out << fmt::format("count: {} keys\n", result[Field::count].number());
+    } else if (!result[Field::deleted].empty()) {
+        output.out << fmt::format("delete: {} keys\n", result[Field::deleted].number());
     } else if (op == "DELETE") {
         output.out << fmt::format("delete {}{}\n", key_text(step),
-                                  result["found"].is_true() ? "" : ": not found");
+                                  result[Field::found].is_true() ? "" : ": not found");
     } else if (op == "GET") {
         output.out << fmt::format(
             "get {}: {}\n", key_text(step),
-            result["found"].is_true() ? escaped(result["value"].text()) : "not found");
+            result[Field::found].is_true() ? escaped(result[Field::value].text()) : "not found");
     } else {
-        const Value::List& items = result["items"].list();
+        const Value::List& items = result[Field::items].list();
         output.out << fmt::format("scan: {} keys{}\n", items.size(),
-                                  result["more"].is_true() ? ", and more" : "");
+                                  result[Field::more].is_true() ? ", and more" : "");
         for (const Value& item : items)
             output.out << fmt::format("  {} = {}\n", escaped(item[0].text()),
                                       escaped(item[1].text()));
     }
-    if (!result["previous"].empty())
-        output.out << fmt::format("  was {}\n", escaped(result["previous"]["value"].text()));
+    if (!result[Field::previous].empty())
+        output.out << fmt::format("  was {}\n",
+                                  escaped(result[Field::previous][Field::value].text()));
 }
 
 Exit run_txn(Session& session) {
@@ -53,16 +57,16 @@ Exit run_txn(Session& session) {
                       "put the transaction in a file: txn FILE");
     const Value::Map request = read_transaction(Input::of_file(session.options.word(0, "-")));
     const Value reply = write(session, request);
-    const bool held = reply["succeeded"].is_true();
-    const Value& results = reply["results"];
+    const bool held = reply[Field::succeeded].is_true();
+    const Value& results = reply[Field::results];
     if (session.output.format == Format::json) {
         print_json(session.output, Value::Map{{"ok", true},
                                               {"succeeded", held},
-                                              {"revision", reply["revision"]},
+                                              {"revision", reply[Field::revision]},
                                               {"results", results}});
     } else {
         session.output.out << fmt::format("{} revision {}\n", held ? "OK" : "ELSE",
-                                          reply["revision"].number());
+                                          reply[Field::revision].number());
         const Value sent(request);
         const Value::List& steps = sent[held ? "then" : "else"].list();
         for (std::size_t i = 0; i < steps.size(); ++i)

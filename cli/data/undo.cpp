@@ -8,6 +8,7 @@
 #include "cli/data/differences.hpp"
 #include "cli/data/final_changes.hpp"
 #include "cli/data/requests.hpp"
+#include "messages/protocol/field.hpp"
 #include "messages/protocol/protocol.hpp"
 #include "toolkit/display.hpp"
 #include "toolkit/progress.hpp"
@@ -52,18 +53,19 @@ private:
             return client_.ask(std::move(fields));
         };
         Value::List events;
-        for (Value page = ask({{"limit", kFew}}); !page["events"].list().empty();) {
-            for (const Value& event : page["events"].list())
-                if (event["revision"].number() >= revision_) events.push_back(event);
-            const std::uint64_t oldest = page["events"].list().back()["revision"].number();
-            if (!page["more"].is_true() || oldest < revision_) break;
+        for (Value page = ask({{"limit", kFew}}); !page[Field::events].list().empty();) {
+            for (const Value& event : page[Field::events].list())
+                if (event[Field::revision].number() >= revision_) events.push_back(event);
+            const std::uint64_t oldest =
+                page[Field::events].list().back()[Field::revision].number();
+            if (!page[Field::more].is_true() || oldest < revision_) break;
             if (oldest == revision_) {  // the page may have ended within the revision
                 std::erase_if(events, [&](const Value& event) {
-                    return event["revision"].number() == revision_;
+                    return event[Field::revision].number() == revision_;
                 });
                 page = ask({{"at", revision_}, {"limit", std::uint64_t{client::kTxnPartsMax + 2}}});
-                for (const Value& event : page["events"].list())
-                    if (event["revision"].number() == revision_) events.push_back(event);
+                for (const Value& event : page[Field::events].list())
+                    if (event[Field::revision].number() == revision_) events.push_back(event);
                 break;
             }
             page = ask({{"at", events.size() > 2 ? revision_ : oldest - 1}, {"limit", kFew}});
@@ -76,23 +78,24 @@ private:
     void add(KeyDifference change) {
         const Value::List events = events_of(change.key);
         auto own = events.begin();
-        const auto later = std::ranges::find_if(
-            events, [&](const Value& event) { return event["revision"].number() > revision_; });
+        const auto later = std::ranges::find_if(events, [&](const Value& event) {
+            return event[Field::revision].number() > revision_;
+        });
         if (own != later && is_expiry(*own)) {
             change.before = Value();
             ++own;
         }
         if (own == later || (change.before.empty() && change.after.empty())) return;
         if (later == events.end()) {
-            reverts.push_back(
-                {std::move(change), (*own)["prev_ttl_ms"].number(), (*own)["prev_lease"].number()});
+            reverts.push_back({std::move(change), (*own)[Field::prev_ttl_ms].number(),
+                               (*own)[Field::prev_lease].number()});
             if (!alive(reverts.back().lease)) reverts.back().lease = 0;
             return;
         }
-        const bool is_set = (*later)["event"].text() == "set";
-        const bool reverting = change.before.empty()
-                                   ? !is_set
-                                   : is_set && (*later)["value"].text() == change.before[1].text();
+        const bool is_set = (*later)[Field::event].text() == "set";
+        const bool reverting = change.before.empty() ? !is_set
+                                                     : is_set && (*later)[Field::value].text() ==
+                                                                     change.before[1].text();
         if (!reverting || !std::all_of(later + 1, events.end(), is_expiry))
             throw Failure(
                 Exit::answered_no,
@@ -102,14 +105,14 @@ private:
         ++reverted;
     }
 
-    static bool is_expiry(const Value& event) { return event["event"].text() == "expire"; }
+    static bool is_expiry(const Value& event) { return event[Field::event].text() == "expire"; }
 
     bool alive(std::uint64_t lease) {
         if (lease == 0) return false;
         const auto [known, fresh] = alive_.try_emplace(lease);
         if (fresh) {
             const Reply reply = client_.call({{"op", "LEASES"}, {"lease", lease}}, Effect::reads);
-            known->second = !succeeded(reply).body["leases"].list().empty();
+            known->second = !succeeded(reply).body[Field::leases].list().empty();
         }
         return known->second;
     }
@@ -152,10 +155,10 @@ std::uint64_t revert_all(Session& session, const UndoPlan& plan, std::uint64_t r
                 failure.exit, failure.what(),
                 fmt::format("{}; remove the cause, and repeat the command to continue", so_far));
         }
-        if (!reply["succeeded"].is_true())
+        if (!reply[Field::succeeded].is_true())
             throw Failure(Exit::answered_no, "a key was written during the undo: " + so_far,
                           fmt::format("raftbus diff {} shows what still differs", revision - 1));
-        last = reply["revision"].number();
+        last = reply[Field::revision].number();
     }
     return last;
 }

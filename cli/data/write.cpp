@@ -6,6 +6,7 @@
 
 #include "cli/data/requests.hpp"
 #include "cli/verb.hpp"
+#include "messages/protocol/field.hpp"
 #include "messages/protocol/needed_version.hpp"
 #include "toolkit/display.hpp"
 #include "toolkit/progress.hpp"
@@ -40,10 +41,10 @@ void print_written(const Session& session, const Value& reply, const std::string
     if (session.options.on("trace")) return;
     Value::Map record = std::get<Value::Map>(reply.data);
     std::erase_if(record, [](const auto& field) { return field.first == "id"; });
-    std::string line = fmt::format("OK revision {}{}", reply["revision"].number(), more);
-    if (const Value& previous = reply["previous"]; !previous.empty())
-        line += fmt::format("\nwas {} at revision {}", in_quotes(previous["value"].text()),
-                            previous["revision"].number());
+    std::string line = fmt::format("OK revision {}{}", reply[Field::revision].number(), more);
+    if (const Value& previous = reply[Field::previous]; !previous.empty())
+        line += fmt::format("\nwas {} at revision {}", in_quotes(previous[Field::value].text()),
+                            previous[Field::revision].number());
     print_record(session.output, record, line);
 }
 
@@ -70,7 +71,7 @@ Exit run_set(Session& session) {
     client::add_needed_version(request);
     const Value reply = write(session, std::move(request));
     print_written(session, reply,
-                  options.on("sequence") ? " key " + escaped(reply["key"].text()) : "");
+                  options.on("sequence") ? " key " + escaped(reply[Field::key].text()) : "");
     return Exit::done;
 }
 
@@ -89,18 +90,19 @@ Exit delete_range(Session& session) {
     if (const auto batch = options.number("batch")) {
         Value::Map count{{"op", "COUNT"}};
         range.add_to(count, *session.client);
-        all = session.client->ask(std::move(count))["count"].number();
+        all = session.client->ask(std::move(count))[Field::count].number();
         request.emplace_back("limit", *batch);
     }
     Value reply;
-    for (Progress progress(session.output); reply.empty() || reply["more"].is_true();) {
+    for (Progress progress(session.output); reply.empty() || reply[Field::more].is_true();) {
         reply = write(session, request);
-        deleted += reply["deleted"].number();
+        deleted += reply[Field::deleted].number();
         if (all > 0) progress.count("deleting", deleted, std::max(all, deleted), "keys");
     }
-    print_written(session,
-                  Value::Map{{"ok", true}, {"revision", reply["revision"]}, {"deleted", deleted}},
-                  fmt::format(" deleted {}", deleted));
+    print_written(
+        session,
+        Value::Map{{"ok", true}, {"revision", reply[Field::revision]}, {"deleted", deleted}},
+        fmt::format(" deleted {}", deleted));
     return deleted > 0 ? Exit::done : Exit::answered_no;
 }
 
@@ -113,7 +115,7 @@ Exit run_delete(Session& session) {
                       "for example: raftbus delete colour, or raftbus delete --prefix user/");
     if (ranged) return delete_range(session);
     const Value reply = write(session, write_request("DELETE", options));
-    const bool found = reply["found"].is_true();
+    const bool found = reply[Field::found].is_true();
     if (found || session.output.format == Format::json) print_written(session, reply);
     if (found) return Exit::done;
     session.output.note(fmt::format("key {} not found", in_quotes(options.words[0])));
@@ -130,9 +132,10 @@ Exit run_increment(Session& session) {
     request.emplace_back("by", by);
     const Value reply = write(session, std::move(request));
     if (!session.options.on("trace"))
-        print_record(session.output,
-                     {{"ok", true}, {"revision", reply["revision"]}, {"value", reply["value"]}},
-                     reply["value"].text());
+        print_record(
+            session.output,
+            {{"ok", true}, {"revision", reply[Field::revision]}, {"value", reply[Field::value]}},
+            reply[Field::value].text());
     return Exit::done;
 }
 
@@ -140,7 +143,7 @@ Exit run_append(Session& session) {
     Value::Map request = write_request("APPEND", session.options);
     request.emplace_back("value", Blob{value_from(session.options, session.options.words[1])});
     const Value reply = write(session, std::move(request));
-    print_written(session, reply, fmt::format(" size {}", reply["size"].number()));
+    print_written(session, reply, fmt::format(" size {}", reply[Field::size].number()));
     return Exit::done;
 }
 

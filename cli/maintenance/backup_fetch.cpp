@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "clients/cpp/core/endpoints.hpp"
+#include "messages/protocol/field.hpp"
 #include "observe/health/trouble.hpp"
 #include "toolkit/progress.hpp"
 
@@ -37,7 +38,7 @@ std::string furthest_node(Client& client) {
         if (!answer.reply || !answer.reply->ok()) continue;
         const Value& status = answer.reply->body;
         if (const NodeHealth health(status); health.damaged || health.diverged) continue;
-        if (!best || status["applied"].number() > best->body["applied"].number())
+        if (!best || status[Field::applied].number() > best->body[Field::applied].number())
             best = std::move(answer.reply);
     }
     return best ? best->endpoint
@@ -63,7 +64,7 @@ void expect_key_served(Client& node) {
 
 void warn_of_local(const Output& output, const BackupHead& head, const Value& status) {
     output.note("warning: " + local_warning(head));
-    if (const std::uint64_t last = status["last"].number(); last > head.revision)
+    if (const std::uint64_t last = status[Field::last].number(); last > head.revision)
         output.note(
             fmt::format("the node's log continues to revision {}, but it cannot tell whether those "
                         "entries were "
@@ -93,7 +94,7 @@ void fetch_backup(Session& session, const std::function<void(const BackupHead&)>
     if (!current) request.emplace_back("consistency", "local");
     Client patient({endpoint}, std::max(cluster.timeout(), kBeginPatience), cluster.key());
     Value piece = patient.ask(request, Effect::writes);
-    request.emplace_back("backup", piece["backup"].number());
+    request.emplace_back("backup", piece[Field::backup].number());
     const BackupHead head = head_of(piece, status, !current);
     if (head.local) warn_of_local(session.output, head, status);
     begin(head);

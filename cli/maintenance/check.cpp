@@ -9,6 +9,7 @@
 #include "cli/maintenance/offline.hpp"
 #include "cli/verb.hpp"
 #include "clients/cpp/core/endpoints.hpp"
+#include "messages/protocol/field.hpp"
 #include "messages/text.hpp"
 #include "node/drop_in/damaged_member.hpp"
 #include "observe/health/trouble.hpp"
@@ -77,7 +78,7 @@ bool checks_a_directory(const Options& options) {
 // Why the node is not live, or not ready; empty: it is.
 std::string health_fault(const Answer& answer, bool ready) {
     if (!answer.reply) return answer.reason;
-    if (!answer.reply->ok()) return escaped(answer.reply->body["message"].text());
+    if (!answer.reply->ok()) return escaped(answer.reply->body[Field::message].text());
     std::vector<std::string> faults;
     for (const HealthCheck& check : readiness_of(answer.reply->body))
         if (ready && !check.fault.empty()) faults.push_back(check.fault);

@@ -8,6 +8,7 @@
 
 #include "cli/cluster/setting_text.hpp"
 #include "cli/data/requests.hpp"
+#include "messages/protocol/field.hpp"
 #include "node/config/history.hpp"
 #include "toolkit/client/survey.hpp"
 #include "toolkit/display.hpp"
@@ -27,9 +28,10 @@ Exit list_quotas(Session& session) {
         return with_units && !bytes.empty() ? Value(bytes_text(bytes.number())) : bytes;
     };
     Records records{{"prefix", "keys", "keys_max", "bytes", "bytes_max"}, {}};
-    for (const Value& quota : reply["quotas"].list())
-        records.rows.push_back({quota["prefix"], quota["keys"], limit(quota["keys_max"]),
-                                size(quota["bytes"]), size(limit(quota["bytes_max"]))});
+    for (const Value& quota : reply[Field::quotas].list())
+        records.rows.push_back({quota[Field::prefix], quota[Field::keys],
+                                limit(quota[Field::keys_max]), size(quota[Field::bytes]),
+                                size(limit(quota[Field::bytes_max]))});
     print_list(session.output, records);
     return Exit::done;
 }
@@ -54,15 +56,15 @@ Exit run_quota(Session& session) {
     const Value reply = write(
         session,
         {{"op", "QUOTA"}, {"prefix", Blob{words[1]}}, {"keys_max", keys}, {"bytes_max", bytes}});
-    std::string line = fmt::format("OK revision {}", reply["revision"].number());
+    std::string line = fmt::format("OK revision {}", reply[Field::revision].number());
     if (limits)
-        line += fmt::format(", holds {} keys and {}", reply["keys"].number(),
-                            bytes_text(reply["bytes"].number()));
+        line += fmt::format(", holds {} keys and {}", reply[Field::keys].number(),
+                            bytes_text(reply[Field::bytes].number()));
     print_record(session.output,
                  {{"ok", true},
-                  {"revision", reply["revision"]},
-                  {"keys", reply["keys"]},
-                  {"bytes", reply["bytes"]}},
+                  {"revision", reply[Field::revision]},
+                  {"keys", reply[Field::keys]},
+                  {"bytes", reply[Field::bytes]}},
                  line);
     return Exit::done;
 }
@@ -70,8 +72,8 @@ Exit run_quota(Session& session) {
 // ---- config
 
 Value tuned_value(const Output& output, const Value& setting) {
-    const Tunable* tunable = find_tunable(setting["name"].text());
-    const std::uint64_t value = setting["value"].number();
+    const Tunable* tunable = find_tunable(setting[Field::name].text());
+    const std::uint64_t value = setting[Field::value].number();
     if (output.format == Format::json || !tunable) return value;
     if (output.out_terminal) return setting_text(tunable->name, value);
     if (value == 0) return "off";
@@ -89,10 +91,10 @@ Exit list_settings(Session& session) {
             session.output.note(fmt::format("n{} does not respond: {}", view.node, view.reason));
             continue;
         }
-        for (const Value& setting : (*view.status)["settings"].list()) {
-            const std::uint64_t revision = setting["revision"].number();
+        for (const Value& setting : (*view.status)[Field::settings].list()) {
+            const std::uint64_t revision = setting[Field::revision].number();
             const std::vector<Value> row{
-                setting["name"], tuned_value(session.output, setting),
+                setting[Field::name], tuned_value(session.output, setting),
                 revision ? fmt::format("set at revision {}", revision) : "node's option",
                 fmt::format("n{}", view.node)};
             const auto same = std::ranges::find_if(records.rows, [&](const auto& other) {
@@ -114,9 +116,9 @@ std::set<std::string> nonzero_settings(Session& session) {
     std::set<std::string> names;
     for (const NodeView& view : survey(*session.client, session.client->timeout())) {
         if (!view.status) continue;
-        for (const Value& setting : (*view.status)["settings"].list())
-            if (setting["revision"].number() > 0 && setting["value"].number() > 0)
-                names.emplace(setting["name"].text());
+        for (const Value& setting : (*view.status)[Field::settings].list())
+            if (setting[Field::revision].number() > 0 && setting[Field::value].number() > 0)
+                names.emplace(setting[Field::name].text());
     }
     return names;
 }
@@ -193,8 +195,8 @@ Exit run_config(Session& session) {
     Value reply;
     for (const auto& [name, value] : changes)
         reply = write(session, {{"op", "CONFIG"}, {"name", name}, {"value", value}});
-    print_record(session.output, {{"ok", true}, {"revision", reply["revision"]}},
-                 fmt::format("OK revision {}", reply["revision"].number()));
+    print_record(session.output, {{"ok", true}, {"revision", reply[Field::revision]}},
+                 fmt::format("OK revision {}", reply[Field::revision].number()));
     return Exit::done;
 }
 

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "messages/peers/machine_cluster.hpp"
+#include "messages/protocol/field.hpp"
 #include "messages/raft/versions.hpp"
 #include "storage/machine/machine_journal.hpp"
 #include "storage/machine/machine_records.hpp"
@@ -57,10 +58,10 @@ void send_piece(Client& client, const MachinePiece& piece) {
     if (piece.image_bytes) request.emplace_back("image_bytes", *piece.image_bytes);
     if (piece.time_us != 0) request.emplace_back("time_us", piece.time_us);
     const Value reply = client.ask(std::move(request), Effect::writes_once);
-    if (reply["rejected"].is_true())
+    if (reply[Field::rejected].is_true())
         throw Failure(Exit::refused,
                       "the nodes cannot load the backup's machine: " +
-                          with_control_escapes(reply["value"].text()),
+                          with_control_escapes(reply[Field::value].text()),
                       "the cluster's machine is unchanged; remove the cause, and restore "
                       "again. If commands get other replies that are right, add "
                       "--accept-new-replies");
@@ -75,11 +76,12 @@ std::uint64_t machine_version_in(const StateCopy& copy) {
 void check_machine(Session& session, const StateCopy& copy) {
     const std::string_view name = machine_of_cluster(copy.head().cluster_name);
     const Value status = session.client->ask({{"op", "STATUS"}});
-    if (name != status["machine"].text())
-        refuse_machine(fmt::format("the backup has {}, but the cluster has {}",
-                                   with_control_escapes(machine_text(name)),
-                                   with_control_escapes(machine_text(status["machine"].text()))),
-                       "restore it into a cluster that runs the same program");
+    if (name != status[Field::machine].text())
+        refuse_machine(
+            fmt::format("the backup has {}, but the cluster has {}",
+                        with_control_escapes(machine_text(name)),
+                        with_control_escapes(machine_text(status[Field::machine].text()))),
+            "restore it into a cluster that runs the same program");
     if (name.empty()) return;
     if (copy.revision() != copy.head().revision || session.options.given("archive"))
         refuse_machine(
@@ -92,12 +94,12 @@ void check_machine(Session& session, const StateCopy& copy) {
         refuse_machine("the cluster's version is too old for the journal of the backup's machine",
                        "start all nodes with a program of this release");
     const std::uint64_t version = stored.head.versions.in_force();
-    if (version > status["machine_version"].number())
+    if (version > status[Field::machine_version].number())
         refuse_machine(fmt::format("the backup has version {} of the machine, but the cluster uses "
                                    "version {}",
-                                   version, status["machine_version"].number()),
+                                   version, status[Field::machine_version].number()),
                        "start all nodes with the newer program");
-    if (status["machine_commands"].number() > 0 && !session.options.on("force"))
+    if (status[Field::machine_commands].number() > 0 && !session.options.on("force"))
         refuse_machine("the cluster's machine has already executed commands",
                        "restore into a new cluster, or replace the machine's state with --force");
 }

@@ -11,6 +11,7 @@
 #include "cli/runner.hpp"
 #include "cli/verb.hpp"
 #include "clients/cpp/core/endpoints.hpp"
+#include "messages/protocol/field.hpp"
 #include "messages/text.hpp"
 #include "node/drop_in/damaged_member.hpp"
 #include "storage/disk/posix_disk.hpp"
@@ -98,7 +99,7 @@ private:
                                       in_quotes(cluster_)),
                           "the ID of a removed node cannot be reused: empty the directory, and "
                           "start a node with --join and a new --id");
-        refuse_if_it_runs(std::string(self["client"].text()));
+        refuse_if_it_runs(std::string(self[Field::client].text()));
         if (only_voter())
             throw Failure(
                 Exit::refused,
@@ -108,7 +109,7 @@ private:
                     ? "start the node: it gives up the damaged part of its history"
                     : "restore a backup into a new cluster; `raftbus check` shows what can still "
                       "be read");
-        learner_ = self["kind"].text() == "learner" && !self["promote"].is_true();
+        learner_ = self[Field::kind].text() == "learner" && !self[Field::promote].is_true();
         confirm_majority();
     }
 
@@ -129,14 +130,15 @@ private:
 
     const Value& member(NodeId node) const {
         static const Value none;
-        for (const Value& member : members_["members"].list())
-            if (member["node"].number() == node.value) return member;
+        for (const Value& member : members_[Field::members].list())
+            if (member[Field::node].number() == node.value) return member;
         return none;
     }
 
     bool only_voter() const {
-        for (const Value& member : members_["members"].list())
-            if (member["kind"].text() == "voter" && member["node"].number() != node_.value)
+        for (const Value& member : members_[Field::members].list())
+            if (member[Field::kind].text() == "voter" &&
+                member[Field::node].number() != node_.value)
                 return false;
         return true;
     }
@@ -147,7 +149,7 @@ private:
             client_
                 .ask_each({client}, {{"op", "STATUS"}}, std::min<Duration>(1s, client_.timeout()))
                 .front();
-        if (!answer.reply || answer.reply->body["node"].number() != node_.value) return;
+        if (!answer.reply || answer.reply->body[Field::node].number() != node_.value) return;
         throw Failure(
             Exit::refused,
             fmt::format("node {} is still running at {}", node_.value, short_form(client)),
@@ -180,13 +182,14 @@ private:
     // anything.
     void prove() {
         rejoin_at_ =
-            LogIndex(client_.ask({{"op", "NO-OP"}}, Effect::writes_once)["revision"].number());
+            LogIndex(client_.ask({{"op", "NO-OP"}}, Effect::writes_once)[Field::revision].number());
         const Value beat = client_.ask({{"op", "HEARTBEAT"}});
-        rejoin_term_ = Term(beat["term"].number()).next();
+        rejoin_term_ = Term(beat[Field::term].number()).next();
         // Begins that term now, so that the node's start does not disturb the leader.
-        for (const Value& member : members_["members"].list()) {
-            const std::uint64_t other = member["node"].number();
-            if (member["kind"].text() != "voter" || other == beat["leader"].number()) continue;
+        for (const Value& member : members_[Field::members].list()) {
+            const std::uint64_t other = member[Field::node].number();
+            if (member[Field::kind].text() != "voter" || other == beat[Field::leader].number())
+                continue;
             if (client_.call({{"op", "ELECT"}, {"node", other}}, Effect::writes).ok()) return;
         }
     }
@@ -194,11 +197,12 @@ private:
     // From now on the node counts as one that has lost its data, whatever happens to the files.
     void mark() {
         Identity identity{cluster_, node_, {}};
-        for (const Value& member : members_["members"].list())
-            identity.members.push_back({NodeId(static_cast<std::uint32_t>(member["node"].number())),
-                                        member["kind"].text() == "voter",
-                                        std::string(member["peer"].text()),
-                                        {}});
+        for (const Value& member : members_[Field::members].list())
+            identity.members.push_back(
+                {NodeId(static_cast<std::uint32_t>(member[Field::node].number())),
+                 member[Field::kind].text() == "voter",
+                 std::string(member[Field::peer].text()),
+                 {}});
         identity.rejoin_at = rejoin_at_;
         identity.rejoin_term = rejoin_term_;
         identity.disk = disk_;

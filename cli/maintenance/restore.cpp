@@ -10,6 +10,7 @@
 #include "cli/migrate/revision_floor.hpp"
 #include "cli/runner.hpp"
 #include "messages/peers/machine_cluster.hpp"
+#include "messages/protocol/field.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -23,9 +24,10 @@ moving::RevisionFloor floor_of(Session& session) {
 // so.
 Status begin_incarnation(Session& session, const moving::RestoredData& data) {
     const Reply reply = floor_of(session).incarnate_for(data);
-    if (moving::cannot_incarnate(reply)) return Error{std::string(reply.body["message"].text())};
+    if (moving::cannot_incarnate(reply))
+        return Error{std::string(reply.body[Field::message].text())};
     session.output.note(
-        fmt::format("revisions continue from {}", succeeded(reply).body["revision"].number()));
+        fmt::format("revisions continue from {}", succeeded(reply).body[Field::revision].number()));
     return Done{};
 }
 

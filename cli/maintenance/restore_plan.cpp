@@ -8,6 +8,7 @@
 
 #include "cli/auth/actions.hpp"
 #include "cli/data/requests.hpp"
+#include "messages/protocol/field.hpp"
 #include "messages/protocol/flag_quota.hpp"
 #include "messages/raft/versions.hpp"
 #include "storage/kv/metadata/command_limits.hpp"
@@ -65,11 +66,12 @@ private:
 
     void expect_empty() {
         const Value body = client_.ask({{"op", "SCAN"}, {"prefix", ""}, {"keys_only", true}});
-        const std::size_t keys = body["items"].list().size();
+        const std::size_t keys = body[Field::items].list().size();
         if (keys == 0 || session_.options.on("force")) return;
         std::string text = fmt::format("{} key{}", keys, keys == 1 ? "" : "s");
-        if (body["more"].is_true())
-            text = fmt::format("about {} keys", client_.ask({{"op", "STATUS"}})["keys"].number());
+        if (body[Field::more].is_true())
+            text =
+                fmt::format("about {} keys", client_.ask({{"op", "STATUS"}})[Field::keys].number());
         throw Failure(
             Exit::refused, fmt::format("the cluster already holds {}", text),
             "restore into an empty cluster, or use --force to overwrite the keys that are "
@@ -129,8 +131,8 @@ private:
     void check_quotas() {
         const Value reply = client_.ask({{"op", "QUOTAS"}});
         std::size_t quotas = plan_.quotas.size();
-        for (const Value& quota : reply["quotas"].list()) {
-            const std::string prefix(quota["prefix"].text());
+        for (const Value& quota : reply[Field::quotas].list()) {
+            const std::string prefix(quota[Field::prefix].text());
             if (plan_.quotas.contains(prefix)) {
                 plan_.replaced_quotas.push_back(prefix);
                 continue;
@@ -157,7 +159,7 @@ private:
             }
         };
         ScanItems present(client_, KeyRange::of_prefix(prefix), {});
-        Usage keys{quota["keys"].number()}, bytes{quota["bytes"].number()};
+        Usage keys{quota[Field::keys].number()}, bytes{quota[Field::bytes].number()};
         each_key(view_, prefix, [&](const StateView::Key& one) {
             while (present.item() && (*present.item())[0].text() < one.key) present.next();
             const bool there = present.item() && (*present.item())[0].text() == one.key;
@@ -184,8 +186,8 @@ private:
         if (missing.empty() || !client_.key()) return;
         const Value keyring = keys::ask_keyring(session_);
         std::uint64_t place = 0;
-        for (const Value& holder : keyring["names"].list()) {
-            const std::string name(holder["name"].text());
+        for (const Value& holder : keyring[Field::names].list()) {
+            const std::string name(holder[Field::name].text());
             plan_.owners[name] = ++place;
             missing.erase(name);
         }

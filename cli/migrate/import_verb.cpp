@@ -12,6 +12,7 @@
 #include "cli/migrate/revision_floor.hpp"
 #include "cli/runner.hpp"
 #include "cli/verb.hpp"
+#include "messages/protocol/field.hpp"
 #include "toolkit/client/cluster_facts.hpp"
 #include "toolkit/display.hpp"
 #include "toolkit/input/file_kind.hpp"
@@ -69,7 +70,7 @@ Imported write_absent(const Session& session, Intake& intake, std::uint64_t wind
         Value::Map set = set_step(std::move(pair.key), std::move(pair.value), *ttl_ms);
         set.emplace_back("if_revision", std::uint64_t{0});
         writer.write(std::move(set), [&, sent = key](const Value& reply) {
-            ++(reply["ok"].is_true() ? imported.written : imported.left_alone);
+            ++(reply[Field::ok].is_true() ? imported.written : imported.left_alone);
             in_flight.erase(sent);
         });
     });

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "messages/crc32c.hpp"
+#include "messages/protocol/field.hpp"
 
 namespace raftbus::cli::moving {
 namespace {
@@ -20,7 +21,7 @@ std::size_t lanes_for(const Intake& intake) {
 }
 
 void expect_claim_held(const Value& reply) {
-    if (!reply["succeeded"].is_true())
+    if (!reply[Field::succeeded].is_true())
         throw Failure(Exit::refused, "another import of the same input has taken over",
                       "the other import writes the remaining keys");
 }

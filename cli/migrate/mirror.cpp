@@ -8,6 +8,7 @@
 
 #include "clients/cpp/core/endpoints.hpp"
 #include "messages/crc32c.hpp"
+#include "messages/protocol/field.hpp"
 #include "toolkit/client/cluster_facts.hpp"
 #include "toolkit/display.hpp"
 #include "toolkit/ids.hpp"
@@ -51,14 +52,14 @@ KeyPage page_of(Client& cluster, const KeyRange& keys, const std::string& start,
     KeyRange{start, end ? end : keys.end, false, keys.open_end}.add_to(request, cluster);
     const Reply reply = answer_of(cluster, std::move(request));
     KeyPage page;
-    for (const Value& item : reply.body["items"].list())
+    for (const Value& item : reply.body[Field::items].list())
         page.pairs.emplace_hint(page.pairs.end(), item[0].text(), item[1].text());
-    if (reply.body["more"].is_true()) page.rest = page.pairs.rbegin()->first + '\0';
+    if (reply.body[Field::more].is_true()) page.rest = page.pairs.rbegin()->first + '\0';
     return page;
 }
 
 std::size_t change_bytes(const Value& change) {
-    return change["key"].text().size() + change["value"].text().size();
+    return change[Field::key].text().size() + change[Field::value].text().size();
 }
 
 }  // namespace
@@ -70,9 +71,9 @@ SourceState state_of(Client& cluster, const std::string& prefix) {
     const Reply status = answer_of(cluster, {{"op", "STATUS"}});
     if (status.endpoint != read.endpoint)
         throw Failure(Exit::not_executed, "a node has stopped answering", "try again");
-    return {std::string(status.body["cluster"].text()), status.body["incarnation"].number(),
-            status.body["applied"].number(), cluster_name(status.body),
-            status.body["epoch"].number()};
+    return {std::string(status.body[Field::cluster].text()),
+            status.body[Field::incarnation].number(), status.body[Field::applied].number(),
+            cluster_name(status.body), status.body[Field::epoch].number()};
 }
 
 Mirror::Mirror(Client& source, Client& target, MirrorSettings settings,
@@ -156,7 +157,7 @@ void Mirror::begin() {
 // user has asked to replace.
 void Mirror::expect_safe(const SourceState& source) {
     const Reply note = answer_of(target_, {{"op", "GET"}, {"key", Blob{notes_.key(kPlaceNote)}}});
-    const std::optional<Place> place = place_in(note.body["value"].text());
+    const std::optional<Place> place = place_in(note.body[Field::value].text());
     if (place && place->continues_in(source)) return;
     const bool replace = settings_.replace && !started_;
     const char* next =
@@ -198,13 +199,13 @@ void Mirror::expect_same_source() {
 
 void Mirror::expect_no_echo(const Value& change) const {
     ChangeRoute route = own_route();
-    route.add(change["traceparent"].text());
+    route.add(change[Field::traceparent].text());
     if (!route.passes(target_stop_)) return;
-    if (change["revision"].number() <= replaces_up_to_)
+    if (change[Field::revision].number() <= replaces_up_to_)
         throw ChangesGone(Exit::refused, "the source was a mirror of the target in the meantime");
     throw Failure(Exit::refused,
                   fmt::format("mirrors form a loop: the change of key {} came from the target",
-                              in_quotes(change["key"].text().substr(0, 64))),
+                              in_quotes(change[Field::key].text().substr(0, 64))),
                   "mirror each prefix in one direction only; if the other mirror has ended, start "
                   "this one with --replace");
 }
@@ -226,9 +227,9 @@ std::optional<Mirror::Place> Mirror::noted_place() {
 
 std::optional<Mirror::Place> Mirror::place_in(std::string_view text) {
     const auto note = from_json(text);
-    if (!note || (*note)["from"].number() == 0) return std::nullopt;
-    Place place{std::string((*note)["cluster"].text()), (*note)["incarnation"].number(),
-                (*note)["from"].number(), (*note)["from_part"].number()};
+    if (!note || (*note)[Field::from].number() == 0) return std::nullopt;
+    Place place{std::string((*note)[Field::cluster].text()), (*note)[Field::incarnation].number(),
+                (*note)[Field::from].number(), (*note)[Field::from_part].number()};
     if (!(*note)["copy_from"].empty()) place.copy_from = (*note)["copy_from"].text();
     return place;
 }
@@ -254,10 +255,10 @@ std::size_t Mirror::probe_steps_max() {
 // Returns false if the batch was full: more changes may be waiting.
 bool Mirror::follow(Clock::time_point deadline) {
     while (!batch_full()) {
-        const bool whole = !waiting_.empty() && !waiting_.back()["more"].is_true();
+        const bool whole = !waiting_.empty() && !waiting_.back()[Field::more].is_true();
         std::optional<Value> change = feed_->next(whole ? Clock::now() : deadline);
         if (!change) break;
-        if (mirrored((*change)["key"].text())) expect_no_echo(*change);
+        if (mirrored((*change)[Field::key].text())) expect_no_echo(*change);
         waiting_bytes_ += change_bytes(*change);
         waiting_.push_back(std::move(*change));
     }
@@ -267,16 +268,17 @@ bool Mirror::follow(Clock::time_point deadline) {
     ChangeRoute route = own_route();
     for (std::size_t left = batch_size(); left > 0; --left, waiting_.pop_front()) {
         const Value& change = waiting_.front();
-        const bool more = change["more"].is_true();
-        place.from = change["revision"].number() + (more ? 0 : 1);
-        place.from_part = more ? change["part"].number() + 1 : 0;
+        const bool more = change[Field::more].is_true();
+        place.from = change[Field::revision].number() + (more ? 0 : 1);
+        place.from_part = more ? change[Field::part].number() + 1 : 0;
         waiting_bytes_ -= change_bytes(change);
-        std::string key(change["key"].text());
+        std::string key(change[Field::key].text());
         if (!mirrored(key) || (place.copy_from && key >= *place.copy_from)) continue;
-        route.add(change["traceparent"].text());
-        steps.push_back(change["event"].text() == "set"
-                            ? Value(set_step(std::move(key), std::string(change["value"].text())))
-                            : delete_step(std::move(key)));
+        route.add(change[Field::traceparent].text());
+        steps.push_back(
+            change[Field::event].text() == "set"
+                ? Value(set_step(std::move(key), std::string(change[Field::value].text())))
+                : delete_step(std::move(key)));
     }
     if (waiting_.empty()) {  // the feed also knows of revisions without changes
         place.from = feed_->position().from.value();
@@ -302,7 +304,7 @@ std::size_t Mirror::batch_size() const {
     for (std::size_t bytes = 0; fits < waiting_.size();) {
         bytes += change_bytes(waiting_[fits]);
         if (bytes > kMirrorBytesMax && fits > 0) break;
-        if (!waiting_[fits++]["more"].is_true()) whole = fits;
+        if (!waiting_[fits++][Field::more].is_true()) whole = fits;
     }
     return whole > 0 || !batch_full() ? whole : fits;
 }
@@ -349,10 +351,10 @@ void Mirror::write(Value::List steps, const Place& place, const ChangeRoute& rou
     Value::Map request = notes_.guarded(std::move(steps));
     request.emplace_back("traceparent", route.traceparent());
     const Reply reply = answer_of(target_, std::move(request), Effect::writes_once);
-    if (!reply.body["succeeded"].is_true())
+    if (!reply.body[Field::succeeded].is_true())
         throw Failure(Exit::not_executed,
                       "the mirror's progress records in the target were changed");
-    floor_.reached(reply.body["revision"].number());
+    floor_.reached(reply.body[Field::revision].number());
     place_ = place;
     noted_from_ = place.from;
     noted_at_ = Clock::now();

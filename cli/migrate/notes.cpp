@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "cli/migrate/notes.hpp"
 
+#include "messages/protocol/field.hpp"
 #include "messages/text.hpp"
 #include "toolkit/ids.hpp"
 
@@ -42,10 +43,10 @@ std::optional<Notes::Found> Notes::claim_if(Value::List conditions) {
                             set_step(key(kOwnerNote), owner_)};
     const Value reply = client_.ask({{"op", "TXN"}, {"if", std::move(conditions)}, {"then", steps}},
                                     Effect::writes_once);
-    if (!reply["succeeded"].is_true()) return std::nullopt;
-    revision_ = reply["revision"].number();
+    if (!reply[Field::succeeded].is_true()) return std::nullopt;
+    revision_ = reply[Field::revision].number();
     Found found;
-    for (const Value& item : reply["results"][0]["items"].list())
+    for (const Value& item : reply[Field::results][0][Field::items].list())
         found.emplace(item[0].text().substr(prefix_.size()), item[1].text());
     return found;
 }

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "messages/protocol/field.hpp"
 #include "messages/raft/membership.hpp"
 #include "messages/raft/versions.hpp"
 #include "os/clock.hpp"
@@ -129,11 +130,11 @@ void RevisionFloor::raise(std::uint64_t needed, std::uint64_t wanted,
             epoch);
         if (cannot_incarnate(reply))
             remedy = fmt::format("they cannot be raised above {}: {}", above,
-                                 reply.body["message"].text());
+                                 reply.body[Field::message].text());
         else if (reply.error() == "UNAUTHORIZED")
             remedy = "repeat the command once with an admin credential";
         else
-            return reached(succeeded(reply).body["revision"].number() + 1);
+            return reached(succeeded(reply).body[Field::revision].number() + 1);
     }
     warned_ = true;
     warn_(fmt::format(
@@ -160,7 +161,7 @@ std::uint64_t RevisionFloor::choose_epoch(const ClusterFacts& target,
 bool RevisionFloor::target_is_empty() {
     const Reply reply = target_.call(
         {{"op", "SCAN"}, {"prefix", ""}, {"limit", 1}, {"keys_only", true}}, Effect::reads);
-    return reply.error() != "UNAUTHORIZED" && succeeded(reply).body["items"].list().empty();
+    return reply.error() != "UNAUTHORIZED" && succeeded(reply).body[Field::items].list().empty();
 }
 
 }  // namespace raftbus::cli::moving

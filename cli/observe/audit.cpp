@@ -4,6 +4,7 @@
 
 #include "cli/cluster/setting_text.hpp"
 #include "cli/verb.hpp"
+#include "messages/protocol/field.hpp"
 #include "storage/audit/files.hpp"
 #include "toolkit/display.hpp"
 #include "toolkit/interrupt.hpp"
@@ -18,14 +19,15 @@ AuditRead page_from_node(Client& client, const ReadAudit& query) {
                                    {"offset", query.offset.value_or(0)},
                                    {"key", Blob{std::string(query.key.view())}},
                                    {"by", Blob{std::string(query.by.view())}}});
-    AuditRead page{.next = LogIndex(body["next"].number()),
-                   .applied = LogIndex(body["applied"].number()),
-                   .offset = body["offset"].number()};
-    for (const Value& one : body["records"].list())
-        page.records.push_back({LogIndex(one["revision"].number()),
-                                WallTime(static_cast<std::int64_t>(one["time_ms"].number()) * 1000),
-                                std::string(one["by"].text()), std::string(one["what"].text()),
-                                SharedBytes::copy(one["subject"].text())});
+    AuditRead page{.next = LogIndex(body[Field::next].number()),
+                   .applied = LogIndex(body[Field::applied].number()),
+                   .offset = body[Field::offset].number()};
+    for (const Value& one : body[Field::records].list())
+        page.records.push_back(
+            {LogIndex(one[Field::revision].number()),
+             WallTime(static_cast<std::int64_t>(one[Field::time_ms].number()) * 1000),
+             std::string(one[Field::by].text()), std::string(one[Field::what].text()),
+             SharedBytes::copy(one[Field::subject].text())});
     return page;
 }
 

@@ -10,6 +10,7 @@
 #include "cli/observe/top_report.hpp"
 #include "cli/runner.hpp"
 #include "cli/verb.hpp"
+#include "messages/protocol/field.hpp"
 #include "observe/health/diagnosis.hpp"
 #include "toolkit/child.hpp"
 #include "toolkit/display.hpp"
@@ -72,8 +73,9 @@ private:
 
     Value add_node(const NodeLook& node) {
         Value::Map record{{"node", node.node}};
-        for (const char* field : {"role", "term", "commit", "applied", "version", "uptime_ms"})
-            record.emplace_back(field, node[field]);
+        for (const Field field : {Field::role, Field::term, Field::commit, Field::applied,
+                                  Field::version, Field::uptime_ms})
+            record.emplace_back(to_string(field), node[field]);
         if (!node.status) {
             missing_.emplace_back(
                 fmt::format("{}: {}; attach its server log manually", node.name(), node.reason));
@@ -140,13 +142,13 @@ Value read_bundle(const std::string& path) try {
 void print_bundle(const Output& output, const Value& summary) {
     if (output.format == Format::json) return print_json(output, summary);
     Records records{{"node", "role", "term", "commit", "applied", "version", "uptime_ms"}, {}};
-    records.add_rows(summary["nodes"]);
+    records.add_rows(summary[Field::nodes]);
     const std::string made = fmt::format("As of {}\n", cell_text(summary["made"]));
     const std::string head = made + diagnosis_text(summary["diagnosis"]) + "\n";
     std::string tail;
-    for (const Value& node : summary["nodes"].list())
+    for (const Value& node : summary[Field::nodes].list())
         for (const Value& line : node["warnings"].list())
-            tail += fmt::format("n{}: {}\n", node["node"].number(), escaped(line.text()));
+            tail += fmt::format("n{}: {}\n", node[Field::node].number(), escaped(line.text()));
     for (const Value& missing : summary["missing"].list())
         tail += fmt::format("missing: {}\n", escaped(missing.text()));
     constexpr std::size_t kOtherRows = 6;  // The table's header and rules, a note and the prompt.

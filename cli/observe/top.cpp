@@ -9,6 +9,7 @@
 #include "cli/observe/top_report.hpp"
 #include "cli/runner.hpp"
 #include "cli/verb.hpp"
+#include "messages/protocol/field.hpp"
 #include "messages/text.hpp"
 #include "observe/health/busiest.hpp"
 #include "observe/health/diagnosis.hpp"
@@ -49,17 +50,18 @@ struct TopTables {
         const auto whole = [&](double figure) {
             return growth.empty() ? Value() : Value(std::lround(figure));
         };
-        const std::uint64_t commit = now.leader() ? (*now.leader())["commit"].number() : 0;
-        nodes.rows.push_back({node.node, node.status ? node["role"] : "down", node["term"],
-                              !node.status ? lag_of(node, now)
-                              : commit ? Value(commit - std::min(commit, node["applied"].number()))
-                                       : Value(),
-                              whole(growth.sum("request_duration_seconds_count") / seconds),
-                              whole(1e6 * growth.quantile("request_duration_seconds", 0.99)),
-                              whole(node.figures.sum("requests_in_flight")),
-                              whole(1e6 * growth.quantile("log_sync_duration_seconds", 0.99)),
-                              whole(100 * growth.sum("process_cpu_seconds_total") / seconds),
-                              whole(1e3 * node.disk_wait())});
+        const std::uint64_t commit = now.leader() ? (*now.leader())[Field::commit].number() : 0;
+        nodes.rows.push_back(
+            {node.node, node.status ? node[Field::role] : "down", node[Field::term],
+             !node.status ? lag_of(node, now)
+             : commit     ? Value(commit - std::min(commit, node[Field::applied].number()))
+                          : Value(),
+             whole(growth.sum("request_duration_seconds_count") / seconds),
+             whole(1e6 * growth.quantile("request_duration_seconds", 0.99)),
+             whole(node.figures.sum("requests_in_flight")),
+             whole(1e6 * growth.quantile("log_sync_duration_seconds", 0.99)),
+             whole(100 * growth.sum("process_cpu_seconds_total") / seconds),
+             whole(1e3 * node.disk_wait())});
         for (std::size_t i = 0; i < kActorCount && !growth.empty(); ++i) {
             const std::string actor = fmt::format(R"(actor="{}")", to_string(ActorName(i)));
             actors.rows.push_back(
@@ -74,11 +76,11 @@ struct TopTables {
     }
 
     void add_machine(const NodeLook& node) {
-        if (node["machine"].text().empty()) return;
+        if (node[Field::machine].text().empty()) return;
         const auto ms = [&](const char* name) { return std::lround(1e3 * node.figures.sum(name)); };
-        machine.rows.push_back({node.node, node["machine"], node["machine_version"],
-                                node["machine_supports"], node["machine_commands"],
-                                node["machine_saving"].is_true() ? "yes" : "no",
+        machine.rows.push_back({node.node, node[Field::machine], node[Field::machine_version],
+                                node[Field::machine_supports], node[Field::machine_commands],
+                                node[Field::machine_saving].is_true() ? "yes" : "no",
                                 ms("machine_last_save_seconds"), ms("machine_replay_seconds")});
     }
 
@@ -89,8 +91,8 @@ struct TopTables {
             peers.rows.push_back({node.node, peer.node, lag_of(peer, now),
                                   std::lround(node.figures.sum("raft_peer_credit_bytes", label))});
         }
-        for (const Value& client : node.vitals.value["clients"].list())
-            clients.rows.push_back({node.node, client["client"], client["in_flight"]});
+        for (const Value& client : node.vitals.value[Field::clients].list())
+            clients.rows.push_back({node.node, client[Field::client], client[Field::in_flight]});
     }
 
     // Of the last minute, as far as the journals have them.
@@ -102,7 +104,7 @@ struct TopTables {
                     clue && clue->kind == Incident::slow_request && clue->code != "STATUS" &&
                     journal.came - clue->at < 1min)
                     slowest.rows.push_back(
-                        {node, entry["request"], entry["took_us"].number() / 1'000,
+                        {node, entry[Field::request], entry["took_us"].number() / 1'000,
                          entry["ago_us"].number() / 1'000'000, clue->code, clue->keys});
         std::ranges::stable_sort(slowest.rows, std::greater(),
                                  [](const auto& row) { return row[2].number(); });

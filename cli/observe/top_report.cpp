@@ -7,6 +7,7 @@
 #include <span>
 
 #include "messages/check.hpp"
+#include "messages/protocol/field.hpp"
 #include "observe/health/diagnosis.hpp"
 #include "toolkit/display.hpp"
 #include "toolkit/parsing/values.hpp"

@@ -7,6 +7,7 @@
 #include "cli/observe/recordings.hpp"
 #include "cli/observe/sink.hpp"
 #include "cli/observe/why.hpp"
+#include "messages/protocol/field.hpp"
 #include "messages/text.hpp"
 #include "observe/health/questions.hpp"
 #include "observe/trace/draw.hpp"
@@ -47,7 +48,8 @@ public:
         connect(views);
         // The field `options` came with the release that traces the keys of all requests.
         for (const NodeView& view : views)
-            if (session.options.given("key") && view.status && (*view.status)["options"].empty())
+            if (session.options.given("key") && view.status &&
+                (*view.status)[Field::options].empty())
                 session.output.note(fmt::format(
                     "n{} runs an older release, so --key misses its transactions and ranges",
                     view.node));

@@ -8,6 +8,7 @@
 #include <set>
 #include <streambuf>
 
+#include "messages/protocol/field.hpp"
 #include "messages/text.hpp"
 #include "observe/trace/brief.hpp"
 #include "observe/trace/draw.hpp"
@@ -73,23 +74,24 @@ std::vector<TraceEvent> gather(TraceSource& source, RequestId request) {
 
 std::string outcome_text(const Reply& reply) {
     if (!reply.ok()) return escaped(reply.error());
-    const Value& found = reply.body["found"];
+    const Value& found = reply.body[Field::found];
     if (!found.empty() && !found.is_true()) return "not found";
     std::string text = "OK";
-    if (const Value& revision = reply.body["revision"]; !revision.empty())
+    if (const Value& revision = reply.body[Field::revision]; !revision.empty())
         text += fmt::format(" revision {}", revision.number());
-    if (!reply.body["value"].empty())
-        text = in_quotes(shortened(reply.body["value"].text(), kTracedValueColumns)) + "  " + text;
+    if (!reply.body[Field::value].empty())
+        text = in_quotes(shortened(reply.body[Field::value].text(), kTracedValueColumns)) + "  " +
+               text;
     return text;
 }
 
 std::string leader_text(const std::vector<NodeView>& views) {
     const auto newest =
         std::max_element(views.begin(), views.end(), [](const auto& a, const auto& b) {
-            return (*a.status)["term"].number() < (*b.status)["term"].number();
+            return (*a.status)[Field::term].number() < (*b.status)[Field::term].number();
         });
-    return fmt::format("leader n{} term {}", (*newest->status)["leader"].number(),
-                       (*newest->status)["term"].number());
+    return fmt::format("leader n{} term {}", (*newest->status)[Field::leader].number(),
+                       (*newest->status)[Field::term].number());
 }
 
 void print_as_json(const Output& output, const Reply& reply, const TracePath& path) {
@@ -133,7 +135,7 @@ public:
 
     void replied(const Reply& reply) override {
         if (!awaits_reply_) return;
-        if (const auto id = request_from_text(reply.body["request"].text()))
+        if (const auto id = request_from_text(reply.body[Field::request].text()))
             print(reply, *id);
         else if (reply.ok())
             output_.note("the node did not return the request's trace ID");

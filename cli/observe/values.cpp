@@ -6,6 +6,7 @@
 #include <cinttypes>
 
 #include "cli/cluster/log_table.hpp"
+#include "messages/protocol/field.hpp"
 #include "toolkit/display.hpp"
 #include "toolkit/parsing/values.hpp"
 
@@ -66,8 +67,8 @@ void EntryValues::fetch(LogIndex from) {
     if (known_.size() > kKnownMax) known_.clear();
     try {
         const Value reply = client_.ask({{"op", "LOG"}, {"from", from.value}, {"limit", kAtOnce}});
-        for (const Value& entry : reply["entries"].list())
-            known_[{LogIndex(entry["index"].number()), Term(entry["term"].number())}] =
+        for (const Value& entry : reply[Field::entries].list())
+            known_[{LogIndex(entry[Field::index].number()), Term(entry[Field::term].number())}] =
                 shortened(entry_text(entry), kEntryColumns);
     } catch (const Failure&) {
         next_attempt_ = std::chrono::steady_clock::now() + 2 * client_.timeout();

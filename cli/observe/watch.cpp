@@ -2,6 +2,7 @@
 // watch: the changes of a key or a prefix, as they happen.
 
 #include "cli/verb.hpp"
+#include "messages/protocol/field.hpp"
 #include "toolkit/client/watch_feed.hpp"
 #include "toolkit/display.hpp"
 #include "toolkit/json.hpp"
@@ -25,20 +26,22 @@ WatchTarget target_from(const Options& options) {
 }
 
 void print_change(const Output& output, const Value& reply, bool previous) {
-    const bool set = reply["event"].text() == "set";
+    const bool set = reply[Field::event].text() == "set";
     if (output.format == Format::json) {
-        Value::Map record{
-            {"revision", reply["revision"]}, {"event", reply["event"]}, {"key", reply["key"]}};
-        if (set) record.emplace_back("value", reply["value"]);
-        if (previous) record.emplace_back("previous", reply["previous"]);
-        if (!reply["traceparent"].empty()) record.emplace_back("traceparent", reply["traceparent"]);
+        Value::Map record{{"revision", reply[Field::revision]},
+                          {"event", reply[Field::event]},
+                          {"key", reply[Field::key]}};
+        if (set) record.emplace_back("value", reply[Field::value]);
+        if (previous) record.emplace_back("previous", reply[Field::previous]);
+        if (!reply[Field::traceparent].empty())
+            record.emplace_back("traceparent", reply[Field::traceparent]);
         output.out << to_json(record) << '\n';
     } else {
-        output.out << reply["revision"].number() << '\t' << reply["event"].text() << '\t'
-                   << escaped(reply["key"].text());
-        if (set) output.out << '\t' << escaped(reply["value"].text());
-        if (!reply["previous"].empty())
-            output.out << "\twas " << escaped(reply["previous"]["value"].text());
+        output.out << reply[Field::revision].number() << '\t' << reply[Field::event].text() << '\t'
+                   << escaped(reply[Field::key].text());
+        if (set) output.out << '\t' << escaped(reply[Field::value].text());
+        if (!reply[Field::previous].empty())
+            output.out << "\twas " << escaped(reply[Field::previous][Field::value].text());
         output.out << '\n';
     }
     output.out.flush();

@@ -11,6 +11,7 @@
 #include "cli/shell/line_editor.hpp"
 #include "cli/shell/shell.hpp"
 #include "cli/shell/words.hpp"
+#include "messages/protocol/field.hpp"
 #include "observe/page/client_page.hpp"
 #include "os/thread.hpp"
 #include "storage/disk/posix_calls.hpp"
@@ -71,7 +72,7 @@ private:
         for (Client client({address(node, 0)}, 1s); child.runs();
              std::this_thread::sleep_for(20ms)) {
             const auto reply = client.ask_each(client.endpoints(), {{"op", "STATUS"}}, 1s)[0].reply;
-            if (reply && reply->body["cluster_name"].text() == name) return;
+            if (reply && reply->body[Field::cluster_name].text() == name) return;
         }
         throw Failure(Exit::refused,
                       fmt::format("n{} failed to start:\n"

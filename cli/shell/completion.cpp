@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "cli/verb.hpp"
+#include "messages/protocol/field.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -24,7 +25,7 @@ std::vector<std::string> keys_with(Client* client, const std::string& prefix) {
                                          {"keys_only", true},
                                          {"consistency", "local"}},
                                         kCompletionPatience);
-    for (const Value& item : reply["items"].list()) keys.emplace_back(item[0].text());
+    for (const Value& item : reply[Field::items].list()) keys.emplace_back(item[0].text());
     return keys;
 }
 
@@ -32,8 +33,8 @@ std::vector<std::string> nodes_of(Client* client) {
     if (client == nullptr) return {};
     std::vector<std::string> nodes;
     const Value reply = client->ask_any({{"op", "STATUS"}}, kCompletionPatience);
-    for (const Value& member : reply["members"].list()) {
-        nodes.push_back(fmt::format("{}", member["node"].number()));
+    for (const Value& member : reply[Field::members].list()) {
+        nodes.push_back(fmt::format("{}", member[Field::node].number()));
     }
     return nodes;
 }

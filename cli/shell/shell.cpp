@@ -11,6 +11,7 @@
 #include "cli/shell/line_editor.hpp"
 #include "cli/shell/menu.hpp"
 #include "cli/shell/words.hpp"
+#include "messages/protocol/field.hpp"
 #include "storage/machine/machine_type.hpp"
 #include "toolkit/display.hpp"
 #include "toolkit/interrupt.hpp"
@@ -165,8 +166,8 @@ std::string Shell::prompt() {
     try {
         const Value status = session_.client->ask_any({{"op", "STATUS"}}, kPromptPatience);
         if (!status.empty())
-            return fmt::format("n{} {} t{}> ", status["node"].number(), status["role"].text(),
-                               status["term"].number());
+            return fmt::format("n{} {} t{}> ", status[Field::node].number(),
+                               status[Field::role].text(), status[Field::term].number());
     } catch (const Failure&) {
         if (interrupt_pending() == SIGINT) {
             clear_interrupt();

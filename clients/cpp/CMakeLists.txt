@@ -27,9 +27,9 @@ set(own c_client c_ranges c_values client engine lease lock scan threads txn ver
 list(TRANSFORM own REPLACE ".+" "src/\\0.cpp")
 # Compiled once more, as code for a shared library and with hidden symbols.
 set(borrowed
-    
-    messages/auth/key_files messages/check messages/protocol/parcel messages/protocol/value_codec
-    messages/endpoint messages/msgpack/reader
+    messages/auth/key_files messages/check messages/endpoint messages/msgpack/reader
+    messages/protocol/native_request messages/protocol/parcel messages/protocol/value_codec
+    messages/protocol/value_view
     os/curve os/monitor os/resolver os/text_file os/wakeup)
 list(TRANSFORM borrowed REPLACE ".+" "${top}/\\0.cpp")
 

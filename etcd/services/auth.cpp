@@ -35,7 +35,7 @@ std::function<void(Result)> if_open(Exchange& exchange, std::function<void(Resul
 
 // Waits until this node knows every change that was acknowledged before the call.
 void once_current(Exchange& exchange, std::function<void()> then) {
-    exchange.ask_as_node({{"op", "GET"}, {"key", Binary{std::string(1, '\0')}}},
+    exchange.ask_as_node({{Field::op, "GET"}, {Field::key, Binary{std::string(1, '\0')}}},
                          [&exchange, then = std::move(then)](const ValueView& reply) {
                              succeeded(reply) ? then() : exchange.finish(status_of(reply));
                          });
@@ -44,14 +44,14 @@ void once_current(Exchange& exchange, std::function<void()> then) {
 OnReply with_accounts_of_reply(Exchange& exchange, OnAccounts then) {
     return [&exchange, then = std::move(then)](const ValueView& reply) {
         if (!succeeded(reply)) return exchange.finish(status_of(reply));
-        then(accounts_in(reply), reply["revision"].number());
+        then(accounts_in(reply), reply[Field::revision].number());
     };
 }
 
 // While a login is required, only root may read the accounts.
 void read_accounts(Exchange& exchange, OnAccounts then) {
     once_current(exchange, [&exchange, then = std::move(then)] {
-        exchange.try_to({{"op", "KEYS"}}, with_accounts_of_reply(exchange, then));
+        exchange.try_to({{Field::op, "KEYS"}}, with_accounts_of_reply(exchange, then));
     });
 }
 
@@ -61,18 +61,18 @@ void read_own_accounts(Exchange& exchange, const std::function<bool(const auth::
     const auto as_user = [&exchange, is_own, then](const RpcStatus& denied,
                                                    const ValueView& status) {
         const auto check = [&exchange, is_own, then, denied,
-                            name = std::string(status["user"].text())](
+                            name = std::string(status[Field::user].text())](
                                const auth::Accounts& accounts, std::uint64_t revision) {
             const auth::Account* const user = accounts.user(name);
             user != nullptr&& is_own(*user) ? then(accounts, revision) : exchange.finish(denied);
         };
-        exchange.ask_as_node({{"op", "KEYS"}}, with_accounts_of_reply(exchange, check));
+        exchange.ask_as_node({{Field::op, "KEYS"}}, with_accounts_of_reply(exchange, check));
     };
     once_current(exchange, [&exchange, as_user, then] {
-        exchange.try_to({{"op", "KEYS"}}, [&exchange, as_user, then](const ValueView& reply) {
+        exchange.try_to({{Field::op, "KEYS"}}, [&exchange, as_user, then](const ValueView& reply) {
             if (!failed_with(reply, "UNAUTHORIZED"))
                 return with_accounts_of_reply(exchange, then)(reply);
-            exchange.ask({{"op", "STATUS"}}, std::bind_front(as_user, status_of(reply)));
+            exchange.ask({{Field::op, "STATUS"}}, std::bind_front(as_user, status_of(reply)));
         });
     });
 }
@@ -80,14 +80,14 @@ void read_own_accounts(Exchange& exchange, const std::function<bool(const auth::
 // ---- changing
 
 NativeRequest change_request(AccountAction action, NativeRequest fields) {
-    fields.add("op", "CHANGE-KEY");
-    fields.add("action", to_string(action));
+    fields.add(Field::op, "CHANGE-KEY");
+    fields.add(Field::action, to_string(action));
     return fields;
 }
 
 void change(Exchange& exchange, AccountAction action, NativeRequest fields = NativeRequest()) {
     exchange.ask(change_request(action, std::move(fields)), [&exchange](const ValueView& reply) {
-        exchange.reply(HeaderResponse{exchange.header(reply["revision"].number())});
+        exchange.reply(HeaderResponse{exchange.header(reply[Field::revision].number())});
     });
 }
 
@@ -99,7 +99,7 @@ void hash_and_store(Exchange& exchange, AccountAction action, const std::string&
             return exchange.finish(
                 own_error(Code::invalid_argument, "a password must have no zero byte"));
         if (hash == current) return exchange.reply(HeaderResponse{exchange.header()});
-        change(exchange, action, {{"name", user}, {"password_hash", hash}});
+        change(exchange, action, {{Field::name, user}, {Field::password_hash, hash}});
     };
     if (!exchange.translator().options().secrets->hash(password, current,
                                                        if_open<std::string>(exchange, store)))
@@ -121,7 +121,7 @@ void change_password(Exchange& exchange, AccountAction action, const std::string
         hash_and_store(exchange, action, user, password, known ? known->password_hash : "");
     };
     once_current(exchange, [&exchange, user, hash] {
-        exchange.ask({{"op", "KEYS"}, {"name", user}}, hash);
+        exchange.ask({{Field::op, "KEYS"}, {Field::name, user}}, hash);
     });
 }
 
@@ -134,11 +134,12 @@ void reply_with_token(Exchange& exchange, Secrets& secrets, const auth::Account&
         exchange.reply(AuthenticateResponse{exchange.header(), {token}});
     };
     if (signer_known) return reply();
-    exchange.ask_as_node(change_request(AccountAction::sign, {{"node", exchange.header().member_id},
-                                                              {"public_key", secrets.signer()}}),
-                         [&exchange, reply](const ValueView& changed) {
-                             succeeded(changed) ? reply() : exchange.finish(status_of(changed));
-                         });
+    exchange.ask_as_node(
+        change_request(AccountAction::sign, {{Field::node, exchange.header().member_id},
+                                             {Field::public_key, secrets.signer()}}),
+        [&exchange, reply](const ValueView& changed) {
+            succeeded(changed) ? reply() : exchange.finish(status_of(changed));
+        });
 }
 
 void log_in(Exchange& exchange, const AuthenticateRequest& request,
@@ -197,24 +198,25 @@ RpcStatus hashed_password_refused() {
 
 auth::Accounts accounts_in(const ValueView& reply) {
     const auto text_of = [](const ValueView& field) { return std::string(field.text()); };
-    auth::Accounts accounts{.required = reply["login_required"].is_true()};
-    for (const ValueView& entry : reply["accounts"].list()) {
+    auth::Accounts accounts{.required = reply[Field::login_required].is_true()};
+    for (const ValueView& entry : reply[Field::accounts].list()) {
         auth::Account& user = accounts.users.emplace_back();
-        user.name = text_of(entry["name"]);
-        user.password_hash = text_of(entry["password_hash"]);
-        user.generation = static_cast<std::uint32_t>(entry["generation"].number());
-        for (const ValueView& role : entry["roles"].list()) user.roles.push_back(text_of(role));
+        user.name = text_of(entry[Field::name]);
+        user.password_hash = text_of(entry[Field::password_hash]);
+        user.generation = static_cast<std::uint32_t>(entry[Field::generation].number());
+        for (const ValueView& role : entry[Field::roles].list())
+            user.roles.push_back(text_of(role));
     }
-    for (const ValueView& entry : reply["roles"].list()) {
+    for (const ValueView& entry : reply[Field::roles].list()) {
         auth::NamedRole& role = accounts.roles.emplace_back();
-        role.name = text_of(entry["name"]);
-        for (const ValueView& one : entry["permissions"].list())
-            role.permissions.push_back({text_of(one["key"]), text_of(one["end"]),
-                                        auth::access_from(one["access"].text()).value()});
+        role.name = text_of(entry[Field::name]);
+        for (const ValueView& one : entry[Field::permissions].list())
+            role.permissions.push_back({text_of(one[Field::key]), text_of(one[Field::end]),
+                                        auth::access_from(one[Field::access].text()).value()});
     }
-    for (const ValueView& entry : reply["signers"].list())
-        accounts.signers.push_back({NodeId(static_cast<NodeId::rep>(entry["node"].number())),
-                                    text_of(entry["public_key"])});
+    for (const ValueView& entry : reply[Field::signers].list())
+        accounts.signers.push_back({NodeId(static_cast<NodeId::rep>(entry[Field::node].number())),
+                                    text_of(entry[Field::public_key])});
     return accounts;
 }
 
@@ -225,7 +227,7 @@ void serve_authenticate(Exchange& exchange, const AuthenticateRequest& request) 
         // Without a name, the reply would have all accounts.
         const std::string name = request.name.value.empty() ? "\n" : request.name.value;
         exchange.ask_as_node(
-            {{"op", "KEYS"}, {"name", name}},
+            {{Field::op, "KEYS"}, {Field::name, name}},
             with_accounts_of_reply(
                 exchange, [&exchange, request](const auth::Accounts& accounts, std::uint64_t) {
                     log_in(exchange, request, accounts);
@@ -253,7 +255,7 @@ void serve_auth_status(Exchange& exchange, const Empty&) {
 void serve_user_add(Exchange& exchange, const UserAddRequest& request) {
     if (!has_name(exchange, request.name, "user")) return;
     if (request.options.no_password)
-        return change(exchange, AccountAction::add_user, {{"name", request.name.value}});
+        return change(exchange, AccountAction::add_user, {{Field::name, request.name.value}});
     if (request.password.value.empty() && !request.hashed_password.value.empty())
         return exchange.finish(hashed_password_refused());
     change_password(exchange, AccountAction::add_user, request.name.value, request.password.value);
@@ -281,7 +283,7 @@ void serve_user_list(Exchange& exchange, const Empty&) {
 }
 
 void serve_user_delete(Exchange& exchange, const NameRequest& request) {
-    change(exchange, AccountAction::delete_user, {{"name", request.name.value}});
+    change(exchange, AccountAction::delete_user, {{Field::name, request.name.value}});
 }
 
 void serve_user_change_password(Exchange& exchange, const UserChangePasswordRequest& request) {
@@ -290,24 +292,24 @@ void serve_user_change_password(Exchange& exchange, const UserChangePasswordRequ
         return change_password(exchange, AccountAction::set_password, request.name.value,
                                request.password.value);
     if (!request.hashed_password.value.empty()) return exchange.finish(hashed_password_refused());
-    change(exchange, AccountAction::set_password, {{"name", request.name.value}});
+    change(exchange, AccountAction::set_password, {{Field::name, request.name.value}});
 }
 
 void serve_user_grant_role(Exchange& exchange, const UserGrantRoleRequest& request) {
     change(exchange, AccountAction::grant_role,
-           {{"name", request.user.value}, {"role", request.role.value}});
+           {{Field::name, request.user.value}, {Field::role, request.role.value}});
 }
 
 void serve_user_revoke_role(Exchange& exchange, const UserRevokeRoleRequest& request) {
     change(exchange, AccountAction::revoke_role,
-           {{"name", request.name.value}, {"role", request.role.value}});
+           {{Field::name, request.name.value}, {Field::role, request.role.value}});
 }
 
 // ---- roles
 
 void serve_role_add(Exchange& exchange, const NameRequest& request) {
     if (has_name(exchange, request.name, "role"))
-        change(exchange, AccountAction::add_role, {{"role", request.name.value}});
+        change(exchange, AccountAction::add_role, {{Field::role, request.name.value}});
 }
 
 void serve_role_get(Exchange& exchange, const RoleRequest& request) {
@@ -336,7 +338,7 @@ void serve_role_list(Exchange& exchange, const Empty&) {
 }
 
 void serve_role_delete(Exchange& exchange, const RoleRequest& request) {
-    change(exchange, AccountAction::delete_role, {{"role", request.role.value}});
+    change(exchange, AccountAction::delete_role, {{Field::role, request.role.value}});
 }
 
 void serve_role_grant_permission(Exchange& exchange, const RoleGrantPermissionRequest& request) {
@@ -346,17 +348,17 @@ void serve_role_grant_permission(Exchange& exchange, const RoleGrantPermissionRe
     if (key.empty() || !permission.contains(key))
         return exchange.finish(invalid("invalid auth management"));
     change(exchange, AccountAction::permit,
-           {{"role", request.name.value},
-            {"key", Binary{key}},
-            {"end", Binary{range_end}},
-            {"access", to_string(permission.access)}});
+           {{Field::role, request.name.value},
+            {Field::key, Binary{key}},
+            {Field::end, Binary{range_end}},
+            {Field::access, to_string(permission.access)}});
 }
 
 void serve_role_revoke_permission(Exchange& exchange, const RoleRevokePermissionRequest& request) {
     change(exchange, AccountAction::forbid,
-           {{"role", request.role.value},
-            {"key", Binary{request.key}},
-            {"end", Binary{request.range_end}}});
+           {{Field::role, request.role.value},
+            {Field::key, Binary{request.key}},
+            {Field::end, Binary{request.range_end}}});
 }
 
 }  // namespace raftbus::etcd

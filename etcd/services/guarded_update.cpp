@@ -40,7 +40,7 @@ public:
 
     void write() {
         NativeRequest set = request_of(put());
-        set.add("if_revision", native_number(revision_));
+        set.add(Field::if_revision, native_number(revision_));
         exchange_.try_to(std::move(set),
                          std::bind_front(&GuardedUpdate::on_outcome, shared_from_this()));
     }
@@ -51,7 +51,7 @@ private:
     void on_outcome(const ValueView& reply) {
         if (failed_with(reply, "CONDITION_FAILED")) return read();
         if (!succeeded(reply)) return exchange_.fail(reply);
-        TxnResponse response{exchange_.header(reply["revision"].number()), true, {}};
+        TxnResponse response{exchange_.header(reply[Field::revision].number()), true, {}};
         response.responses.emplace_back().response_put = std::make_unique<PutResponse>(
             PutResponse{response.header, previous_in(put().key, reply)});
         then_(response);
@@ -59,20 +59,20 @@ private:
 
     // This node has applied the SET, so its state is newer than the beginning of the call.
     void read() {
-        exchange_.ask({{"op", "GET"},
-                       {"key", Binary{put().key}},
-                       {"with_version", true},
-                       {"consistency", "local"}},
+        exchange_.ask({{Field::op, "GET"},
+                       {Field::key, Binary{put().key}},
+                       {Field::with_version, true},
+                       {Field::consistency, "local"}},
                       std::bind_front(&GuardedUpdate::on_read, shared_from_this()));
     }
 
     void on_read(const ValueView& key) {
-        if (signed_in(key["revision"]) == revision_)
+        if (signed_in(key[Field::revision]) == revision_)
             return otherwise_(exchange_, std::move(txn_), then_);
-        TxnResponse response{exchange_.header(key["at"].number()), false, {}};
+        TxnResponse response{exchange_.header(key[Field::at].number()), false, {}};
         for (const RequestOp& op : txn_.failure) {
             Selection selection(*op.request_range);
-            if (key["found"].is_true()) selection.add(key_value_of(put().key, key));
+            if (key[Field::found].is_true()) selection.add(key_value_of(put().key, key));
             auto range = std::make_unique<RangeResponse>(selection.finish());
             range->header = response.header;
             response.responses.emplace_back().response_range = std::move(range);

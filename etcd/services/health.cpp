@@ -39,14 +39,14 @@ bool omits_check(const Exchange& exchange, std::string_view name) {
 }
 
 bool is_corrupt(const ValueView& status) {
-    return !status["diverged"].empty() || !status["damaged"].empty();
+    return !status[Field::diverged].empty() || !status[Field::damaged].empty();
 }
 
 std::string_view service_fault(Exchange& exchange, const ValueView& status) {
     if (!exchange.translator().serves() || !succeeded(status))
         return "the node is stopping, removed, damaged or far behind";
     if (!exchange.translator().prepared()) return "the node is starting";
-    if (setting_in(status, "key-versions")["value"].number() == 0)
+    if (setting_in(status, "key-versions")[Field::value].number() == 0)
         return "run raftbus config set key-versions on";
     return {};
 }
@@ -54,8 +54,8 @@ std::string_view service_fault(Exchange& exchange, const ValueView& status) {
 // Tells `then` whether a quorum confirms the node's leader.
 void check_quorum(Exchange& exchange, const ValueView& status,
                   const std::function<void(bool)>& then) {
-    if (status["leader"].number() == 0) return then(false);
-    exchange.ask_as_node({{"op", "HEARTBEAT"}},
+    if (status[Field::leader].number() == 0) return then(false);
+    exchange.ask_as_node({{Field::op, "HEARTBEAT"}},
                          [then](const ValueView& reply) { then(succeeded(reply)); });
 }
 
@@ -100,14 +100,14 @@ private:
     };
 
     void on_status(const ValueView& status) {
-        node_ = {status["storage_full"].is_true(), is_corrupt(status),
-                 service_fault(exchange_, status).empty() && status["leader"].number() != 0};
+        node_ = {status[Field::storage_full].is_true(), is_corrupt(status),
+                 service_fault(exchange_, status).empty() && status[Field::leader].number() != 0};
         decide();
     }
 
     void ask_quorum() {
         if (std::exchange(asked_quorum_, true)) return;
-        exchange_.ask_as_node({{"op", "HEARTBEAT"}},
+        exchange_.ask_as_node({{Field::op, "HEARTBEAT"}},
                               [self = shared_from_this()](const ValueView& reply) {
                                   self->confirmed_ = succeeded(reply);
                                   self->decide();
@@ -156,16 +156,16 @@ void scrape_metrics(Exchange& exchange) {
 
 std::vector<AlarmMember> alarms_in(const ValueView& status, const BackendQuota& quota) {
     std::vector<AlarmMember> alarms;
-    const std::uint64_t node = status["node"].number();
-    if (status["storage_full"].is_true() || quota.state().alarm())
+    const std::uint64_t node = status[Field::node].number();
+    if (status[Field::storage_full].is_true() || quota.state().alarm())
         alarms.push_back({node, AlarmType::no_space});
     if (is_corrupt(status)) alarms.push_back({node, AlarmType::corrupt});
     return alarms;
 }
 
 const ValueView& setting_in(const ValueView& status, std::string_view name) {
-    for (const ValueView& setting : status["settings"].list())
-        if (setting["name"].text() == name) return setting;
+    for (const ValueView& setting : status[Field::settings].list())
+        if (setting[Field::name].text() == name) return setting;
     return ValueView::none();
 }
 
@@ -185,7 +185,8 @@ void serve_readiness(Exchange& exchange, const Empty&) {
         const std::vector<ProbeCheck> local{
             {"data_corruption", is_corrupt(status) ? "alarm CORRUPT" : ""},
             {"serializable_read", service_fault(exchange, status)},
-            {"non_learner", status["role"].text() == "learner" ? "the node is a learner" : ""}};
+            {"non_learner",
+             status[Field::role].text() == "learner" ? "the node is a learner" : ""}};
         if (omits_check(exchange, "linearizable_read")) return report_checks(exchange, local);
         check_quorum(exchange, status, [&exchange, local](bool confirmed) {
             std::vector<ProbeCheck> all = local;

@@ -62,9 +62,10 @@ private:
     void send_gathered() {
         while (gathered() > 0) {
             const std::uint64_t number = sent_++;
-            NativeRequest renewal{{"op", "RENEW"}, {"with_version", true}};
-            renewal.fields().add_list("leases").add(
-                native_number(renewals_.at(number - answered_).id));
+            NativeRequest renewal{{Field::op, "RENEW"}, {Field::with_version, true}};
+            renewal.fields()
+                .add_list(Field::leases)
+                .add(native_number(renewals_.at(number - answered_).id));
             exchange_.try_to(std::move(renewal),
                              std::bind_front(&KeepAliveStream::on_reply, this, number));
         }
@@ -73,8 +74,8 @@ private:
     void on_reply(std::uint64_t number, const ValueView& reply) {
         Renewal& renewal = renewals_.at(number - answered_);
         if (succeeded(reply)) {
-            exchange_.translator().view().note_applied(reply["applied"].number());
-            const std::chrono::milliseconds ttl(signed_in(reply["leases"][0]["ttl_ms"]));
+            exchange_.translator().view().note_applied(reply[Field::applied].number());
+            const std::chrono::milliseconds ttl(signed_in(reply[Field::leases][0][Field::ttl_ms]));
             renewal.ttl = std::chrono::floor<std::chrono::seconds>(ttl);
             if (ttl > 0ms) shorten_interval(ttl / kGatherDivisor);
         } else {

@@ -12,18 +12,20 @@ NativeRequest get_of(std::span<const std::string_view> keys) {
     std::size_t bytes = 0;
     for (const std::string_view key : keys) bytes += kKeyHeadBytes + key.size();
     NativeRequest request(bytes);
-    request.add({{"op", "GET"}, {"with_version", true}});
-    ListWriter list = request.fields().add_list("keys");
+    request.add({{Field::op, "GET"}, {Field::with_version, true}});
+    ListWriter list = request.fields().add_list(Field::keys);
     for (const std::string_view key : keys) list.add(Binary{key});
     return request;
 }
 
 BurstResult result_of(const ValueView& reply, Translator& translator) {
-    translator.view().note_applied(reply["applied"].number());
+    translator.view().note_applied(reply[Field::applied].number());
     const SharedBytes& bytes = translator.native().current_reply();
-    BurstResult result{
-        signed_in(reply["at"]), {}, bytes, Charge(translator.budget(), Pool::calls, bytes.size())};
-    const std::span<const ValueView> items = reply["items"].list();
+    BurstResult result{signed_in(reply[Field::at]),
+                       {},
+                       bytes,
+                       Charge(translator.budget(), Pool::calls, bytes.size())};
+    const std::span<const ValueView> items = reply[Field::items].list();
     result.keys.reserve(items.size());
     for (const ValueView& item : items) result.keys.push_back(key_value_of<std::string_view>(item));
     return result;
@@ -35,8 +37,8 @@ void read_burst(Exchange& exchange, std::span<const std::string_view> keys, std:
                 bool serializable, std::function<void(BurstResult)> then) {
     CHECK(!keys.empty() && keys.size() <= kBurstKeysMax);
     NativeRequest request = get_of(keys);
-    if (revision > 0) request.add("at", native_number(revision));
-    if (serializable || revision > 0) request.add("consistency", "local");
+    if (revision > 0) request.add(Field::at, native_number(revision));
+    if (serializable || revision > 0) request.add(Field::consistency, "local");
     exchange.try_to(std::move(request),
                     [&exchange, revision, then = std::move(then)](const ValueView& reply) {
                         Translator& translator = exchange.translator();

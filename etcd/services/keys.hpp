@@ -3,8 +3,8 @@
 #pragma once
 
 #include "etcd/api/messages.hpp"
-#include "etcd/translator/native_request.hpp"
-#include "etcd/translator/value_view.hpp"
+#include "messages/protocol/native_request.hpp"
+#include "messages/protocol/value_view.hpp"
 
 namespace raftbus::etcd {
 
@@ -27,22 +27,22 @@ inline bool range_contains(std::string_view key, std::string_view range_end, std
 
 // Adds the fields that select one key, if `range_end` is empty, or else a range.
 inline void add_keys(FieldWriter request, std::string_view key, std::string_view range_end) {
-    request.add(range_end.empty() ? "key" : "start", Binary{key});
+    request.add(range_end.empty() ? Field::key : Field::start, Binary{key});
     if (is_open_end(range_end))
-        request.add("no_end", true);
+        request.add(Field::no_end, true);
     else if (!range_end.empty())
-        request.add("end", Binary{range_end});
+        request.add(Field::end, Binary{range_end});
 }
 
 // Converts the fields of a GET reply, of a set event, or of a `previous` map.
 template <class String = Bytes>
 BasicKeyValue<String> key_value_of(std::string_view key, const ValueView& fields) {
     return {String(key),
-            signed_in(fields["created"]),
-            signed_in(fields["revision"]),
-            signed_in(fields["version"]),
-            String(fields["value"].text()),
-            signed_in(fields["lease"])};
+            signed_in(fields[Field::created]),
+            signed_in(fields[Field::revision]),
+            signed_in(fields[Field::version]),
+            String(fields[Field::value].text()),
+            signed_in(fields[Field::lease])};
 }
 // Converts an item of a SCAN reply.
 template <class String = Bytes>
@@ -53,7 +53,7 @@ BasicKeyValue<String> key_value_of(const ValueView& item) {
 }
 template <class String = Bytes>
 std::optional<BasicKeyValue<String>> previous_in(std::string_view key, const ValueView& reply) {
-    const ValueView& previous = reply["previous"];
+    const ValueView& previous = reply[Field::previous];
     if (previous.empty()) return std::nullopt;
     return key_value_of<String>(key, previous);
 }

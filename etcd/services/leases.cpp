@@ -26,7 +26,9 @@ void reply_with_current_header(Exchange& exchange, Response response) {
 using LeaseReport = std::shared_ptr<LeaseTimeToLiveResponse>;
 
 NativeRequest lease_request(const LeaseReport& report, NativeRequest span) {
-    span.add({{"op", "LEASES"}, {"lease", native_number(report->id)}, {"with_version", true}});
+    span.add({{Field::op, "LEASES"},
+              {Field::lease, native_number(report->id)},
+              {Field::with_version, true}});
     return span;
 }
 
@@ -34,10 +36,11 @@ NativeRequest lease_request(const LeaseReport& report, NativeRequest span) {
 void reply_if_readable(Exchange& exchange, const LeaseReport& report, std::size_t checked) {
     if (checked == report->keys.size()) return exchange.reply(*report);
     const Bytes& key = report->keys[checked];
-    exchange.ask(lease_request(report, {{"start", Binary{key}}, {"end", Binary{key + '\0'}}}),
-                 [&exchange, report, checked](const ValueView&) {
-                     reply_if_readable(exchange, report, checked + 1);
-                 });
+    exchange.ask(
+        lease_request(report, {{Field::start, Binary{key}}, {Field::end, Binary{key + '\0'}}}),
+        [&exchange, report, checked](const ValueView&) {
+            reply_if_readable(exchange, report, checked + 1);
+        });
 }
 
 // Reads the lease, and its keys from `start` on if that is set. If the user may not read all keys
@@ -48,24 +51,25 @@ void read_lease(Exchange& exchange, const LeaseReport& report, const std::option
         if (failed_with(reply, "UNAUTHORIZED") && start && !as_node)
             return exchange.ask(lease_request(report, NativeRequest()), [&exchange, report, start](
                                                                             const ValueView& own) {
-                const bool visible = !own["leases"][0].empty();
+                const bool visible = !own[Field::leases][0].empty();
                 read_lease(exchange, report, visible ? start : std::nullopt, visible);
             });
         if (!succeeded(reply)) return exchange.finish(status_of(reply));
-        const ValueView& lease = reply["leases"][0];
-        report->header = exchange.header(reply["applied"].number());
+        const ValueView& lease = reply[Field::leases][0];
+        report->header = exchange.header(reply[Field::applied].number());
         if (lease.empty())
             return exchange.reply(LeaseTimeToLiveResponse{report->header, report->id, -1});
-        for (const ValueView& key : reply["keys"].list()) report->keys.emplace_back(key.text());
-        if (reply["more"].is_true())
+        for (const ValueView& key : reply[Field::keys].list())
+            report->keys.emplace_back(key.text());
+        if (reply[Field::more].is_true())
             return read_lease(exchange, report, report->keys.back() + '\0', as_node);
-        report->ttl = seconds_in(lease["left_ms"]);
-        report->granted_ttl = seconds_in(lease["ttl_ms"]);
+        report->ttl = seconds_in(lease[Field::left_ms]);
+        report->granted_ttl = seconds_in(lease[Field::ttl_ms]);
         reply_if_readable(exchange, report, as_node ? 0 : report->keys.size());
     };
-    NativeRequest request =
-        lease_request(report, start ? NativeRequest{{"start", Binary{*start}}, {"no_end", true}}
-                                    : NativeRequest());
+    NativeRequest request = lease_request(
+        report, start ? NativeRequest{{Field::start, Binary{*start}}, {Field::no_end, true}}
+                      : NativeRequest());
     as_node ? exchange.ask_as_node(std::move(request), take)
             : exchange.try_to(std::move(request), take);
 }
@@ -78,16 +82,17 @@ struct ListedLease {
 // etcd lists the leases in the order of their remaining time.
 void list_leases(Exchange& exchange, const std::shared_ptr<std::vector<ListedLease>>& all) {
     const std::int64_t after = all->empty() ? 0 : all->back().lease.id;
-    exchange.ask({{"op", "LEASES"}, {"all_ids", true}, {"after", native_number(after)}},
-                 [&exchange, all](const ValueView& reply) {
-                     for (const ValueView& lease : reply["leases"].list())
-                         all->push_back({lease["left_ms"].number(), {signed_in(lease["lease"])}});
-                     if (reply["more"].is_true()) return list_leases(exchange, all);
-                     std::ranges::stable_sort(*all, {}, &ListedLease::left_ms);
-                     LeaseLeasesResponse response;
-                     for (const ListedLease& one : *all) response.leases.push_back(one.lease);
-                     reply_with_current_header(exchange, std::move(response));
-                 });
+    exchange.ask(
+        {{Field::op, "LEASES"}, {Field::all_ids, true}, {Field::after, native_number(after)}},
+        [&exchange, all](const ValueView& reply) {
+            for (const ValueView& lease : reply[Field::leases].list())
+                all->push_back({lease[Field::left_ms].number(), {signed_in(lease[Field::lease])}});
+            if (reply[Field::more].is_true()) return list_leases(exchange, all);
+            std::ranges::stable_sort(*all, {}, &ListedLease::left_ms);
+            LeaseLeasesResponse response;
+            for (const ListedLease& one : *all) response.leases.push_back(one.lease);
+            reply_with_current_header(exchange, std::move(response));
+        });
 }
 
 }  // namespace
@@ -96,22 +101,23 @@ void serve_grant(Exchange& exchange, const LeaseGrantRequest& grant) {
     if (grant.ttl > kTtlMax)
         return exchange.finish(etcd_error(Code::out_of_range, "too large lease TTL"));
     const std::int64_t ttl = std::max(grant.ttl, kTtlMin);
-    NativeRequest request{{"op", "LEASE"}, {"ttl_ms", native_number(ttl * kMsPerSecond)}};
-    if (grant.id != 0) request.add("lease_id", native_number(grant.id));
+    NativeRequest request{{Field::op, "LEASE"}, {Field::ttl_ms, native_number(ttl * kMsPerSecond)}};
+    if (grant.id != 0) request.add(Field::lease_id, native_number(grant.id));
     exchange.try_to(std::move(request), [&exchange, ttl](const ValueView& reply) {
         if (failed_with(reply, "CONDITION_FAILED"))
             return exchange.finish(etcd_error(Code::failed_precondition, "lease already exists"));
         if (!succeeded(reply)) return exchange.finish(status_of(reply));
-        reply_with_current_header(exchange, LeaseResponse{{}, signed_in(reply["lease"]), ttl});
+        reply_with_current_header(exchange, LeaseResponse{{}, signed_in(reply[Field::lease]), ttl});
     });
 }
 
 void serve_revoke(Exchange& exchange, const LeaseId& lease) {
     if (lease.id == 0) return exchange.finish(lease_not_found());
-    exchange.ask({{"op", "REVOKE"}, {"lease", native_number(lease.id)}},
-                 [&exchange](const ValueView& reply) {
-                     exchange.reply(HeaderResponse{exchange.header(reply["revision"].number())});
-                 });
+    exchange.ask(
+        {{Field::op, "REVOKE"}, {Field::lease, native_number(lease.id)}},
+        [&exchange](const ValueView& reply) {
+            exchange.reply(HeaderResponse{exchange.header(reply[Field::revision].number())});
+        });
 }
 
 void serve_time_to_live(Exchange& exchange, const LeaseTimeToLiveRequest& request) {

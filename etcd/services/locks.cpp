@@ -43,7 +43,7 @@ TxnRequest if_created_at(const Bytes& key, std::int64_t revision) {
 // caller must read the keys again.
 void await_change(Exchange& exchange, NativeRequest watch, std::int64_t after,
                   const std::function<void(std::int64_t revision)>& then) {
-    watch.add("from", native_number(after + 1));
+    watch.add(Field::from, native_number(after + 1));
     exchange.watch(std::move(watch), [&exchange, then](const ValueView& message) {
         if (failed_with(message, "COMPACTED")) return then(0);
         // The read shows whether the user has really lost access, or only has a new key.
@@ -52,7 +52,7 @@ void await_change(Exchange& exchange, NativeRequest watch, std::int64_t after,
         if (!succeeded(message)) return exchange.finish(status_of(message));
         const auto event = exchange.translator().native().current_event(message);
         if (!event) return;
-        exchange.cancel_watch(message["id"].number());
+        exchange.cancel_watch(message[Field::id].number());
         then(event->revision());
     });
 }
@@ -68,7 +68,7 @@ void await_turn(Exchange& exchange, const LeaderKey& own, const OnHeld& then) {
             found.kvs[0].create_revision != own.rev)
             return exchange.finish({Code::unknown, "mutex: session is expired"});
         if (found.kvs.size() == 1) return then(own, found.header);
-        await_change(exchange, {{"key", Binary{found.kvs[1].key}}, {"only", "delete"}},
+        await_change(exchange, {{Field::key, Binary{found.kvs[1].key}}, {Field::only, "delete"}},
                      found.header.revision,
                      [&exchange, own, then](std::int64_t) { await_turn(exchange, own, then); });
     });
@@ -104,7 +104,9 @@ private:
                                          [self] { self->withdraw_if_due(); });
         };
         translator_.native().send(
-            route_, {{"op", "DELETE"}, {"key", Binary{key_}}, {"if_revision", created_}}, retry);
+            route_,
+            {{Field::op, "DELETE"}, {Field::key, Binary{key_}}, {Field::if_revision, created_}},
+            retry);
     }
 
     Translator& translator_;
@@ -118,9 +120,10 @@ private:
 void contend(Exchange& exchange, CampaignRequest contender, const OnHeld& then) {
     if (contender.lease == 0) {
         const auto with_lease = [&exchange, contender, then](const ValueView& reply) {
-            contend(exchange, {contender.name, signed_in(reply["lease"]), contender.value}, then);
+            contend(exchange, {contender.name, signed_in(reply[Field::lease]), contender.value},
+                    then);
         };
-        return exchange.ask({{"op", "LEASE"}, {"ttl_ms", kDefaultLeaseMs}}, with_lease);
+        return exchange.ask({{Field::op, "LEASE"}, {Field::ttl_ms, kDefaultLeaseMs}}, with_lease);
     }
     const LeaderKey own{contender.name, fmt::format("{}/{:x}", contender.name, contender.lease), 0,
                         contender.lease};
@@ -132,12 +135,12 @@ void contend(Exchange& exchange, CampaignRequest contender, const OnHeld& then) 
         request_of(PutRequest{own.key, std::move(contender.value), own.lease, /*prev_kv=*/true});
     const auto note_creation = [withdrawal, key = own.key](const ValueView& reply) {
         if (succeeded(reply) && !previous_in(key, reply))
-            withdrawal->key_created(reply["revision"].number());
+            withdrawal->key_created(reply[Field::revision].number());
     };
     const auto wait = [&exchange, own, then](const ValueView& reply) {
         const std::optional<KeyValue> previous = previous_in(own.key, reply);
         LeaderKey placed = own;
-        placed.rev = previous ? previous->create_revision : signed_in(reply["revision"]);
+        placed.rev = previous ? previous->create_revision : signed_in(reply[Field::revision]);
         await_turn(exchange, placed, then);
     };
     exchange.ask(std::move(put), wait, note_creation);
@@ -152,7 +155,7 @@ void observe(Exchange& exchange, const Bytes& name, std::int64_t revision, std::
         const std::int64_t current = found.kvs.empty() ? 0 : found.kvs[0].mod_revision;
         if (current != 0 && current != reported)
             exchange.send(LeaderResponse{found.header, found.kvs[0]});
-        await_change(exchange, {{"prefix", Binary{oldest.key}}}, found.header.revision,
+        await_change(exchange, {{Field::prefix, Binary{oldest.key}}}, found.header.revision,
                      [&exchange, name, current](std::int64_t next) {
                          observe(exchange, name, next, current);
                      });
@@ -174,10 +177,11 @@ void serve_lock(Exchange& exchange, const LockRequest& lock) {
 
 void serve_unlock(Exchange& exchange, const UnlockRequest& unlock) {
     if (unlock.key.empty()) return exchange.finish(key_not_provided());
-    exchange.ask({{"op", "DELETE"}, {"key", Binary{unlock.key}}},
-                 [&exchange](const ValueView& reply) {
-                     exchange.reply(HeaderResponse{exchange.header(reply["revision"].number())});
-                 });
+    exchange.ask(
+        {{Field::op, "DELETE"}, {Field::key, Binary{unlock.key}}},
+        [&exchange](const ValueView& reply) {
+            exchange.reply(HeaderResponse{exchange.header(reply[Field::revision].number())});
+        });
 }
 
 void serve_campaign(Exchange& exchange, const CampaignRequest& campaign) {

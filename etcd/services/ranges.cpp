@@ -25,7 +25,7 @@ public:
           memory_(exchange.translator().budget(), Pool::lists) {}
 
     void start() {
-        if (request_.range_end.empty()) return ask({{"op", "GET"}}, rest_, &RangeRead::on_key);
+        if (request_.range_end.empty()) return ask({{Field::op, "GET"}}, rest_, &RangeRead::on_key);
         request_.count_only ? ask_count() : ask_page();
     }
 
@@ -34,9 +34,9 @@ private:
     void ask(NativeRequest request, const CountCache::Range& keys,
              void (RangeRead::*handler)(const ValueView&)) {
         add_keys(request.fields(), keys.key, keys.range_end);
-        request.add("with_version", true);
-        if (rest_.revision > 0) request.add("at", native_number(rest_.revision));
-        if (request_.serializable || answered_) request.add("consistency", "local");
+        request.add(Field::with_version, true);
+        if (rest_.revision > 0) request.add(Field::at, native_number(rest_.revision));
+        if (request_.serializable || answered_) request.add(Field::consistency, "local");
         exchange_.try_to(std::move(request),
                          [self = shared_from_this(), handler](const ValueView& reply) {
                              if (!succeeded(reply)) return self->on_failure(reply);
@@ -49,8 +49,8 @@ private:
     // describes only the node, and never the result.
     void fix_revision(const ValueView& reply) {
         answered_ = true;
-        rest_.revision = signed_in(reply["at"]);
-        exchange_.translator().view().note_applied(reply["applied"].number());
+        rest_.revision = signed_in(reply[Field::at]);
+        exchange_.translator().view().note_applied(reply[Field::applied].number());
     }
 
     // etcd's empty store has revision 1.
@@ -66,7 +66,7 @@ private:
 
     void on_key(const ValueView& reply) {
         std::vector<KeyView> keys;
-        if (reply["found"].is_true())
+        if (reply[Field::found].is_true())
             keys.push_back(key_value_of<std::string_view>(request_.key, reply));
         if (take_keys(std::move(keys), /*complete=*/true)) finish(0);
     }
@@ -82,21 +82,21 @@ private:
     void ask_page() {
         const std::int64_t wanted =
             stops_at_limit() ? request_.limit - selection_.count() : kPageKeysMax;
-        ask({{"op", "SCAN"},
-             {"limit", native_number(std::min(wanted, kPageKeysMax))},
-             {"keys_only", !selection_.needs_values()},
-             {"reverse", selection_.reversed()}},
+        ask({{Field::op, "SCAN"},
+             {Field::limit, native_number(std::min(wanted, kPageKeysMax))},
+             {Field::keys_only, !selection_.needs_values()},
+             {Field::reverse, selection_.reversed()}},
             rest_, &RangeRead::on_page);
     }
 
     void on_page(const ValueView& page) {
-        const std::span<const ValueView> items = page["items"].list();
+        const std::span<const ValueView> items = page[Field::items].list();
         std::vector<KeyView> keys;
         keys.reserve(items.size());
         for (const ValueView& item : items) keys.push_back(key_value_of<std::string_view>(item));
         if (lacks_room_for_page()) return ask_page_with_room();
-        if (!take_keys(std::move(keys), !page["more"].is_true())) return;
-        if (!page["more"].is_true()) return finish(0);
+        if (!take_keys(std::move(keys), !page[Field::more].is_true())) return;
+        if (!page[Field::more].is_true()) return finish(0);
         const Bytes last(items.back()[0].text());
         if (selection_.reversed() && is_open_end(last)) return finish(0);  // No key is below it.
         if (selection_.reversed())
@@ -169,7 +169,7 @@ private:
                 " bytes: read it in pages with a limit, or raise the node option memory"));
     }
 
-    void ask_count() { ask({{"op", "COUNT"}}, rest_, &RangeRead::on_count); }
+    void ask_count() { ask({{Field::op, "COUNT"}}, rest_, &RangeRead::on_count); }
 
     // The cache may be used only after a page, whose reply has shown that the user may read the
     // range and that its revision is not compacted.
@@ -181,12 +181,12 @@ private:
             return ask_count();
         known_ = known->count;
         if (known->range.key == request_.key) return finish(known_ - selection_.count());
-        ask({{"op", "COUNT"}}, {rest_.revision, known->range.key, request_.key},
+        ask({{Field::op, "COUNT"}}, {rest_.revision, known->range.key, request_.key},
             &RangeRead::on_count_before);
     }
-    void on_count(const ValueView& reply) { finish(signed_in(reply["count"])); }
+    void on_count(const ValueView& reply) { finish(signed_in(reply[Field::count])); }
     void on_count_before(const ValueView& reply) {
-        finish(known_ - signed_in(reply["count"]) - selection_.count());
+        finish(known_ - signed_in(reply[Field::count]) - selection_.count());
     }
 
     // `unread` keys of the range follow those in the selection.

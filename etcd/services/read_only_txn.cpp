@@ -234,12 +234,13 @@ private:
         for (Use& use : uses_)
             use.checked = use.checked || (use.key == keys.key && use.range_end == keys.range_end);
         const bool one_key = keys.range_end.empty();
-        NativeRequest request{{"op", one_key ? "GET" : "SCAN"}, {"with_version", true}};
+        NativeRequest request{{Field::op, one_key ? "GET" : "SCAN"}, {Field::with_version, true}};
         add_keys(request.fields(), keys.key, keys.range_end);
-        if (!one_key) request.add({{"limit", native_number(1)}, {"keys_only", true}});
-        if (revision_ > 0 || serializable_.value_or(false)) request.add("consistency", "local");
+        if (!one_key) request.add({{Field::limit, native_number(1)}, {Field::keys_only, true}});
+        if (revision_ > 0 || serializable_.value_or(false))
+            request.add(Field::consistency, "local");
         exchange_.ask(std::move(request), [self = shared_from_this()](const ValueView& reply) {
-            if (self->revision_ == 0) self->revision_ = signed_in(reply["at"]);
+            if (self->revision_ == 0) self->revision_ = signed_in(reply[Field::at]);
             self->proceed();
         });
     }

@@ -52,7 +52,7 @@ public:
 
     // Only root may list the users, so this request also authorizes the call.
     void start() {
-        exchange_.ask({{"op", "KEYS"}}, [self = shared_from_this()](const ValueView&) {
+        exchange_.ask({{Field::op, "KEYS"}}, [self = shared_from_this()](const ValueView&) {
             self->choose_revision(self->is_leaderless());
         });
     }
@@ -77,11 +77,11 @@ private:
 
     // A scan of all keys that returns one of them, and thereby pins the others.
     static NativeRequest pinning_scan() {
-        return {{"op", "SCAN"},
-                {"prefix", Binary{}},
-                {"limit", std::uint64_t{1}},
-                {"keys_only", true},
-                {"with_version", true}};
+        return {{Field::op, "SCAN"},
+                {Field::prefix, Binary{}},
+                {Field::limit, std::uint64_t{1}},
+                {Field::keys_only, true},
+                {Field::with_version, true}};
     }
 
     bool is_leaderless() const {
@@ -91,12 +91,12 @@ private:
     // Without a leader, the node's own revision is chosen.
     void choose_revision(bool local) {
         NativeRequest request = pinning_scan();
-        if (local) request.add("consistency", "local");
+        if (local) request.add(Field::consistency, "local");
         awaits_quorum_ = !local;
         exchange_.try_to(std::move(request), [self = shared_from_this(),
                                               local](const ValueView& reply) {
             if (!local && !std::exchange(self->awaits_quorum_, false)) return;
-            if (succeeded(reply)) return self->on_revision(reply["at"].number());
+            if (succeeded(reply)) return self->on_revision(reply[Field::at].number());
             const bool no_quorum = failed_with(reply, "NO_LEADER") || failed_with(reply, "TIMEOUT");
             if (no_quorum && !local) return self->choose_revision(/*local=*/true);
             self->exchange_.finish(status_of(reply));
@@ -118,7 +118,7 @@ private:
     void on_revision(std::uint64_t revision) {
         revision_ = revision;
         pin_later();
-        exchange_.ask({{"op", "KEYS"}}, [self = shared_from_this()](const ValueView& reply) {
+        exchange_.ask({{Field::op, "KEYS"}}, [self = shared_from_this()](const ValueView& reply) {
             self->auth_ = database::records_of(accounts_in(reply));
             self->ask_leases();
         });
@@ -135,13 +135,13 @@ private:
             return exchange_.finish(
                 own_error(Code::deadline_exceeded, "the snapshot has stalled for ten minutes"));
         NativeRequest request = pinning_scan();
-        request.add({{"at", revision_}, {"consistency", "local"}});
+        request.add({{Field::at, revision_}, {Field::consistency, "local"}});
         exchange_.try_to(std::move(request), [](const ValueView&) {});
         pin_later();
     }
 
     void ask(NativeRequest request, std::uint64_t limit, Handler handler) {
-        request.add({{"limit", limit}, {"consistency", "local"}});
+        request.add({{Field::limit, limit}, {Field::consistency, "local"}});
         exchange_.try_to(
             std::move(request), [self = shared_from_this(), handler](const ValueView& reply) {
                 if (succeeded(reply)) return (*self.*handler)(reply);
@@ -167,16 +167,16 @@ private:
 
     void ask_leases() {
         const std::uint64_t after = leases_.empty() ? 0 : leases_.rbegin()->first;
-        ask({{"op", "LEASES"}, {"all_ids", true}, {"after", after}}, kPageItems,
+        ask({{Field::op, "LEASES"}, {Field::all_ids, true}, {Field::after, after}}, kPageItems,
             &SnapshotStream::on_leases);
     }
     void on_leases(const ValueView& reply) {
         constexpr std::int64_t kMsPerSecond = 1'000;
-        for (const ValueView& lease : reply["leases"].list())
-            leases_.emplace(lease["lease"].number(),
-                            (signed_in(lease["ttl_ms"]) + kMsPerSecond - 1) / kMsPerSecond);
+        for (const ValueView& lease : reply[Field::leases].list())
+            leases_.emplace(lease[Field::lease].number(),
+                            (signed_in(lease[Field::ttl_ms]) + kMsPerSecond - 1) / kMsPerSecond);
         if (!charge_leases()) return;
-        reply["more"].is_true() ? next(&SnapshotStream::ask_leases) : begin_pass();
+        reply[Field::more].is_true() ? next(&SnapshotStream::ask_leases) : begin_pass();
     }
     // Returns false if the call has ended, because too many snapshots hold their leases.
     bool charge_leases() {
@@ -204,18 +204,18 @@ private:
             kept_memory_.set(kept_memory_.bytes() - page.memory());
             return write_keys(page);
         }
-        ask({{"op", "SCAN"},
-             {"start", Binary{next_key_}},
-             {"no_end", true},
-             {"at", revision_},
-             {"with_version", true}},
+        ask({{Field::op, "SCAN"},
+             {Field::start, Binary{next_key_}},
+             {Field::no_end, true},
+             {Field::at, revision_},
+             {Field::with_version, true}},
             page_keys_, &SnapshotStream::on_keys);
     }
     void on_keys(const ValueView& reply) {
         SnapshotPage page{exchange_.translator().native().current_reply()};
-        page.more = reply["more"].is_true();
-        page.keys.reserve(reply["items"].list().size());
-        for (const ValueView& item : reply["items"].list())
+        page.more = reply[Field::more].is_true();
+        page.keys.reserve(reply[Field::items].list().size());
+        for (const ValueView& item : reply[Field::items].list())
             page.keys.push_back(key_value_of<std::string_view>(item));
         write_keys(page);
         // A slow reader holds the pages for a long time, so they must leave room for other calls.

@@ -19,9 +19,9 @@ void append_condition(ListWriter conditions, const Compare& compare) {
     const Scalar operands[] = {compare.version, compare.create_revision, compare.mod_revision,
                                Binary{compare.value}, native_number(compare.lease)};
     const auto target = static_cast<std::size_t>(compare.target);
-    add_keys(conditions.add_map({{"compare", kTargets[target]},
-                                 {"is", kRelations[static_cast<std::size_t>(compare.result)]},
-                                 {"to", operands[target]}}),
+    add_keys(conditions.add_map({{Field::compare, kTargets[target]},
+                                 {Field::is, kRelations[static_cast<std::size_t>(compare.result)]},
+                                 {Field::to, operands[target]}}),
              compare.key, compare.range_end);
 }
 
@@ -36,15 +36,17 @@ void append_read_steps(ListWriter steps, const RangeRequest& range) {
     const auto append = [&](NativeFields step) {
         add_keys(steps.add_map(step), range.key, range.range_end);
     };
-    if (range.range_end.empty()) return append({{"op", "GET"}});
-    if (range.count_only) return append({{"op", "COUNT"}});
+    if (range.range_end.empty()) return append({{Field::op, "GET"}});
+    if (range.count_only) return append({{Field::op, "COUNT"}});
     if (!stops_at_limit(range))
-        return append({{"op", "SCAN"}, {"whole", true}, {"keys_only", !selection.needs_values()}});
-    append({{"op", "SCAN"},
-            {"limit", native_number(range.limit)},
-            {"keys_only", !selection.needs_values()},
-            {"reverse", selection.reversed()}});
-    append({{"op", "COUNT"}});
+        return append({{Field::op, "SCAN"},
+                       {Field::whole, true},
+                       {Field::keys_only, !selection.needs_values()}});
+    append({{Field::op, "SCAN"},
+            {Field::limit, native_number(range.limit)},
+            {Field::keys_only, !selection.needs_values()},
+            {Field::reverse, selection.reversed()}});
+    append({{Field::op, "COUNT"}});
 }
 
 const ValueView& take_first(std::span<const ValueView>& results) {
@@ -54,12 +56,12 @@ const ValueView& take_first(std::span<const ValueView>& results) {
 RangeResponse take_response(std::span<const ValueView>& results, const RangeRequest& range) {
     const ValueView& result = take_first(results);
     Selection selection(range);
-    if (result["found"].is_true()) selection.add(key_value_of(range.key, result));
-    for (const ValueView& item : result["items"].list()) selection.add(key_value_of(item));
+    if (result[Field::found].is_true()) selection.add(key_value_of(range.key, result));
+    for (const ValueView& item : result[Field::items].list()) selection.add(key_value_of(item));
     RangeResponse response = selection.finish();
-    response.count += signed_in(result["count"]);
+    response.count += signed_in(result[Field::count]);
     if (stops_at_limit(range)) {
-        response.count = signed_in(take_first(results)["count"]);
+        response.count = signed_in(take_first(results)[Field::count]);
         response.more = response.count > std::ssize(response.kvs);
     }
     return response;
@@ -82,20 +84,20 @@ public:
         if (!unread_.empty())
             return read_range(exchange_, *unread_.back(),
                               std::bind_front(&TxnRun::on_past, shared_from_this()));
-        native_.add("with_version", true);
+        native_.add(Field::with_version, true);
         exchange_.ask(std::move(native_), [self = shared_from_this()](const ValueView& reply) {
-            self->header_ = self->exchange_.header(reply["revision"].number());
+            self->header_ = self->exchange_.header(reply[Field::revision].number());
             self->then_(self->response_to(self->txn_, reply));
         });
     }
 
 private:
     void write_txn(FieldWriter native, const TxnRequest& txn) {
-        native.add("op", "TXN");
-        const ListWriter conditions = native.add_list("if");
+        native.add(Field::op, "TXN");
+        const ListWriter conditions = native.add_list(Field::if_);
         for (const Compare& compare : txn.compare) append_condition(conditions, compare);
-        write_steps(native.add_list("then"), txn.success);
-        write_steps(native.add_list("else"), txn.failure);
+        write_steps(native.add_list(Field::then), txn.success);
+        write_steps(native.add_list(Field::else_), txn.failure);
     }
 
     void write_steps(ListWriter steps, const std::vector<RequestOp>& branch) {
@@ -124,8 +126,8 @@ private:
     }
 
     TxnResponse response_to(const TxnRequest& txn, const ValueView& reply) {
-        TxnResponse response{header_, reply["succeeded"].is_true(), {}};
-        std::span<const ValueView> results = reply["results"].list();
+        TxnResponse response{header_, reply[Field::succeeded].is_true(), {}};
+        std::span<const ValueView> results = reply[Field::results].list();
         for (const RequestOp& op : response.succeeded ? txn.success : txn.failure)
             response.responses.push_back(take_result(op, results));
         return response;

@@ -111,17 +111,17 @@ private:
     void subscribe(std::int64_t id, std::int64_t from) {
         Watcher& watcher = watchers_.at(id);
         const WatchCreateRequest& request = watcher.request;
-        NativeRequest watch{{"with_version", true}, {"prev", request.prev_kv}};
+        NativeRequest watch{{Field::with_version, true}, {Field::prev, request.prev_kv}};
         add_keys(watch.fields(), request.key, request.range_end);
-        if (from > 0) watch.add("from", native_number(from));
-        if (watcher.partial_revision > 0) watch.add("from_part", watcher.parts);
+        if (from > 0) watch.add(Field::from, native_number(from));
+        if (watcher.partial_revision > 0) watch.add(Field::from_part, watcher.parts);
         watcher.subscribed_from = from;
         watcher.begun = false;
         ++subscriptions_;
         if (watcher.filters(FilterType::no_put))
-            watch.add("only", "delete");
+            watch.add(Field::only, "delete");
         else if (watcher.filters(FilterType::no_delete))
-            watch.add("only", "set");
+            watch.add(Field::only, "set");
         watcher.native_id =
             exchange_.watch(std::move(watch), std::bind_front(&WatchStream::on_message, this, id));
     }
@@ -165,12 +165,13 @@ private:
             return on_event(id, *std::move(event), message);
         if (!succeeded(message)) {
             on_failure(id, message);
-        } else if (message["watching"].is_true()) {
+        } else if (message[Field::watching].is_true()) {
             // A client that asked for no revision resumes at the one in this header.
             const bool from_now = watchers_.at(id).request.start_revision == 0;
             watchers_.at(id).begun = true;
             if (creating_ != id) return;
-            confirm(id, from_now ? std::max<std::uint64_t>(message["revision"].number(), 1) : 0);
+            confirm(id,
+                    from_now ? std::max<std::uint64_t>(message[Field::revision].number(), 1) : 0);
             creating_.reset();
         }
         serve_queue();
@@ -178,14 +179,14 @@ private:
 
     void on_event(std::int64_t id, DecodedEvent event, const ValueView& message) {
         const std::int64_t revision = event.revision();
-        const bool more = message["more"].is_true();
+        const bool more = message[Field::more].is_true();
         Watcher& watcher = watchers_.at(id);
         const Budget& budget = exchange_.translator().budget();
         if (watcher.partial_revision == 0 &&
             (exchange_.stalled() || budget.used(Pool::events) >= 2 * budget.share()))
             return suspend(id, revision);
         watcher.partial_revision = more ? revision : 0;
-        watcher.parts = message["part"].number() + 1;
+        watcher.parts = message[Field::part].number() + 1;
         if (revision < watcher.request.start_revision ||
             (watcher.filters(FilterType::no_put) && watcher.filters(FilterType::no_delete)))
             return;
@@ -225,10 +226,10 @@ private:
     void on_failure(std::int64_t id, const ValueView& failure) {
         // A watch from a future revision begins now, and its early events are dropped.
         if (creating_ == id && failed_with(failure, "BAD_REVISION"))
-            return subscribe(id, signed_in(failure["revision"]) + 1);
+            return subscribe(id, signed_in(failure[Field::revision]) + 1);
         // The loss of those early events is therefore no reason to end the watch.
         if (Watcher& watcher = watchers_.at(id); failed_with(failure, "COMPACTED")) {
-            const std::int64_t first = signed_in(failure["first"]);
+            const std::int64_t first = signed_in(failure[Field::first]);
             if (watcher.subscribed_from < first && first <= watcher.request.start_revision) {
                 watcher.partial_revision = 0;
                 return subscribe(id, first);
@@ -237,16 +238,16 @@ private:
         // Some clients do not resume a stream, so a slow reader's watch continues here.
         if (failed_because(failure, Incident::Reason::fell_behind) || lost_its_key(failure)) {
             const std::int64_t partial = watchers_.at(id).partial_revision;
-            return subscribe(id, partial > 0 ? partial : signed_in(failure["revision"]) + 1);
+            return subscribe(id, partial > 0 ? partial : signed_in(failure[Field::revision]) + 1);
         }
         const bool creating = creating_ == id;
         if (creating) creating_.reset();
         if (failed_with(failure, "COMPACTED")) {
             if (creating) confirm(id, 0);
-            return cancel(id, {}, signed_in(failure["first"]));
+            return cancel(id, {}, signed_in(failure[Field::first]));
         }
         const RpcStatus status = status_of(failure);
-        const std::string_view message = failure["message"].text();
+        const std::string_view message = failure[Field::message].text();
         const bool at_limit = failed_because(failure, Incident::Reason::watch_limit);
         if (status.code == Code::unavailable && !at_limit)
             return interrupt(is_throttled(failure) ? own_error(Code::unavailable, message)
@@ -305,7 +306,7 @@ private:
         if (!reporting_) return;
         if (exchange_.stalled()) return report_later();
         exchange_.ask_progress([this](const ValueView& reply) {
-            const ValueView& revision = reply["revision"];
+            const ValueView& revision = reply[Field::revision];
             if (revision.empty())
                 return exchange_.run_after(kReportRetry, [this] { report_idle_watches(); });
             flush();
@@ -331,20 +332,20 @@ private:
         if (!asking_progress_) return;
         const bool all_begun =
             std::ranges::all_of(watchers_, [](const auto& entry) { return entry.second.begun; });
-        exchange_.ask_progress(
-            [this, subscriptions = subscriptions_, all_begun](const ValueView& reply) {
-                // The answer says nothing about a watch that began after the question.
-                if (reply["revision"].empty() || subscriptions != subscriptions_ || !all_begun) {
-                    progress_wanted_ = true;
-                    return exchange_.run_after(kProgressRetry, [this] { ask_progress(); });
-                }
-                flush();
-                if (std::ranges::all_of(watchers_, [&](const auto& entry) {
-                        return entry.second.has_reached(signed_in(reply["revision"]));
-                    }))
-                    send_progress({kNoWatch}, reply["revision"].number());
-                ask_progress();
-            });
+        exchange_.ask_progress([this, subscriptions = subscriptions_,
+                                all_begun](const ValueView& reply) {
+            // The answer says nothing about a watch that began after the question.
+            if (reply[Field::revision].empty() || subscriptions != subscriptions_ || !all_begun) {
+                progress_wanted_ = true;
+                return exchange_.run_after(kProgressRetry, [this] { ask_progress(); });
+            }
+            flush();
+            if (std::ranges::all_of(watchers_, [&](const auto& entry) {
+                    return entry.second.has_reached(signed_in(reply[Field::revision]));
+                }))
+                send_progress({kNoWatch}, reply[Field::revision].number());
+            ask_progress();
+        });
     }
 
     Exchange& exchange_;

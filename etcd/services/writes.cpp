@@ -13,9 +13,9 @@ bool needs_scan(const DeleteRangeRequest& erase) {
 }
 
 void write_deletion(FieldWriter step, const DeleteRangeRequest& erase) {
-    step.add("op", "DELETE");
+    step.add(Field::op, "DELETE");
     add_keys(step, erase.key, erase.range_end);
-    if (erase.prev_kv && !needs_scan(erase)) step.add("prev", true);
+    if (erase.prev_kv && !needs_scan(erase)) step.add(Field::prev, true);
 }
 
 RpcStatus reword_after_deletion(const RpcStatus& status) {
@@ -26,8 +26,8 @@ RpcStatus reword_after_deletion(const RpcStatus& status) {
 }
 
 void reply_with_previous(Exchange& exchange, RangeRequest keys, const ValueView& deletion) {
-    const ResponseHeader header = exchange.header(deletion["revision"].number());
-    if (deletion["deleted"].number() == 0) return exchange.reply(DeleteRangeResponse{header});
+    const ResponseHeader header = exchange.header(deletion[Field::revision].number());
+    if (deletion[Field::deleted].number() == 0) return exchange.reply(DeleteRangeResponse{header});
     exchange.reword = reword_after_deletion;
     keys.revision = header.revision - 1;
     keys.serializable = true;
@@ -43,7 +43,7 @@ void delete_large_range(Exchange& exchange, const DeleteRangeRequest& erase) {
     const RangeRequest keys{.key = erase.key, .range_end = erase.range_end};
     read_range(exchange, keys, [&exchange, erase, keys](const RangeResponse&) {
         exchange.leave_lists();
-        NativeRequest request{{"with_version", true}};
+        NativeRequest request{{Field::with_version, true}};
         write_deletion(request.fields(), erase);
         exchange.ask(std::move(request),
                      std::bind_front(reply_with_previous, std::ref(exchange), keys));
@@ -66,25 +66,26 @@ std::optional<RpcStatus> fault_in(const DeleteRangeRequest& erase) {
 }
 
 void write_step(FieldWriter step, const PutRequest& put) {
-    step.add({{"op", "SET"},
-              {"key", Binary{put.key}},
-              put.ignore_value ? NativeField{"keep_value", true}
-                               : NativeField{"value", Binary{put.value}}});
-    if (put.ignore_lease) step.add({{"keep_ttl", true}, {"existing", true}});
-    if (put.lease != 0) step.add("lease", native_number(put.lease));
-    if (put.prev_kv) step.add("prev", true);
+    step.add({{Field::op, "SET"},
+              {Field::key, Binary{put.key}},
+              put.ignore_value ? NativeField{Field::keep_value, true}
+                               : NativeField{Field::value, Binary{put.value}}});
+    if (put.ignore_lease) step.add({{Field::keep_ttl, true}, {Field::existing, true}});
+    if (put.lease != 0) step.add(Field::lease, native_number(put.lease));
+    if (put.prev_kv) step.add(Field::prev, true);
 }
 
 NativeRequest request_of(const PutRequest& put) {
     NativeRequest set(put.key.size() + put.value.size());
     write_step(set.fields(), put);
-    set.add("with_version", true);
+    set.add(Field::with_version, true);
     return set;
 }
 
 void append_steps(ListWriter steps, const DeleteRangeRequest& erase) {
     if (needs_scan(erase))
-        add_keys(steps.add_map({{"op", "SCAN"}, {"whole", true}}), erase.key, erase.range_end);
+        add_keys(steps.add_map({{Field::op, "SCAN"}, {Field::whole, true}}), erase.key,
+                 erase.range_end);
     write_deletion(steps.add_map(), erase);
 }
 
@@ -92,13 +93,13 @@ DeleteRangeResponse take_response(std::span<const ValueView>& results,
                                   const DeleteRangeRequest& erase) {
     DeleteRangeResponse response;
     if (needs_scan(erase)) {
-        for (const ValueView& item : results.front()["items"].list())
+        for (const ValueView& item : results.front()[Field::items].list())
             response.prev_kvs.push_back(key_value_of(item));
         results = results.subspan(1);
     }
     const ValueView& result = results.front();
     results = results.subspan(1);
-    response.deleted = result["found"].is_true() ? 1 : signed_in(result["deleted"]);
+    response.deleted = result[Field::found].is_true() ? 1 : signed_in(result[Field::deleted]);
     if (auto previous = previous_in(erase.key, result))
         response.prev_kvs.push_back(*std::move(previous));
     return response;
@@ -106,20 +107,20 @@ DeleteRangeResponse take_response(std::span<const ValueView>& results,
 
 void serve_put(Exchange& exchange, const PutRequest& put) {
     if (const auto fault = fault_in(put)) return exchange.finish(*fault);
-    exchange.ask(
-        request_of(put), [&exchange, key = put.prev_kv ? put.key : ""](const ValueView& reply) {
-            exchange.reply(
-                PutResponse{exchange.header(reply["revision"].number()), previous_in(key, reply)});
-        });
+    exchange.ask(request_of(put),
+                 [&exchange, key = put.prev_kv ? put.key : ""](const ValueView& reply) {
+                     exchange.reply(PutResponse{exchange.header(reply[Field::revision].number()),
+                                                previous_in(key, reply)});
+                 });
 }
 
 // A DELETE on its own may be a long deletion, which other requests can pass.
 void serve_delete_range(Exchange& exchange, const DeleteRangeRequest& erase) {
     if (const auto fault = fault_in(erase)) return exchange.finish(*fault);
-    NativeRequest request{{"with_version", true}};
+    NativeRequest request{{Field::with_version, true}};
     if (needs_scan(erase)) {
-        request.add("op", "TXN");
-        append_steps(request.fields().add_list("then"), erase);
+        request.add(Field::op, "TXN");
+        append_steps(request.fields().add_list(Field::then), erase);
     } else {
         write_deletion(request.fields(), erase);
     }
@@ -128,9 +129,9 @@ void serve_delete_range(Exchange& exchange, const DeleteRangeRequest& erase) {
             return delete_large_range(exchange, erase);
         if (!succeeded(reply)) return exchange.fail(reply);
         std::span<const ValueView> results(&reply, 1);
-        if (needs_scan(erase)) results = reply["results"].list();
+        if (needs_scan(erase)) results = reply[Field::results].list();
         DeleteRangeResponse response = take_response(results, erase);
-        response.header = exchange.header(reply["revision"].number());
+        response.header = exchange.header(reply[Field::revision].number());
         exchange.reply(response);
     });
 }
@@ -139,10 +140,11 @@ void serve_compact(Exchange& exchange, const CompactionRequest& compaction) {
     if (compaction.revision <= 0) return exchange.finish(compacted());
     if (compaction.revision >= static_cast<std::int64_t>(kIndexEnd))
         return exchange.finish(future_revision());
-    exchange.ask({{"op", "COMPACT"}, {"revision", native_number(compaction.revision)}},
-                 [&exchange](const ValueView& reply) {
-                     exchange.reply(HeaderResponse{exchange.header(reply["revision"].number())});
-                 });
+    exchange.ask(
+        {{Field::op, "COMPACT"}, {Field::revision, native_number(compaction.revision)}},
+        [&exchange](const ValueView& reply) {
+            exchange.reply(HeaderResponse{exchange.header(reply[Field::revision].number())});
+        });
 }
 
 }  // namespace raftbus::etcd

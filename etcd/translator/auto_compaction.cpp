@@ -33,17 +33,18 @@ void AutoCompaction::on_status(const ValueView& status) {
     if (translator_.phase() == Translator::Phase::stopping) return;
     look_later();
     if (!succeeded(status)) return;
-    const std::uint64_t revision = expired_revision(status["applied"].number());
+    const std::uint64_t revision = expired_revision(status[Field::applied].number());
     // A compaction takes a revision itself, which must not keep an idle cluster compacting.
-    if (status["role"].text() != "leader" || revision <= floor_ + 1 ||
+    if (status[Field::role].text() != "leader" || revision <= floor_ + 1 ||
         translator_.now() < compact_at_)
         return;
-    translator_.native().send(
-        {}, {{"op", "COMPACT"}, {"revision", revision}}, [this, revision](const ValueView& reply) {
-            if (!succeeded(reply) && !failed_with(reply, "COMPACTED")) return;
-            floor_ = std::max(floor_, revision);
-            compact_at_ = translator_.now() + std::min(retention_.time, kCompactEveryMax);
-        });
+    translator_.native().send({}, {{Field::op, "COMPACT"}, {Field::revision, revision}},
+                              [this, revision](const ValueView& reply) {
+                                  if (!succeeded(reply) && !failed_with(reply, "COMPACTED")) return;
+                                  floor_ = std::max(floor_, revision);
+                                  compact_at_ = translator_.now() +
+                                                std::min(retention_.time, kCompactEveryMax);
+                              });
 }
 
 // Returns the newest revision that is beyond the retention, or 0.

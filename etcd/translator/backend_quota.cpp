@@ -16,13 +16,13 @@ constexpr std::uint64_t kRefreshTimeoutMs = 200;
 constexpr Duration kCheckAlarmEvery = std::chrono::seconds(1);
 
 const ValueView& quota_on_all_keys(const ValueView& reply) {
-    for (const ValueView& quota : reply["quotas"].list())
-        if (quota["prefix"].text().empty()) return quota;
+    for (const ValueView& quota : reply[Field::quotas].list())
+        if (quota[Field::prefix].text().empty()) return quota;
     return ValueView::none();
 }
 
 bool is_of_flag(const ValueView& quota) {
-    return quota["keys_max"].number() >= kFlagQuotaMark;
+    return quota[Field::keys_max].number() >= kFlagQuotaMark;
 }
 
 std::string alarm_text(const BackendQuota::State& state) {
@@ -38,7 +38,7 @@ std::string alarm_text(const BackendQuota::State& state) {
 BackendQuota::Outcome outcome_of(const ValueView& reply) {
     if (succeeded(reply)) return {};
     const std::string cause =
-        fmt::format("cannot apply --quota-backend-bytes: {}", reply["message"].text());
+        fmt::format("cannot apply --quota-backend-bytes: {}", reply[Field::message].text());
     // The cluster has its maximum number of quotas, which is no reason to stay unhealthy.
     if (failed_with(reply, "QUOTA_EXCEEDED")) return {.warning = cause};
     return {.done = false, .warning = cause + "; trying again"};
@@ -49,12 +49,12 @@ BackendQuota::Outcome outcome_of(const ValueView& reply) {
 // ---- the native quota
 
 void BackendQuota::read(NativeRequest request, OnReply then) {
-    request.add("op", "QUOTAS");
+    request.add(Field::op, "QUOTAS");
     translator_.native().send(
         {}, std::move(request), [this, then = std::move(then)](const ValueView& reply) {
             if (const ValueView& quota = quota_on_all_keys(reply); is_of_flag(quota))
-                take({quota["bytes_max"].number(), quota["bytes"].number(),
-                      quota["keys_max"].number() - kFlagQuotaMark});
+                take({quota[Field::bytes_max].number(), quota[Field::bytes].number(),
+                      quota[Field::keys_max].number() - kFlagQuotaMark});
             else if (succeeded(reply))
                 take({});
             then(reply);
@@ -65,19 +65,19 @@ void BackendQuota::write(std::uint64_t bytes_max, std::uint64_t refused_at, OnRe
     CHECK(bytes_max <= kBytesMax && refused_at <= kBytesMax);
     translator_.native().send(
         {},
-        {{"op", "QUOTA"},
-         {"prefix", Binary{}},
-         {"keys_max", kFlagQuotaMark + refused_at},
-         {"bytes_max", bytes_max}},
+        {{Field::op, "QUOTA"},
+         {Field::prefix, Binary{}},
+         {Field::keys_max, kFlagQuotaMark + refused_at},
+         {Field::bytes_max, bytes_max}},
         [this, bytes_max, refused_at, then = std::move(then)](const ValueView& reply) {
-            if (succeeded(reply)) take({bytes_max, reply["bytes"].number(), refused_at});
+            if (succeeded(reply)) take({bytes_max, reply[Field::bytes].number(), refused_at});
             then(reply);
         });
 }
 
 void BackendQuota::remove(OnReply then) {
     translator_.native().send(
-        {}, {{"op", "QUOTA"}, {"prefix", Binary{}}, {"bytes_max", std::uint64_t{0}}},
+        {}, {{Field::op, "QUOTA"}, {Field::prefix, Binary{}}, {Field::bytes_max, std::uint64_t{0}}},
         [this, then = std::move(then)](const ValueView& reply) {
             if (succeeded(reply)) take({});
             then(reply);
@@ -100,7 +100,7 @@ void BackendQuota::refresh(Then then) {
 
 void BackendQuota::reread(Then then) {
     if (!translator_.options().peer_schemes) return then();
-    read({{"consistency", "local"}, {"timeout_ms", kRefreshTimeoutMs}},
+    read({{Field::consistency, "local"}, {Field::timeout_ms, kRefreshTimeoutMs}},
          [then = std::move(then)](const ValueView&) { then(); });
 }
 

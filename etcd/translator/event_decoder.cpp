@@ -9,8 +9,8 @@ namespace raftbus::etcd {
 namespace {
 
 DecodedEvent event_in(const ValueView& fields, const SharedBytes& bytes) {
-    const std::string_view key = fields["key"].text();
-    const EventType type = fields["event"].text() == "set" ? EventType::put : EventType::erase;
+    const std::string_view key = fields[Field::key].text();
+    const EventType type = fields[Field::event].text() == "set" ? EventType::put : EventType::erase;
     return {{type, key_value_of<std::string_view>(key, fields),
              previous_in<std::string_view>(key, fields)},
             bytes};
@@ -22,7 +22,8 @@ std::optional<DecodedEvent> EventDecoder::decode(const ValueView& message, const
                                                  const SharedFields& shared) {
     constexpr std::size_t kCachedEvents = 64;
     if (shared.pairs.empty())
-        return message["event"].empty() ? std::nullopt : std::optional(event_in(message, body));
+        return message[Field::event].empty() ? std::nullopt
+                                             : std::optional(event_in(message, body));
     cache_.resize(kCachedEvents);
     const void* const address = shared.pairs.data();
     DecodedEvent& cached = cache_[absl::Hash<const void*>()(address) % kCachedEvents];

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "etcd/api/messages.hpp"
-#include "etcd/translator/value_view.hpp"
 #include "messages/local/watches.hpp"
+#include "messages/protocol/value_view.hpp"
 
 namespace raftbus::etcd {
 

@@ -226,7 +226,7 @@ void Exchange::fail(const ValueView& reply) {
             if (const auto exchange = self.lock()) exchange->finish(status);
         });
     if (admitted_ || call_.method->streams() || !failed_with(reply, "NO_LEADER") ||
-        reply["executed"].text() == "unknown")
+        reply[Field::executed].text() == "unknown")
         return finish(status);
     translator_.view().with_status(while_open([this, status](const ValueView&) {
         translator_.serves() ? finish(status) : refuse(server_stopped());
@@ -259,7 +259,7 @@ NativeField Exchange::native_timeout(Duration least) const {
         std::max<Duration>(kNativeTimeoutDefault, 5s + 2 * translator_.options().election_timeout);
     const Duration left = deadline_ ? *deadline_ - translator_.now() : usual;
     const Duration timeout = std::clamp(left, least, kNativeTimeoutMax);
-    return {"timeout_ms", static_cast<std::uint64_t>(timeout / 1ms)};
+    return {Field::timeout_ms, static_cast<std::uint64_t>(timeout / 1ms)};
 }
 
 // A reply that is needed after the end of the call must not end with the call's deadline.
@@ -295,11 +295,11 @@ std::uint64_t Exchange::watch(NativeRequest request, OnReply on_message) {
         watch_route_ = {translator_.new_route(), call_.route.credential, call_.route.socket};
         native.set_flow(*watch_route_, LocalFlow::open);
     }
-    request.add("op", "WATCH");
+    request.add(Field::op, "WATCH");
     auto handler = [this, on_message = std::move(on_message)](const ValueView& message) {
         if (!succeeded(message)) {
-            watches_.erase(message["id"].number());
-            translator_.native().forget(message["id"].number());
+            watches_.erase(message[Field::id].number());
+            translator_.native().forget(message[Field::id].number());
         }
         on_message(message);
     };
@@ -317,12 +317,12 @@ void Exchange::cancel_watch(std::uint64_t id) {
 void Exchange::ask_progress(OnReply on_reply) {
     // The gateway drops the reply if the route is closed first, so it counts as a watch until then.
     auto handler = [this, on_reply = std::move(on_reply)](const ValueView& reply) {
-        watches_.erase(reply["id"].number());
+        watches_.erase(reply[Field::id].number());
         on_reply(reply);
     };
-    watches_.insert(translator_.native().send(watch_route_.value(),
-                                              {{"op", "KEEPALIVE"}, {"with_progress", true}},
-                                              while_open(std::move(handler))));
+    watches_.insert(translator_.native().send(
+        watch_route_.value(), {{Field::op, "KEEPALIVE"}, {Field::with_progress, true}},
+        while_open(std::move(handler))));
 }
 
 void Exchange::run_after(Duration delay, std::function<void()> work) {

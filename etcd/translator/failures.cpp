@@ -41,8 +41,9 @@ bool sends_clients_away(const ValueView& failure) {
 }  // namespace
 
 RpcStatus status_of(const ValueView& failure) {
-    const std::string_view error = failure["error"].text(), message = failure["message"].text();
-    if (failure["executed"].text() == "unknown")
+    const std::string_view error = failure[Field::error].text(),
+                           message = failure[Field::message].text();
+    if (failure[Field::executed].text() == "unknown")
         return etcd_error(Code::unavailable, "request timed out");
     if (error == "NO_LEADER") return no_leader();
     if (error == "COMPACTED") return compacted();
@@ -72,7 +73,7 @@ RpcStatus status_of(Incident::Reason reason) {
 }
 
 bool is_throttled(const ValueView& reply) {
-    return failed_with(reply, "BUSY") && reply["executed"].text() != "unknown" &&
+    return failed_with(reply, "BUSY") && reply[Field::executed].text() != "unknown" &&
            !sends_clients_away(reply);
 }
 

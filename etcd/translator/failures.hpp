@@ -3,27 +3,27 @@
 #pragma once
 
 #include "etcd/api/rpc_status.hpp"
-#include "etcd/translator/value_view.hpp"
 #include "messages/incident.hpp"
+#include "messages/protocol/value_view.hpp"
 
 namespace raftbus::etcd {
 
 inline bool succeeded(const ValueView& reply) {
-    return reply["ok"].is_true();
+    return reply[Field::ok].is_true();
 }
 inline bool failed_with(const ValueView& reply, std::string_view error) {
-    return reply["error"].text() == error;
+    return reply[Field::error].text() == error;
 }
 
 inline bool failed_because(const ValueView& reply, Incident::Reason reason) {
-    return reply["reason"].text() == to_string(reason);
+    return reply[Field::reason].text() == to_string(reason);
 }
 
 // Returns true if a running watch has ended because the user's key is no longer valid. A
 // certificate stands for the user's current key, so a new watch succeeds if the key was only
 // rotated.
 inline bool lost_its_key(const ValueView& message) {
-    return failed_with(message, "UNAUTHORIZED") && !message["revision"].empty();
+    return failed_with(message, "UNAUTHORIZED") && !message[Field::revision].empty();
 }
 
 // A write whose outcome is unknown always times out, so that no client takes it for refused.

@@ -19,7 +19,7 @@ constexpr Duration kMemberPatienceMin = 3s, kRetryChangeAfter = 2s;
 constexpr Duration kMemberPollMin = 2ms, kMemberPollMax = 200ms;
 
 bool lacks_key_versions(const ValueView& status) {
-    return setting_in(status, "key-versions")["revision"].number() == 0;
+    return setting_in(status, "key-versions")[Field::revision].number() == 0;
 }
 
 }  // namespace
@@ -67,11 +67,12 @@ void MemberStartup::on_status(const ValueView& status) {
 
 // An entry that is not applied yet may be an operator's setting, which must not be overwritten.
 bool MemberStartup::has_caught_up(const ValueView& status) {
-    if (status["leader"].number() == 0 || status["cluster_version"].number() < kKnowsMemberLabels)
+    if (status[Field::leader].number() == 0 ||
+        status[Field::cluster_version].number() < kKnowsMemberLabels)
         return false;
-    const std::uint64_t applied = status["applied"].number();
+    const std::uint64_t applied = status[Field::applied].number();
     const std::uint64_t end =
-        std::max(status["last"].number(), applied + status["behind"].number());
+        std::max(status[Field::last].number(), applied + status[Field::behind].number());
     log_end_ = std::min(log_end_.value_or(end), end);
     return applied >= *log_end_;
 }
@@ -79,14 +80,15 @@ bool MemberStartup::has_caught_up(const ValueView& status) {
 std::vector<MemberStartup::Change> MemberStartup::missing_changes(const ValueView& status) const {
     std::vector<Change> changes;
     const auto set = [&](std::string_view name, std::uint64_t value) {
-        changes.push_back({{{"op", "CONFIG"}, {"name", name}, {"value", value}},
+        changes.push_back({{{Field::op, "CONFIG"}, {Field::name, name}, {Field::value, value}},
                            fmt::format("set {} to {}", name, value)});
     };
     // The setting is never lowered, because another member may have a higher --max-txn-ops.
     const std::uint64_t parts = txn_parts_for(translator_.options().txn_ops_max);
-    if (setting_in(status, "txn-parts-max")["value"].number() < parts) set("txn-parts-max", parts);
+    if (setting_in(status, "txn-parts-max")[Field::value].number() < parts)
+        set("txn-parts-max", parts);
     if (lacks_key_versions(status)) set("key-versions", 1);
-    if (auto labels = announcement(member_in(status, status["node"].number())))
+    if (auto labels = announcement(member_in(status, status[Field::node].number())))
         changes.push_back(std::move(*labels));
     return changes;
 }
@@ -95,8 +97,8 @@ std::vector<MemberStartup::Change> MemberStartup::missing_changes(const ValueVie
 // however, decide whether the URLs have TLS, because the other members connect accordingly.
 std::string MemberStartup::own_peer_urls(const ValueView& self) const {
     const PeerSchemes& schemes = translator_.options().peer_schemes.value();
-    const bool is_new =
-        self["peer_urls"].empty() && self["peer"].text() == options_.peer_urls[0].peer_endpoint();
+    const bool is_new = self[Field::peer_urls].empty() &&
+                        self[Field::peer].text() == options_.peer_urls[0].peer_endpoint();
     std::vector<Url> urls = is_new ? options_.peer_urls : peer_urls_of(self, schemes);
     for (Url& url : urls) url.tls = schemes.tls_only || (url.tls && schemes.has_certificate);
     return list_of(urls);
@@ -105,16 +107,16 @@ std::string MemberStartup::own_peer_urls(const ValueView& self) const {
 std::optional<MemberStartup::Change> MemberStartup::announcement(const ValueView& self) const {
     if (self.empty()) return std::nullopt;
     const std::string client_urls = list_of(options_.client_urls), peer_urls = own_peer_urls(self);
-    const bool keeps_peer_urls = peer_urls.empty() || peer_urls == self["peer_urls"].text();
-    if (keeps_peer_urls && self["name"].text() == options_.name &&
-        self["client_urls"].text() == client_urls)
+    const bool keeps_peer_urls = peer_urls.empty() || peer_urls == self[Field::peer_urls].text();
+    if (keeps_peer_urls && self[Field::name].text() == options_.name &&
+        self[Field::client_urls].text() == client_urls)
         return std::nullopt;
-    Change change{{{"op", "UPDATE"},
-                   {"node", self["node"].number()},
-                   {"name", options_.name},
-                   {"client_urls", client_urls}},
+    Change change{{{Field::op, "UPDATE"},
+                   {Field::node, self[Field::node].number()},
+                   {Field::name, options_.name},
+                   {Field::client_urls, client_urls}},
                   "publish this member's name and URLs"};
-    if (!keeps_peer_urls) change.request.add("peer_urls", peer_urls);
+    if (!keeps_peer_urls) change.request.add(Field::peer_urls, peer_urls);
     return change;
 }
 
@@ -126,7 +128,8 @@ void MemberStartup::request(Change change) {
             --changing_;
             if (succeeded(reply) || translator_.phase() == Translator::Phase::stopping) return;
             retry_at_ = translator_.now() + kRetryChangeAfter;
-            warn_(fmt::format("cannot {}: {}; trying again", description, reply["message"].text()));
+            warn_(fmt::format("cannot {}: {}; trying again", description,
+                              reply[Field::message].text()));
         });
 }
 

@@ -3,14 +3,16 @@
 
 #include <utility>
 
+#include "messages/protocol/field.hpp"
+
 namespace raftbus::etcd {
 
 std::uint64_t NativeClient::send(const LocalRoute& route, NativeRequest request, OnReply on_reply,
                                  Replies replies) {
     constexpr std::uint64_t kRequestOverhead = 512;
     const std::uint64_t id = ++last_id_;
-    request.add("id", id);
-    std::string body = std::move(request).bytes();
+    request.add(Field::id, id);
+    std::string body = std::move(request).take();
     pending_.emplace(id, Pending{std::move(on_reply), replies,
                                  Charge(budget_, Pool::calls, kRequestOverhead + body.size())});
     gateway_.send(route, std::move(body));
@@ -19,13 +21,13 @@ std::uint64_t NativeClient::send(const LocalRoute& route, NativeRequest request,
 
 void NativeClient::cancel(const LocalRoute& route, std::uint64_t id) {
     forget(id);
-    gateway_.send(route, NativeRequest{{"op", "CANCEL"}, {"id", id}}.bytes());
+    gateway_.send(route, NativeRequest{{Field::op, "CANCEL"}, {Field::id, id}}.take());
 }
 
 // The handler leaves the map while it runs, because it may forget its own request, or send others.
 void NativeClient::on_reply(const SharedBytes& body, const SharedFields& shared) {
     const ParsedReply reply(body.view());
-    const std::uint64_t id = reply.root()["id"].number();
+    const std::uint64_t id = reply.root()[Field::id].number();
     auto found = pending_.find(id);
     if (found == pending_.end()) return;
     OnReply handler = std::exchange(found->second.on_reply, nullptr);

@@ -14,9 +14,9 @@
 #include "bus/client_port/local_route.hpp"
 #include "etcd/translator/budget.hpp"
 #include "etcd/translator/event_decoder.hpp"
-#include "etcd/translator/native_request.hpp"
-#include "etcd/translator/value_view.hpp"
 #include "messages/bytes.hpp"
+#include "messages/protocol/native_request.hpp"
+#include "messages/protocol/value_view.hpp"
 
 namespace raftbus::etcd {
 

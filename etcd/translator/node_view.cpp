@@ -15,21 +15,22 @@ constexpr std::uint64_t kMissingEntriesMax = 20'000;
 constexpr std::uint64_t kCatchUpTimeoutMs = 500;
 
 bool is_able(const ValueView& status) {
-    const bool removed = !status["member"].empty() && !status["member"].is_true();
-    const std::uint64_t committed = status["applied"].number() + status["behind"].number();
+    const bool removed = !status[Field::member].empty() && !status[Field::member].is_true();
+    const std::uint64_t committed =
+        status[Field::applied].number() + status[Field::behind].number();
     // A cluster that has taken over from etcd begins with data, which this node has yet to receive.
-    const bool lacks_data = status["applied"].number() == 0 &&
-                            status["cluster_name"].text().starts_with(kConvertedClusterPrefix);
-    return !removed && !lacks_data && status["damaged"].empty() && status["diverged"].empty() &&
-           status["snapshot_bytes"].empty() &&
-           committed <= status["last"].number() + kMissingEntriesMax;
+    const bool lacks_data = status[Field::applied].number() == 0 &&
+                            status[Field::cluster_name].text().starts_with(kConvertedClusterPrefix);
+    return !removed && !lacks_data && status[Field::damaged].empty() &&
+           status[Field::diverged].empty() && status[Field::snapshot_bytes].empty() &&
+           committed <= status[Field::last].number() + kMissingEntriesMax;
 }
 
 }  // namespace
 
 void NodeView::refresh() {
     if (std::exchange(asking_, true)) return;
-    native_.send({}, {{"op", "STATUS"}},
+    native_.send({}, {{Field::op, "STATUS"}},
                  [this, served = std::exchange(waiting_, {})](const ValueView& status) {
                      asking_ = false;
                      on_reply_(status);
@@ -44,18 +45,18 @@ void NodeView::with_status(OnReply then) {
 }
 
 void NodeView::take(const ValueView& status, Moment now) {
-    const std::string_view cluster = status["cluster"].text();
+    const std::string_view cluster = status[Field::cluster].text();
     std::from_chars(cluster.data(), cluster.data() + cluster.size(), header_.cluster_id, 16);
-    header_.member_id = status["node"].number();
-    header_.raft_term = status["term"].number();
-    cluster_version_ = status["cluster_version"].number();
-    const std::uint64_t applied = status["applied"].number();
-    log_end_ = std::min(log_end_, status["last"].number());
+    header_.member_id = status[Field::node].number();
+    header_.raft_term = status[Field::term].number();
+    cluster_version_ = status[Field::cluster_version].number();
+    const std::uint64_t applied = status[Field::applied].number();
+    log_end_ = std::min(log_end_, status[Field::last].number());
     recovered_ = recovered_ || applied >= log_end_;
     if (recovered_) note_applied(std::max<std::uint64_t>(applied, 1));
     status_at_ = now;
     able_ = is_able(status);
-    if (status["leader"].number() != 0)
+    if (status[Field::leader].number() != 0)
         leaderless_since_.reset();
     else if (!leaderless_since_)
         leaderless_since_ = now;
@@ -65,7 +66,7 @@ bool NodeView::check_caught_up() {
     if (caught_up_ || checking_) return caught_up_;
     checking_ = true;
     NativeRequest barrier = read_barrier();
-    barrier.add("timeout_ms", kCatchUpTimeoutMs);
+    barrier.add(Field::timeout_ms, kCatchUpTimeoutMs);
     native_.send({}, std::move(barrier), [this](const ValueView& reply) {
         checking_ = false;
         caught_up_ = succeeded(reply);

@@ -16,7 +16,7 @@ namespace raftbus::etcd {
 
 // Returns a request that succeeds once the node has applied every write that completed before it.
 inline NativeRequest read_barrier() {
-    return {{"op", "GET"}, {"key", "member"}};
+    return {{Field::op, "GET"}, {Field::key, "member"}};
 }
 
 class NodeView {

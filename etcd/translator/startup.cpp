@@ -23,10 +23,10 @@ constexpr std::string_view kHistorySettings[] = {"history-bytes", "history-revis
 constexpr std::uint64_t kHistoryBytes = 4ULL << 30, kValueBytesMax = 1536 << 10;
 
 bool is_chosen(const ValueView& status, std::string_view setting) {
-    return setting_in(status, setting)["revision"].number() != 0;
+    return setting_in(status, setting)[Field::revision].number() != 0;
 }
 bool is_on(const ValueView& status, std::string_view setting) {
-    return setting_in(status, setting)["value"].number() != 0;
+    return setting_in(status, setting)[Field::value].number() != 0;
 }
 
 std::vector<std::pair<std::string_view, std::uint64_t>> missing_settings(
@@ -63,9 +63,10 @@ void Startup::poll(Duration delay) {
 void Startup::on_status(const ValueView& status) {
     if (translator_.phase() == Translator::Phase::stopping) return;
     const std::uint64_t entries =
-        std::max(status["last"].number(), status["applied"].number() + status["behind"].number());
+        std::max(status[Field::last].number(),
+                 status[Field::applied].number() + status[Field::behind].number());
     options_.new_node = options_.new_node && entries <= kNewClusterEntriesMax;
-    const bool has_leader = status["leader"].number() != 0;
+    const bool has_leader = status[Field::leader].number() != 0;
     const Duration patience = options_.new_node ? kSettingsPatience : kLeaderPatience;
     const bool patient = translator_.now() - begun_ < patience;
     const bool done = has_leader && (!patient || translator_.view().check_caught_up()) &&
@@ -78,29 +79,30 @@ void Startup::on_status(const ValueView& status) {
 // Returns true once no setting is missing. An entry that is not applied yet may be a user's
 // setting, which must not be overwritten, so a busy log delays the change for a moment.
 bool Startup::configure(const ValueView& status) {
-    if (status["cluster_version"].number() < kKnowsKeyVersions || changing_ > 0) return false;
+    if (status[Field::cluster_version].number() < kKnowsKeyVersions || changing_ > 0) return false;
     const auto missing = missing_settings(status, options_);
     if (missing.empty()) return true;
-    if (status["applied"].number() < status["last"].number() &&
+    if (status[Field::applied].number() < status[Field::last].number() &&
         translator_.now() - begun_ < kLeaderPatience)
         return false;
     for (const auto& [name, value] : missing) {
         ++changing_;
         const std::string change = fmt::format("{} = {}", name, value);
-        translator_.native().send({}, {{"op", "CONFIG"}, {"name", name}, {"value", value}},
-                                  [this, change](const ValueView& reply) {
-                                      --changing_;
-                                      if (succeeded(reply))
-                                          inform_("the cluster is new, so it now has " + change);
-                                  });
+        translator_.native().send(
+            {}, {{Field::op, "CONFIG"}, {Field::name, name}, {Field::value, value}},
+            [this, change](const ValueView& reply) {
+                --changing_;
+                if (succeeded(reply)) inform_("the cluster is new, so it now has " + change);
+            });
     }
     return false;
 }
 
 // Returns false until the node has applied the settings that its log had at the start.
 bool Startup::advise(const ValueView& status) {
-    log_end_ = std::min(log_end_.value_or(UINT64_MAX), status["last"].number());
-    if (status["applied"].number() < *log_end_ || status["behind"].number() > kNewClusterEntriesMax)
+    log_end_ = std::min(log_end_.value_or(UINT64_MAX), status[Field::last].number());
+    if (status[Field::applied].number() < *log_end_ ||
+        status[Field::behind].number() > kNewClusterEntriesMax)
         return false;
     if (!is_on(status, "key-versions"))
         warn_("it cannot serve keys until you run: raftbus config set key-versions on");

@@ -4,16 +4,6 @@
 namespace raftbus::client {
 namespace {
 
-constexpr auto kNames = [] {
-    std::array<std::string_view, kFieldCount> names;
-    std::size_t start = 0;
-    for (std::string_view& name : names) {
-        name = kFieldList.substr(start, kFieldList.find(',', start) - start);
-        start += name.size() + std::string_view(", ").size();
-    }
-    return names;
-}();
-
 // An open-addressed table of the names: their places, from 1.
 constexpr std::size_t kSlots = 256;
 constexpr std::size_t first_slot(std::string_view name) {
@@ -23,7 +13,7 @@ constexpr std::size_t first_slot(std::string_view name) {
 constexpr auto kBySlot = [] {
     std::array<std::uint8_t, kSlots> places{};
     for (std::size_t i = 0; i < kFieldCount; ++i) {
-        std::size_t slot = first_slot(kNames[i]);
+        std::size_t slot = first_slot(kProtocolFieldNames[i]);
         while (places[slot] != 0) slot = (slot + 1) % kSlots;
         places[slot] = static_cast<std::uint8_t>(i + 1);
     }
@@ -33,7 +23,8 @@ constexpr auto kBySlot = [] {
 std::optional<Field> field_named(std::string_view name) {
     if (name.empty()) return std::nullopt;
     for (std::size_t slot = first_slot(name); kBySlot[slot] != 0; slot = (slot + 1) % kSlots)
-        if (name == kNames[kBySlot[slot] - 1]) return static_cast<Field>(kBySlot[slot] - 1);
+        if (name == kProtocolFieldNames[kBySlot[slot] - 1])
+            return static_cast<Field>(kBySlot[slot] - 1);
     return std::nullopt;
 }
 
@@ -46,10 +37,6 @@ std::size_t place(Field field) {
 }
 
 }  // namespace
-
-std::string_view to_string(Field field) {
-    return kNames[place(field)];
-}
 
 Fields::Fields(std::string_view body) {
     walk(body);

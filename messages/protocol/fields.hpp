@@ -18,8 +18,7 @@
 
 namespace raftbus::client {
 
-inline constexpr std::size_t kFieldCount = std::ranges::count(kFieldList, ',') + 1;
-std::string_view to_string(Field field);
+inline constexpr std::size_t kFieldCount = static_cast<std::size_t>(Field::if_);
 
 class Fields {
 public:

@@ -21,6 +21,7 @@
 #include "messages/local/reads.hpp"
 #include "messages/local/watches.hpp"
 #include "messages/protocol/errors.hpp"
+#include "messages/protocol/field.hpp"
 #include "messages/protocol/key_prefix.hpp"
 #include "messages/raft/membership.hpp"
 #include "messages/raft/versions.hpp"
@@ -29,22 +30,7 @@
 
 namespace raftbus::client {
 
-// The fields of all requests. Each enumerator is spelled like the field's name on the wire.
-#define RAFTBUS_REQUEST_FIELDS(...)                  \
-    enum class Field : std::uint8_t { __VA_ARGS__ }; \
-    inline constexpr std::string_view kFieldList = #__VA_ARGS__
-RAFTBUS_REQUEST_FIELDS(op, id, timeout_ms, trace, session, seq, key, value, if_revision, if_value,
-                       ttl_ms, consistency, prefix, start, end, limit, keys_only, from, node, peer,
-                       client, learner, progress_ms, backup, offset, needs_version, from_part,
-                       incarnation, keepalive_ms, above, disk, action, name, public_key, role, read,
-                       write, expires_ms, grace_ms, rate, bytes_per_second, by, traceparent, at,
-                       prev, lease, leases, sequence, ephemeral, reverse, min_revision,
-                       max_revision, only, after, keys_max, bytes_max, no_end, left_ms, owner,
-                       skip_only, with_ttl, keep_ttl, with_version, keep_value, existing, whole,
-                       lease_id, all_ids, with_progress, revision, compare, is, to, sort, new_term,
-                       schedule, epoch, peer_urls, client_urls, password_hash, access, image_bytes,
-                       confirm_ms, keys, time_us);
-#undef RAFTBUS_REQUEST_FIELDS
+using raftbus::Field;
 
 // A field that lists keys or prefixes may have this many.
 inline constexpr std::size_t kListItemsMax = 256;

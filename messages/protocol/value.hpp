@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -72,6 +73,10 @@ struct Value {
         }
         return none;
     }
+    // The field that an enumerator names. The enumeration must have a function to_string().
+    template <class Name>
+    requires std::is_enum_v<Name> && requires(Name name) { to_string(name); }
+    const Value& operator[](Name field) const { return (*this)[to_string(field)]; }
     // The n-th item of a list.
     const Value& operator[](std::size_t n) const {
         static const Value none;

@@ -8,6 +8,7 @@
 #include <filesystem>
 
 #include "messages/crc32c.hpp"
+#include "messages/protocol/field.hpp"
 #include "messages/protocol/value_codec.hpp"
 #include "os/clock.hpp"
 #include "toolkit/failure.hpp"
@@ -124,10 +125,10 @@ Value::Map fields_of(const BackupHead& head) {
 }
 
 std::string_view checked_bytes(const Value& piece, std::uint64_t offset, std::uint64_t size) {
-    const std::string_view bytes = piece["bytes"].text();
-    if (crc32c(bytes) != piece["crc"].number())
+    const std::string_view bytes = piece[Field::bytes].text();
+    if (crc32c(bytes) != piece[Field::crc].number())
         throw Failure(Exit::refused, "a piece of the backup was damaged in transit", "try again");
-    if (piece["offset"].number() != offset || (bytes.empty() && offset < size))
+    if (piece[Field::offset].number() != offset || (bytes.empty() && offset < size))
         throw Failure(Exit::refused,
                       "the node sent a different piece of the backup than was requested",
                       "use the same release here and on all nodes");
@@ -135,18 +136,18 @@ std::string_view checked_bytes(const Value& piece, std::uint64_t offset, std::ui
 }
 
 BackupHead head_of(const Value& piece, const Value& status, bool local) {
-    return {.cluster = std::string(status["cluster"].text()),
-            .node = status["node"].number(),
-            .revision = piece["revision"].number(),
-            .term = piece["term"].number(),
-            .digest = std::string(piece["digest"].text()),
-            .time_us = piece["time_us"].number(),
+    return {.cluster = std::string(status[Field::cluster].text()),
+            .node = status[Field::node].number(),
+            .revision = piece[Field::revision].number(),
+            .term = piece[Field::term].number(),
+            .digest = std::string(piece[Field::digest].text()),
+            .time_us = piece[Field::time_us].number(),
             .made_ms = static_cast<std::uint64_t>(wall_now().value / 1'000),
-            .size = piece["size"].number(),
-            .version = std::string(status["version"].text()),
+            .size = piece[Field::size].number(),
+            .version = std::string(status[Field::version].text()),
             .local = local,
-            .cluster_name = std::string(status["cluster_name"].text()),
-            .epoch = status["epoch"].number()};
+            .cluster_name = std::string(status[Field::cluster_name].text()),
+            .epoch = status[Field::epoch].number()};
 }
 
 std::string local_warning(const BackupHead& head) {

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "messages/protocol/errors.hpp"
+#include "messages/protocol/field.hpp"
 #include "messages/protocol/value_codec.hpp"
 #include "node/backup/backup_directory.hpp"
 #include "os/clock.hpp"
@@ -91,8 +92,8 @@ void BackupScheduler::run() try {
 }
 
 BackupDirectory BackupScheduler::directory_for(const Value& status) const {
-    return {settings_.directory, status["cluster"].text(),
-            NodeId(static_cast<std::uint32_t>(status["node"].number()))};
+    return {settings_.directory, status[Field::cluster].text(),
+            NodeId(static_cast<std::uint32_t>(status[Field::node].number()))};
 }
 
 // Returns the time until the next backup is due.
@@ -115,7 +116,7 @@ Duration BackupScheduler::time_until_due() {
     }
     const Duration left = note_newest(files.back());
     // A restore raises the revisions, so a node also notices a restore that it was not told of.
-    const bool restored = status["applied"].number() >= *revision + kIncarnationGap;
+    const bool restored = status[Field::applied].number() >= *revision + kIncarnationGap;
     return restored || requests_ != requests_served_ ? 0s : left;
 }
 
@@ -138,14 +139,15 @@ Duration BackupScheduler::back_up_if_due() {
     has_caught_up_ = true;
     const Value status = ask({{"op", "STATUS"}});
     // A new cluster receives its id, which is part of the files' names, just after its election.
-    if (status["cluster"] == status["cluster_name"] && status["uptime_ms"].number() < 10'000)
+    if (status[Field::cluster] == status[Field::cluster_name] &&
+        status[Field::uptime_ms].number() < 10'000)
         return 200ms;
     const BackupDirectory directory = directory_for(status);
     Value piece = ask_patiently({{"op", "BACKUP"}});
     const BackupHead head = head_of(piece, status, false);
     if (const std::uint64_t missing = directory.missing_space(head.size); missing > 0)
         retention_.make_room(directory.list(unix_seconds()), missing);
-    const std::uint64_t backup = piece["backup"].number();
+    const std::uint64_t backup = piece[Field::backup].number();
     std::uint64_t offset = 0;
     const auto next_piece = [&] {
         if (offset > 0)
@@ -175,11 +177,11 @@ Value BackupScheduler::ask(Value::Map request) {
     for (;;) {
         for (const LocalClients::Reply& taken : gateway_.take_replies()) {
             Value reply = unpack(taken.body.view()).value();
-            if (reply["ok"].is_true()) return reply;
+            if (reply[Field::ok].is_true()) return reply;
             const bool passes =
-                client::retry_after(reply["error"].text()) == client::RetryWhen::soon;
+                client::retry_after(reply[Field::error].text()) == client::RetryWhen::soon;
             throw Failure(passes ? Exit::not_executed : Exit::refused,
-                          std::string(reply["message"].text()));
+                          std::string(reply[Field::message].text()));
         }
         if (stop_.stop_requested()) throw BackupAbandoned();
         pollfd replies{gateway_.reply_descriptor(), POLLIN};

@@ -5,6 +5,7 @@
 #include <numeric>
 
 #include "etcd/services/cluster/cluster.hpp"
+#include "messages/protocol/field.hpp"
 #include "messages/protocol/op_kinds.hpp"
 #include "node/http/exposition.hpp"
 #include "os/clock.hpp"
@@ -26,37 +27,37 @@ std::uint64_t failed_proposals(const GatewayReport& report) {
 }
 
 void add_etcd_server(Exposition& out, const Value& status, const GatewayReport& report) {
-    const std::uint64_t commit = status["commit"].number();
+    const std::uint64_t commit = status[Field::commit].number();
     const auto& changes = report.leader_changes;
     out.family("etcd_server_id", "This member's ID as a label; always 1.")
-        .sample(1, fmt::format(R"(server_id="{:x}")", status["node"].number()));
+        .sample(1, fmt::format(R"(server_id="{:x}")", status[Field::node].number()));
     out.family("etcd_server_has_leader", "1 if this member knows a leader, otherwise 0.")
-        .sample(status["leader"].number() != 0);
+        .sample(status[Field::leader].number() != 0);
     out.family("etcd_server_is_leader", "1 if this member is the leader, otherwise 0.")
-        .sample(status["role"].text() == "leader");
+        .sample(status[Field::role].text() == "leader");
     out.family("etcd_server_is_learner", "1 if this member is a learner, otherwise 0.")
-        .sample(status["role"].text() == "learner");
+        .sample(status[Field::role].text() == "learner");
     out.family("etcd_server_leader_changes_seen_total", "Terms in which this member saw a leader.")
         .sample(std::accumulate(changes.begin(), changes.end(), std::uint64_t{0}));
     out.family("etcd_server_proposals_committed_total", "Index of the newest committed log entry.")
         .sample(commit);
     out.family("etcd_server_proposals_applied_total", "Index of the newest applied log entry.")
-        .sample(status["applied"].number());
+        .sample(status[Field::applied].number());
     out.family("etcd_server_proposals_pending", "Log entries that are not committed yet.")
-        .sample(std::max(status["last"].number(), commit) - commit);
+        .sample(std::max(status[Field::last].number(), commit) - commit);
     out.family("etcd_server_proposals_failed_total", "Writes without a leader or a timely commit.")
         .sample(failed_proposals(report));
     out.family("process_start_time_seconds", "Unix time at which the node started.")
-        .sample(
-            (static_cast<std::uint64_t>(wall_now().value) / 1'000 - status["uptime_ms"].number()) /
-            1'000);
+        .sample((static_cast<std::uint64_t>(wall_now().value) / 1'000 -
+                 status[Field::uptime_ms].number()) /
+                1'000);
 }
 
 void add_etcd_store(Exposition& out, const Value& status, const GatewayReport& report) {
     out.family("etcd_debugging_mvcc_keys_total", "Estimated number of keys.", "gauge")
-        .sample(status["keys"].number());
+        .sample(status[Field::keys].number());
     out.family("etcd_debugging_mvcc_current_revision", "The newest applied revision.")
-        .sample(status["applied"].number());
+        .sample(status[Field::applied].number());
     out.family("etcd_debugging_mvcc_compact_revision", "The oldest revision that can be read.")
         .sample(report.counts.history_first.value);
     out.family("etcd_debugging_mvcc_watcher_total", "Number of open watches.", "gauge")
@@ -87,11 +88,11 @@ void add_etcd_peers(Exposition& out, const Value& status, const Vitals& vitals) 
     out.family("etcd_network_active_peers", "1 if this member can reach the peer, otherwise 0.");
     for (const auto& [peer, traffic] : vitals.peers) {
         const auto is_peer = [id = peer.value](const Value& one) {
-            return one["node"].number() == id;
+            return one[Field::node].number() == id;
         };
         out.sample(
-            std::ranges::none_of(status["unreachable"].list(), is_peer),
-            fmt::format(R"(Local="{:x}",Remote="{:x}")", status["node"].number(), peer.value));
+            std::ranges::none_of(status[Field::unreachable].list(), is_peer),
+            fmt::format(R"(Local="{:x}",Remote="{:x}")", status[Field::node].number(), peer.value));
     }
 }
 

@@ -9,6 +9,7 @@
 #include <semaphore>
 
 #include "bus/open_files.hpp"
+#include "messages/protocol/field.hpp"
 #include "messages/text.hpp"
 #include "messages/time_buckets.hpp"
 #include "node/http/exposition.hpp"
@@ -51,24 +52,24 @@ constexpr StatusMetric kStatusMetrics[] = {
 
 void add_status(Exposition& out, const Value& status) {
     out.family("node_info", "Node ID and security mode as labels; always 1.")
-        .sample(1, fmt::format(R"(node="{}",security="{}")", status["node"].number(),
-                               status["security"].text()));
+        .sample(1, fmt::format(R"(node="{}",security="{}")", status[Field::node].number(),
+                               status[Field::security].text()));
     out.family("check_passing", "1 if the /readyz check passes, otherwise 0.");
     for (const auto& [name, fault] : readiness_of(status))
         out.sample(fault.empty(), fmt::format(R"(check="{}")", name));
     out.family("raft_role", "1 for this node's current role, otherwise 0.");
     for (const std::string_view role : {"leader", "follower", "candidate", "learner"})
-        out.sample(role == status["role"].text(), fmt::format(R"(role="{}")", role));
+        out.sample(role == status[Field::role].text(), fmt::format(R"(role="{}")", role));
     for (const auto& [field, name, help] : kStatusMetrics)
         out.family(name, help).sample(status[field].number());
 
     int voters = 0, reachable = 0;
-    for (const Value& member : status["members"].list()) {
-        if (member["kind"].text() != "voter") continue;
+    for (const Value& member : status[Field::members].list()) {
+        if (member[Field::kind].text() != "voter") continue;
         ++voters;
-        reachable += std::ranges::none_of(status["unreachable"].list(), [&](const Value& peer) {
-            return peer["node"] == member["node"];
-        });
+        reachable += std::ranges::none_of(
+            status[Field::unreachable].list(),
+            [&](const Value& peer) { return peer[Field::node] == member[Field::node]; });
     }
     out.family("raft_voters", "Number of voters.").sample(voters);
     out.family("raft_voters_reachable", "Voters that this node can reach, including itself.")
@@ -312,9 +313,9 @@ void add_memory(Exposition& out, const Observed& observed, const Value* status) 
         {"changes", state.changes, settings.state.flush_bytes}};
     if (status) {
         consumers.push_back(
-            {"requests", (*status)["in_flight_bytes"].number(), settings.gateway.bytes_max});
-        consumers.push_back(
-            {"replies", (*status)["unread_bytes"].number(), settings.gateway.unread_bytes_max});
+            {"requests", (*status)[Field::in_flight_bytes].number(), settings.gateway.bytes_max});
+        consumers.push_back({"replies", (*status)[Field::unread_bytes].number(),
+                             settings.gateway.unread_bytes_max});
     }
     out.family("memory_budget_bytes", "The memory budget in bytes.").sample(settings.memory);
     out.family("memory_used_bytes", "Estimated memory that the consumer uses.");
@@ -372,7 +373,7 @@ std::string metrics_text(const Observed& observed, const Vitals* vitals) {
     if (vitals) {
         const Value status = status_in(vitals);
         add_status(out, status);
-        add_gateway(out, vitals->gateway, status["last"].number());
+        add_gateway(out, vitals->gateway, status[Field::last].number());
         add_state(out, vitals->gateway.counts);
         add_archive(out, vitals->gateway.counts, !observed.settings.archive.directory.empty());
         add_machine(out, vitals->gateway.counts.machine);

@@ -5,6 +5,7 @@
 
 #include "bus/open_files.hpp"
 #include "clients/cpp/core/endpoints.hpp"
+#include "messages/protocol/field.hpp"
 #include "node/http/paths.hpp"
 #include "observe/page/gatherer.hpp"
 #include "observe/page/login.hpp"
@@ -56,7 +57,7 @@ NodeLook look_at_self(const http::Observed& observed) {
     const auto vitals = observed.node.vitals(std::chrono::seconds(1));
     NodeLook look{.figures = Figures(http::metrics_text(observed, vitals.get()))};
     if (vitals) look.status = http::status_in(vitals.get());
-    look.node = look["node"].number();
+    look.node = look[Field::node].number();
     return look;
 }
 

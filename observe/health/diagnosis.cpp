@@ -5,6 +5,7 @@
 
 #include "messages/check.hpp"
 #include "messages/duration.hpp"
+#include "messages/protocol/field.hpp"
 #include "observe/health/mismatch.hpp"
 #include "toolkit/display.hpp"
 #include "toolkit/progress.hpp"
@@ -87,7 +88,7 @@ private:
     bool cut_off(const NodeLook& node) const {
         return unheard(node) || lasts(node, [](const Look& look, const NodeLook& it) {
                    return look.leader() && !it.health().removed &&
-                          it["leader"].number() != look.leader()->node;
+                          it[Field::leader].number() != look.leader()->node;
                });
     }
 
@@ -105,8 +106,8 @@ private:
         if (node.health().diverged)
             add("diverged", node,
                 fmt::format("'s data differs from the other nodes' data at entry {}.",
-                            node["diverged"]["index"].number()),
-                node["diverged"]["by_majority"].is_true()
+                            node[Field::diverged][Field::index].number()),
+                node[Field::diverged][Field::by_majority].is_true()
                     ? kRepair
                     : "No majority agrees on the correct state. Compare the nodes with `raftbus "
                       "status` before you repair any of them.");
@@ -170,12 +171,12 @@ private:
                        fmt::format(" is cut off from the leader, {}, although it is running.",
                                    leader_->name()),
                        kAdvice);
-        for (const Value& peer : node["unreachable"].list())
-            if (const std::uint64_t id = peer["node"].number();
+        for (const Value& peer : node[Field::unreachable].list())
+            if (const std::uint64_t id = peer[Field::node].number();
                 lasts(node, [&](const Look& look, const NodeLook&) { return look.find(id); }))
                 add("cut-link", node,
                     fmt::format(" cannot reach n{}, which is running ({}).", id,
-                                escaped(peer["reason"].text())),
+                                escaped(peer[Field::reason].text())),
                     kAdvice);
     }
 
@@ -225,9 +226,9 @@ private:
     void lag(const NodeLook& node) {
         if (!leader_ || !then_ || !then_->leader() || !then_->find(node.node) || node.kind.empty())
             return;
-        const std::uint64_t applied = node["applied"].number(),
-                            commit = (*leader_)["commit"].number();
-        if (applied >= std::min(commit, (*then_->leader())["commit"].number())) return;
+        const std::uint64_t applied = node[Field::applied].number(),
+                            commit = (*leader_)[Field::commit].number();
+        if (applied >= std::min(commit, (*then_->leader())[Field::commit].number())) return;
         const double size = node.figures.sum("snapshot_size_bytes");
         add("lagging", node,
             fmt::format(", a {}, lags behind: it has applied {} of {} entries{}.", node.kind,
@@ -262,10 +263,10 @@ private:
         constexpr std::string_view kAdvice =
             "On that machine, find the connection with a large Send-Q in `ss -tnp`, and restart "
             "that client.";
-        const std::uint64_t unread = node["unread_bytes"].number();
+        const std::uint64_t unread = node[Field::unread_bytes].number();
         double dropped = -1;
         if (unread > 0 && lasts(node, [&](const Look&, const NodeLook& it) {
-                return it["unread_bytes"].number() == unread;
+                return it[Field::unread_bytes].number() == unread;
             }))
             add("slow-client", node,
                 fmt::format(" has a client that is not reading: {} of replies are waiting.",
@@ -283,15 +284,16 @@ private:
 
     void garbage(const NodeLook& node) {
         const auto excess = [](const Look&, const NodeLook& it) {
-            const std::uint64_t live = it["large_value_bytes"].number();
-            return it["value_file_bytes"].number() > it["value_pinned_bytes"].number() + live +
-                                                         std::max<std::uint64_t>(live, 128 << 20);
+            const std::uint64_t live = it[Field::large_value_bytes].number();
+            return it[Field::value_file_bytes].number() >
+                   it[Field::value_pinned_bytes].number() + live +
+                       std::max<std::uint64_t>(live, 128 << 20);
         };
         if (lasts(node, excess))
             add("collection-behind", node,
                 fmt::format("'s garbage collection is behind: {} of files hold {} of values.",
-                            bytes_text(node["value_file_bytes"].number()),
-                            bytes_text(node["large_value_bytes"].number())),
+                            bytes_text(node[Field::value_file_bytes].number()),
+                            bytes_text(node[Field::large_value_bytes].number())),
                 "This is temporary after many deletes. Otherwise, restart the node with a higher "
                 "`--collect-rate`.");
     }
@@ -299,8 +301,8 @@ private:
     void version(const NodeLook& node) {
         std::uint64_t newest = 0;
         for (const NodeLook& each : now_.nodes)
-            newest = std::max(newest, each["speaks"][1].number());
-        if (const std::uint64_t its = node["speaks"][1].number(); its < newest)
+            newest = std::max(newest, each[Field::speaks][1].number());
+        if (const std::uint64_t its = node[Field::speaks][1].number(); its < newest)
             add("version", node,
                 fmt::format(
                     " holds the cluster back at version {}; other nodes support version {}.", its,
@@ -326,7 +328,7 @@ private:
                 std::ranges::count_if(now_.nodes,
                                       [&](const NodeLook& node) {
                                           return node.kind == "voter" &&
-                                                 node["leader"].number() == leader_->node;
+                                                 node[Field::leader].number() == leader_->node;
                                       }),
                 voters_);
             return;

@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "messages/protocol/field.hpp"
+
 namespace raftbus::cli {
 
 void PeerLags::observe(const Look& look) {
@@ -13,7 +15,7 @@ void PeerLags::observe(const Look& look) {
         const std::uint64_t match =
             leader ? leader->figures.of_peer("raft_peer_match_index", node.node) : 0;
         if (node.status)
-            held_[node.node] = std::max(match, node["commit"].number());
+            held_[node.node] = std::max(match, node[Field::commit].number());
         else if (match > 0)
             held_[node.node] = match;
         else
@@ -26,20 +28,20 @@ void PeerLags::observe(const Look& look) {
 // A leader holds every entry that it has created. A binary search finds the last entry before the
 // current term. It ends early if the entry is compacted, or if the credential may not read the log.
 void PeerLags::observe_previous_leader(const NodeLook& leader) {
-    std::uint64_t low = std::max<std::uint64_t>(leader["first"].number(), 1);
-    std::uint64_t high = leader["last"].number();
+    std::uint64_t low = std::max<std::uint64_t>(leader[Field::first].number(), 1);
+    std::uint64_t high = leader[Field::last].number();
     while (low <= high) {
         const std::uint64_t index = low + (high - low) / 2;
         const std::vector<Answer> answers = client_.ask_each(
             {leader.client}, {{"op", "LOG"}, {"from", index}, {"limit", std::uint64_t{1}}},
             std::chrono::seconds(1));
-        if (!answers[0].reply || answers[0].reply->body["entries"].list().empty()) return;
-        const Value& entry = answers[0].reply->body["entries"].list().front();
-        if (entry["term"].number() >= leader["term"].number()) {
+        if (!answers[0].reply || answers[0].reply->body[Field::entries].list().empty()) return;
+        const Value& entry = answers[0].reply->body[Field::entries].list().front();
+        if (entry[Field::term].number() >= leader[Field::term].number()) {
             high = index - 1;
             continue;
         }
-        std::uint64_t& held = held_[entry["leader"].number()];
+        std::uint64_t& held = held_[entry[Field::leader].number()];
         held = std::max(held, index);
         low = index + 1;
     }
@@ -52,7 +54,7 @@ std::optional<std::uint64_t> PeerLags::of(std::uint64_t peer, const Look& look) 
         return leader->figures.of_peer("raft_peer_lag_entries", peer);
     const auto held = held_.find(peer);
     if (held == held_.end()) return std::nullopt;
-    const std::uint64_t last = (*leader)["last"].number();
+    const std::uint64_t last = (*leader)[Field::last].number();
     return last - std::min(last, held->second);
 }
 

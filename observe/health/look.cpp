@@ -5,12 +5,13 @@
 
 #include "clients/cpp/core/endpoints.hpp"
 #include "messages/catalog.hpp"
+#include "messages/protocol/field.hpp"
 #include "os/clock.hpp"
 #include "toolkit/interrupt.hpp"
 
 namespace raftbus::cli {
 
-const Value& NodeLook::operator[](std::string_view field) const {
+const Value& NodeLook::operator[](Field field) const {
     static const Value none;
     return status ? (*status)[field] : none;
 }
@@ -18,7 +19,7 @@ const Value& NodeLook::operator[](std::string_view field) const {
 Figures NodeLook::since(const NodeLook* before) const {
     Figures growth;
     if (before && before->figures.sum("live") > 0 && figures.sum("live") > 0 &&
-        (*before)["uptime_ms"].number() <= (*this)["uptime_ms"].number())
+        (*before)[Field::uptime_ms].number() <= (*this)[Field::uptime_ms].number())
         growth.add_growth(before->figures, figures);
     return growth;
 }
@@ -53,15 +54,15 @@ const NodeLook* Look::find(std::uint64_t node) const {
 const NodeLook* Look::leader() const {
     const NodeLook* leader = nullptr;
     for (const NodeLook& node : nodes)
-        if (node["role"].text() == "leader" &&
-            (!leader || (*leader)["term"].number() < node["term"].number()))
+        if (node[Field::role].text() == "leader" &&
+            (!leader || (*leader)[Field::term].number() < node[Field::term].number()))
             leader = &node;
     return leader;
 }
 
 std::uint64_t Look::term() const {
     std::uint64_t term = 0;
-    for (const NodeLook& node : nodes) term = std::max(term, node["term"].number());
+    for (const NodeLook& node : nodes) term = std::max(term, node[Field::term].number());
     return term;
 }
 
@@ -109,12 +110,13 @@ const Looks& Looker::look(Duration patience) {
 void Looker::ask_the_silent(Look& look, Duration patience) try {
     for (const NodeLook& node : look.nodes) {
         if (node.status) known_[node.node] = static_cast<const NodeView&>(node);
-        for (const Value& member : node["members"].list())
-            if (const std::string client = reachable(member["client"].text(), node.client);
+        for (const Value& member : node[Field::members].list())
+            if (const std::string client = reachable(member[Field::client].text(), node.client);
                 is_connectable(client))
                 known_.try_emplace(
-                    member["node"].number(),
-                    NodeView{.node = member["node"].number(), .client = client, .status = member});
+                    member[Field::node].number(),
+                    NodeView{
+                        .node = member[Field::node].number(), .client = client, .status = member});
     }
     std::vector<NodeView> silent;
     for (const NodeLook& node : look.nodes)

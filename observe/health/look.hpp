@@ -6,6 +6,7 @@
 
 #include <deque>
 
+#include "messages/protocol/field.hpp"
 #include "observe/health/figures.hpp"
 #include "observe/health/questions.hpp"
 #include "observe/health/trouble.hpp"
@@ -18,7 +19,7 @@ struct NodeLook : NodeView {
     NodeAnswer vitals = {};
 
     // A field of its STATUS; empty if it does not answer.
-    const Value& operator[](std::string_view field) const;
+    const Value& operator[](Field field) const;
     NodeHealth health() const { return status ? NodeHealth(*status) : NodeHealth(Value()); }
     // The number of seconds for which the storage actor's current turn has lasted.
     double disk_wait() const { return figures.sum("actor_turn_age_seconds", R"(actor="storage")"); }

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <map>
 
+#include "messages/protocol/field.hpp"
 #include "observe/health/trouble.hpp"
 #include "toolkit/display.hpp"
 
@@ -17,16 +18,17 @@ using NodesByValue = std::map<std::string, std::vector<std::uint64_t>>;
 
 std::map<std::string, std::string> common_options_in(const Value& status) {
     std::map<std::string, std::string> options;
-    for (const Value& option : status["options"].list())
-        options[escaped(option["name"].text())] = escaped(option["value"].text());
-    if (status["cluster_name"].empty()) return options;
-    options["cluster"] = escaped(status["cluster_name"].text());
+    for (const Value& option : status[Field::options].list())
+        options[escaped(option[Field::name].text())] = escaped(option[Field::value].text());
+    if (status[Field::cluster_name].empty()) return options;
+    options["cluster"] = escaped(status[Field::cluster_name].text());
     // Once the cluster has an id, its members come from the log instead of --peers.
-    if (status["cluster"] == status["cluster_name"] && status["last"].number() == 0) {
+    if (status[Field::cluster] == status[Field::cluster_name] &&
+        status[Field::last].number() == 0) {
         std::vector<std::string> peers;
-        for (const Value& member : status["members"].list())
-            peers.push_back(
-                fmt::format("{}={}", member["node"].number(), escaped(member["peer"].text())));
+        for (const Value& member : status[Field::members].list())
+            peers.push_back(fmt::format("{}={}", member[Field::node].number(),
+                                        escaped(member[Field::peer].text())));
         options["peers"] = fmt::to_string(fmt::join(peers, ","));
     }
     return options;
@@ -39,7 +41,7 @@ std::vector<Mismatch> mismatches_among(const std::vector<const Value*>& statuses
     for (const Value* status : statuses) {
         if (NodeHealth(*status).removed) continue;
         for (const auto& [name, value] : common_options_in(*status))
-            options[name][value].push_back((*status)["node"].number());
+            options[name][value].push_back((*status)[Field::node].number());
     }
     std::vector<Mismatch> mismatches;
     for (const auto& [name, values] : options) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "observe/health/questions.hpp"
 
+#include "messages/protocol/field.hpp"
 #include "observe/trace/source.hpp"
 #include "os/clock.hpp"
 #include "toolkit/display.hpp"
@@ -20,7 +21,7 @@ struct AnswerPieces {
         const Result<Value> reply = from_json(json);
         if (end.sequence != count + 1 || !reply) return {.error = "part of its reply was lost"};
         const WallTime nearest = std::min(std::max(end.wall, asked), wall_now());
-        return {(*reply)["answer"], escaped((*reply)["error"].text()),
+        return {(*reply)["answer"], escaped((*reply)[Field::error].text()),
                 Duration(end.wall.value - nearest.value), steady_now()};
     }
 };

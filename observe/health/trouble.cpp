@@ -6,16 +6,18 @@
 #include <algorithm>
 
 #include "messages/duration.hpp"
+#include "messages/protocol/field.hpp"
 #include "toolkit/display.hpp"
 
 namespace raftbus::cli {
 namespace {
 
 std::string divergence_text(const Value& diverged) {
-    const std::string text = fmt::format("diverged at index {}", diverged["index"].number());
-    const std::uint64_t from = diverged["first_from"].number(), to = diverged["first_to"].number();
+    const std::string text = fmt::format("diverged at index {}", diverged[Field::index].number());
+    const std::uint64_t from = diverged[Field::first_from].number(),
+                        to = diverged[Field::first_to].number();
     if (to == 0) return text;
-    const std::string_view cause = diverged["cause"].text();
+    const std::string_view cause = diverged[Field::cause].text();
     return fmt::format("{} (first unequal {}: {})", text,
                        cause == "reply"  ? "reply"
                        : cause == "hash" ? "hash"
@@ -27,22 +29,22 @@ std::string divergence_text(const Value& diverged) {
 std::vector<HealthCheck> health_checks(const Value& status) {
     constexpr std::uint64_t kBehindMax = 20'000;  // A busy node is always thousands behind.
     const NodeHealth health(status);
-    const std::uint64_t behind = status["behind"].number();
-    const std::string_view security = status["security"].text();
+    const std::uint64_t behind = status[Field::behind].number();
+    const std::string_view security = status[Field::security].text();
     std::string unreachable;
-    for (const Value& peer : status["unreachable"].list())
+    for (const Value& peer : status[Field::unreachable].list())
         unreachable += fmt::format("{}cannot reach n{}: {}", unreachable.empty() ? "" : "; ",
-                                   peer["node"].number(), escaped(peer["reason"].text()));
+                                   peer[Field::node].number(), escaped(peer[Field::reason].text()));
     return {{"member",
              health.kept_out
                  ? "kept out: the cluster has a different data directory on record for this node"
              : health.removed ? "removed from the cluster"
                               : ""},
-            {"digest", health.diverged ? divergence_text(status["diverged"]) : ""},
-            {"state", escaped(status["damaged"].text())},
+            {"digest", health.diverged ? divergence_text(status[Field::diverged]) : ""},
+            {"state", escaped(status[Field::damaged].text())},
             {"disk", health.disk_silent ? "disk not responding" : ""},
             {"room", health.disk_full ? "disk full" : ""},
-            {"leader", status["leader"].number() == 0 ? "no known leader" : ""},
+            {"leader", status[Field::leader].number() == 0 ? "no known leader" : ""},
             {"applied", behind > kBehindMax ? fmt::format("{} entries behind", behind) : ""},
             {"", health.lease_wait.count() > 0
                      ? "waits " + in_words(health.lease_wait) + " for a leader lease to end"

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "messages/protocol/field.hpp"
 #include "messages/protocol/value.hpp"
 
 namespace raftbus::cli {
@@ -14,13 +15,14 @@ namespace raftbus::cli {
 // backups all judge a node by these rules. A field that an older node does not send is no fault.
 struct NodeHealth {
     explicit NodeHealth(const Value& status)
-        : removed(status["member"] == Value(false)),
-          kept_out(status["kept_out"].is_true()),
-          diverged(!status["diverged"]["index"].empty()),
-          damaged(!status["damaged"].text().empty()),
-          disk_silent(status["storage_answers"] == Value(false)),
-          disk_full(status["storage_full"].is_true()),
-          lease_wait(status["leader"].number() == 0 ? status["promise_ms"].number() : 0) {}
+        : removed(status[Field::member] == Value(false)),
+          kept_out(status[Field::kept_out].is_true()),
+          diverged(!status[Field::diverged][Field::index].empty()),
+          damaged(!status[Field::damaged].text().empty()),
+          disk_silent(status[Field::storage_answers] == Value(false)),
+          disk_full(status[Field::storage_full].is_true()),
+          lease_wait(status[Field::leader].number() == 0 ? status[Field::promise_ms].number() : 0) {
+    }
 
     bool removed;   // The node is not a member.
     bool kept_out;  // The cluster has a different data directory on record for the node.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "observe/page/calls.hpp"
 
+#include "messages/protocol/field.hpp"
 #include "messages/protocol/needed_version.hpp"
 #include "observe/page/key_history.hpp"
 #include "observe/page/listing.hpp"
@@ -46,7 +47,7 @@ Value::Map forwarded_fields(const Value& request) {
     for (const char* name : {"op", "key", "value", "if_revision", "if_value", "node", "with_ttl",
                              "keep_ttl", "ttl_ms"})
         if (!request[name].empty()) fields.emplace_back(name, request[name]);
-    const std::string_view op = request["op"].text();
+    const std::string_view op = request[Field::op].text();
     for (const char* name : {"prefix", "limit", "keys_only"})
         if (op != "LEASES" && !request[name].empty()) fields.emplace_back(name, request[name]);
     if (op != "LEASES" && op != "REVOKE") return fields;
@@ -54,8 +55,8 @@ Value::Map forwarded_fields(const Value& request) {
         if (!request[name].empty()) fields.emplace_back(name, lease_from_text(request[name]));
     if (op == "REVOKE") return fields;
     fields.insert(fields.end(), {{"all_ids", true}, {"limit", 50}});
-    if (!request["start"].empty())
-        fields.insert(fields.end(), {{"start", request["start"]}, {"no_end", true}});
+    if (!request[Field::start].empty())
+        fields.insert(fields.end(), {{"start", request[Field::start]}, {"no_end", true}});
     return fields;
 }
 
@@ -67,7 +68,7 @@ Calls::Calls(Client& like, bool writes, Faults* faults)
       client_(all_endpoints(like), like.timeout(), like.key(), like.context()) {}
 
 Value Calls::call(const Value& request) {
-    if (request["op"].text() == "fault" && faults_) {
+    if (request[Field::op].text() == "fault" && faults_) {
         faults_->cause(request["line"].text());
         return Value::Map{{"ok", true}};
     }
@@ -77,7 +78,7 @@ Value Calls::call(const Value& request) {
 }
 
 Value Calls::ask_cluster(const Value& request) {
-    const std::string_view op = request["op"].text();
+    const std::string_view op = request[Field::op].text();
     const Read read = [this](Value::Map fields) { return client_.ask(std::move(fields)); };
     const std::scoped_lock lock(mutex_);
     if (op == "list") return list_keys(read, request);

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "messages/protocol/field.hpp"
 #include "messages/text.hpp"
 #include "observe/health/busiest.hpp"
 #include "observe/health/diagnosis.hpp"
@@ -27,17 +28,21 @@ Value node_record(const NodeLook& node, const Looks& looks) {
                                  {"client", node.client},
                                  {"peer", node.peer},
                                  {"reason", node.reason},
-                                 {"role", node.status ? node["role"] : "down"},
+                                 {"role", node.status ? node[Field::role] : "down"},
                                  {"terms", node.vitals.value["terms"]}});
-    for (const char* field :
-         {"term", "leader", "version", "cluster_name", "uptime_ms", "leases", "page"})
-        record.emplace_back(field, node[field]);
+    for (const Field field : {Field::term, Field::leader, Field::version, Field::cluster_name,
+                              Field::uptime_ms, Field::leases, Field::page})
+        record.emplace_back(to_string(field), node[field]);
     // The figures are of the same moment as the terms.
     const bool measured = node.figures.sum("live") > 0;
-    for (const char* field : {"last", "durable", "commit", "applied"})
-        record.emplace_back(
-            field,
-            measured ? Value(node.figures.sum(fmt::format("raft_{}_index", field))) : node[field]);
+    const auto add_index = [&](std::string_view name, const Value& in_status) {
+        record.emplace_back(name, measured
+                                      ? Value(node.figures.sum(fmt::format("raft_{}_index", name)))
+                                      : in_status);
+    };
+    add_index("durable", {});  // The status does not have this index.
+    for (const Field field : {Field::last, Field::commit, Field::applied})
+        add_index(to_string(field), node[field]);
     if (!measured) return record;
     for (const char* name : {"sessions", "watches", "keys_expiring", "memory_budget_bytes",
                              "disk_free_bytes", "disk_size_bytes"})

@@ -3,6 +3,7 @@
 
 #include <deque>
 
+#include "messages/protocol/field.hpp"
 #include "observe/page/listing.hpp"
 #include "toolkit/client/survey.hpp"
 #include "toolkit/client/watch_feed.hpp"
@@ -41,7 +42,7 @@ struct RevisionSpan {
 };
 
 Value change_record(const Value& event, const HistoryRequest& wanted) {
-    const std::string_view value = event["value"].text();
+    const std::string_view value = event[Field::value].text();
     Value::Map record{
         {"key", Blob{wanted.key}},
         {"size", std::uint64_t{value.size()}},
@@ -58,13 +59,13 @@ RevisionSpan span_in_logs(Client& client, const HistoryRequest& wanted, const Ch
     RevisionSpan span;
     for (const NodeView& view : survey(client, std::chrono::seconds(1))) {
         if (!view.status) continue;
-        span.first = std::max(span.first, (*view.status)["first"].number());
-        span.last = std::max(span.last, (*view.status)["applied"].number());
+        span.first = std::max(span.first, (*view.status)[Field::first].number());
+        span.last = std::max(span.last, (*view.status)[Field::applied].number());
     }
     if (wanted.at) span.last = std::min(span.last, wanted.at);
     if (from_history) span.last = std::min(span.last, page.from);
     if (!page.changes.empty())
-        span.last = std::min(span.last, page.changes.back()["revision"].number() - 1);
+        span.last = std::min(span.last, page.changes.back()[Field::revision].number() - 1);
     return span;
 }
 
@@ -81,7 +82,7 @@ ChangesPage with_changes_in_logs(Client& client, const HistoryRequest& wanted, C
     while (watch.position().from <= span.last && Clock::now() < end) {
         const std::optional<Value> change = watch.next(Clock::now() + kReplayProgressEvery);
         if (!change) continue;
-        if ((*change)["revision"].number() > span.last) break;
+        if ((*change)[Field::revision].number() > span.last) break;
         older.push_front(change_record(*change, wanted));
         if (page.changes.size() + older.size() <= kChangesOfAPage) continue;
         older.pop_back();
@@ -101,22 +102,22 @@ std::uint64_t first_watchable(const Client& like, const std::string& key, std::u
     Client probe(like.endpoints(), like.timeout(), like.key(), like.context());
     const Reply reply =
         probe.call({{"op", "WATCH"}, {"key", Blob{key}}, {"from", from}}, Effect::reads);
-    return std::max(from, reply.body["first"].number());
+    return std::max(from, reply.body[Field::first].number());
 }
 
 }  // namespace
 
 Value key_history(Client& client, const Value& call) {
-    const HistoryRequest wanted{std::string(call["key"].text()), call["at"].number(),
+    const HistoryRequest wanted{std::string(call[Field::key].text()), call[Field::at].number(),
                                 call["value_bytes"].number()};
     Value::Map request{{"op", "HISTORY"}, {"key", Blob{wanted.key}}, {"limit", kChangesOfAPage}};
     if (wanted.at) request.emplace_back("at", wanted.at);
     const Reply reply = client.call(std::move(request), Effect::reads);
     if (!reply.ok() && exit_of(reply.body) != Exit::refused) succeeded(reply);
     ChangesPage page{.source = "history",
-                     .from = reply.body["first"].number(),
-                     .more = reply.body["more"].is_true()};
-    for (const Value& event : reply.body["events"].list())
+                     .from = reply.body[Field::first].number(),
+                     .more = reply.body[Field::more].is_true()};
+    for (const Value& event : reply.body[Field::events].list())
         page.changes.push_back(change_record(event, wanted));
     if (page.more) return page.record();
 

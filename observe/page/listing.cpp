@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "messages/protocol/field.hpp"
 #include "os/clock.hpp"
 
 namespace raftbus::cli::page {
@@ -21,8 +22,8 @@ std::optional<std::string> key_after_prefix(std::string prefix) {
 class KeyCursor {
 public:
     KeyCursor(const Read& read, const Value& request)
-        : read_(read), prefix_(request["prefix"].text()), end_(key_after_prefix(prefix_)) {
-        seek(std::max(prefix_, std::string(request["start"].text())));
+        : read_(read), prefix_(request[Field::prefix].text()), end_(key_after_prefix(prefix_)) {
+        seek(std::max(prefix_, std::string(request[Field::start].text())));
     }
 
     bool done() const { return !start_; }
@@ -43,8 +44,8 @@ public:
             request.emplace_back(end_ ? "end" : "no_end", end_ ? Value(Blob{*end_}) : Value(true));
         }
         const Value reply = read_(std::move(request));
-        const Value::List& items = reply["items"].list();
-        if (reply["more"].is_true() && !items.empty())
+        const Value::List& items = reply[Field::items].list();
+        if (reply[Field::more].is_true() && !items.empty())
             seek(std::string(items.back()[0].text()) + '\0');
         else
             start_.reset();
@@ -82,13 +83,13 @@ Value::List describe_rows(const Read& read, const std::vector<ListedRow>& rows,
         if (bytes < limits.value_bytes && steady_now() < deadline)
             reply = read(
                 {{"op", "GET"}, {"key", Blob{name}}, {"with_ttl", true}, {"consistency", "local"}});
-        if (reply["found"].is_true()) {
-            const std::string_view value = reply["value"].text();
+        if (reply[Field::found].is_true()) {
+            const std::string_view value = reply[Field::value].text();
             bytes += value.size();
             record.insert(record.end(), {{"size", std::uint64_t{value.size()}},
                                          {"preview", head_of(value, limits.preview_bytes)},
-                                         {"ttl_ms", reply["ttl_ms"]},
-                                         {"lease", reply["lease"]}});
+                                         {"ttl_ms", reply[Field::ttl_ms]},
+                                         {"lease", reply[Field::lease]}});
         }
         records.emplace_back(std::move(record));
     }
@@ -98,7 +99,7 @@ Value::List describe_rows(const Read& read, const std::vector<ListedRow>& rows,
 }  // namespace
 
 Value list_keys(const Read& read, const Value& request, const ListingLimits& limits) {
-    const std::size_t depth = request["prefix"].text().size();
+    const std::size_t depth = request[Field::prefix].text().size();
     const std::string_view wanted = request["contains"].text();
     const bool flat = request["flat"].is_true() || !wanted.empty();
     const Moment deadline = steady_now() + limits.time;

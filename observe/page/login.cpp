@@ -3,6 +3,7 @@
 
 #include <map>
 
+#include "messages/protocol/field.hpp"
 #include "observe/page/calls.hpp"
 #include "observe/page/gatherer.hpp"
 #include "os/clock.hpp"
@@ -49,7 +50,7 @@ public:
     User(const std::string& endpoint, const auth::ClientKey& key, const SharedContext& context,
          const Trends& of_node)
         : client_({endpoint}, kUserTimeout, key, context),
-          name_(client_.ask({{"op", "STATUS"}})["user"].text()),
+          name_(client_.ask({{"op", "STATUS"}})[Field::user].text()),
           calls_(client_, true, nullptr),
           feed_(&of_node),
           gatherer_(feed_, {endpoint}, key, context),

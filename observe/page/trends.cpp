@@ -5,6 +5,7 @@
 #include <cmath>
 #include <utility>
 
+#include "messages/protocol/field.hpp"
 #include "toolkit/json.hpp"
 
 namespace raftbus::cli::page {
@@ -15,11 +16,11 @@ Value::Map measures_of(const NodeLook& node, const Look& now, const Look* before
     const auto put = [&](const char* name, double value) {
         measures.emplace_back(name, std::round(value * 100) / 100);
     };
-    measures.emplace_back("clients", node["clients"]);
-    measures.emplace_back("keys", node["keys"]);
-    std::uint64_t commit = node["applied"].number();
-    for (const NodeLook& each : now.nodes) commit = std::max(commit, each["commit"].number());
-    measures.emplace_back("lag", commit - node["applied"].number());
+    measures.emplace_back("clients", node[Field::clients]);
+    measures.emplace_back("keys", node[Field::keys]);
+    std::uint64_t commit = node[Field::applied].number();
+    for (const NodeLook& each : now.nodes) commit = std::max(commit, each[Field::commit].number());
+    measures.emplace_back("lag", commit - node[Field::applied].number());
 
     const Figures& figures = node.figures;
     if (figures.sum("live") == 0) return measures;

@@ -4,6 +4,7 @@
 
 #include <cmath>
 
+#include "messages/protocol/field.hpp"
 #include "messages/protocol/protocol.hpp"
 #include "messages/reminder.hpp"
 #include "messages/text.hpp"
@@ -164,8 +165,8 @@ Chain why_commit(const Evidence& evidence, NodeId node) {
         return chain;
     }
     const NodeLook* before = evidence.before.find(leader->node);
-    const std::uint64_t commit = (*leader)["commit"].number(),
-                        last = before ? (*before)["last"].number() : commit;
+    const std::uint64_t commit = (*leader)[Field::commit].number(),
+                        last = before ? (*before)[Field::last].number() : commit;
     const Wait wait{Moment(evidence.before.at), Moment(evidence.now.at)};
     chain.add({}, commit < last
                       ? fmt::format("the commit index of {} stays at {}, but its log reaches {}",

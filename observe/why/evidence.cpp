@@ -3,6 +3,7 @@
 
 #include <cstdlib>
 
+#include "messages/protocol/field.hpp"
 #include "messages/text.hpp"
 #include "toolkit/display.hpp"
 
@@ -38,19 +39,19 @@ void read_codes_from_text(Clue& clue) {
 }  // namespace
 
 std::optional<Clue> clue_from(NodeId node, const Value& entry, Moment came) {
-    const auto* kind = std::ranges::find(kIncidentNames, entry["kind"].text());
+    const auto* kind = std::ranges::find(kIncidentNames, entry[Field::kind].text());
     if (kind == std::end(kIncidentNames)) return std::nullopt;
-    Clue clue{{Incident::Kind(kind - kIncidentNames), Term(entry["term"].number()),
+    Clue clue{{Incident::Kind(kind - kIncidentNames), Term(entry[Field::term].number()),
                NodeId(NodeId::rep(entry["other"].number())), time_in(entry["took_us"]),
-               request_from_text(entry["request"].text()).value_or(RequestId()),
+               request_from_text(entry[Field::request].text()).value_or(RequestId()),
                escaped(entry["code"].text())},
               node,
               came - time_in(entry["ago_us"]),
               escaped(entry["text"].text())};
-    const auto* reason = std::ranges::find(kIncidentReasonNames, entry["reason"].text());
+    const auto* reason = std::ranges::find(kIncidentReasonNames, entry[Field::reason].text());
     if (reason != std::end(kIncidentReasonNames))
         clue.reason = Incident::Reason(reason - kIncidentReasonNames);
-    clue.keys = with_readable_utf8(with_control_escapes(entry["keys"].text()));
+    clue.keys = with_readable_utf8(with_control_escapes(entry[Field::keys].text()));
     for (const Value& voter : entry["voters"].list())
         clue.voters.emplace_back(NodeId::rep(voter.number()));
     if (entry["code"] == Value()) read_codes_from_text(clue);

@@ -2,6 +2,7 @@
 // leaders: why a node leads, and why a term began.
 #include <fmt/format.h>
 
+#include "messages/protocol/field.hpp"
 #include "messages/reminder.hpp"
 #include "messages/text.hpp"
 #include "observe/health/trouble.hpp"
@@ -316,7 +317,7 @@ Chain why_leader(const Evidence& evidence, NodeId node) {
     const NodeId leader = evidence.leader();
     const Clue* elected = evidence.last(node ? node : leader, {Incident::elected});
     const NodeLook* look = evidence.look_of(node);
-    if (leader && look && look->status && (*look)["leader"].number() == 0) {
+    if (leader && look && look->status && (*look)[Field::leader].number() == 0) {
         chain.add({}, fmt::format("{} knows no leader, although {} leads", to_text(node),
                                   to_text(leader)));
         explain_no_leader(evidence, node, chain);
@@ -328,7 +329,7 @@ Chain why_leader(const Evidence& evidence, NodeId node) {
         chain.add({}, "no node leads");
         explain_no_leader(evidence, node, chain);
     } else {
-        const Term term((*evidence.now.leader())["term"].number());
+        const Term term((*evidence.now.leader())[Field::term].number());
         elected = evidence.last(leader, {Incident::elected}, Moment::max(), in_term(term));
         std::string by;
         for (const NodeId voter : elected ? elected->voters : std::vector<NodeId>())
@@ -343,7 +344,7 @@ Chain why_leader(const Evidence& evidence, NodeId node) {
 
 Chain why_term(const Evidence& evidence, NodeId node) {
     Chain chain;
-    const Term term(node ? (*evidence.look_of(node))["term"].number() : evidence.now.term());
+    const Term term(node ? (*evidence.look_of(node))[Field::term].number() : evidence.now.term());
     if (node && explain_absence(evidence, node, Moment(evidence.now.at), chain)) return chain;
     chain.add({},
               fmt::format("{} is in term {}", node ? to_text(node) : "the cluster", term.value));

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "messages/protocol/field.hpp"
 #include "messages/protocol/value_codec.hpp"
 #include "sim/cluster.hpp"
 
@@ -162,13 +163,14 @@ Value unpack_reply(std::string_view body) {
 }
 
 std::string refusal_text(const Value& reply) {
-    return std::string(reply["error"].text()) + " " + std::string(reply["message"].text());
+    return std::string(reply[Field::error].text()) + " " +
+           std::string(reply[Field::message].text());
 }
 
 bool is_transient(const Value& reply) {
     constexpr std::string_view kCodes[] = {"NO_LEADER", "BUSY", "NO_SPACE", "UNSUPPORTED",
                                            "DAMAGED"};
-    return std::ranges::count(kCodes, reply["error"].text()) != 0;
+    return std::ranges::count(kCodes, reply[Field::error].text()) != 0;
 }
 
 SharedBytes attempt_route(std::string_view name, std::size_t client, std::uint64_t attempt) {

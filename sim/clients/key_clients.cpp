@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "sim/clients/key_clients.hpp"
 
+#include "messages/protocol/field.hpp"
 #include "messages/protocol/value_codec.hpp"
 
 namespace raftbus::sim {
@@ -125,26 +126,28 @@ Value::Map KeyClients::draw_write(Asked& asked) {
 }
 
 void KeyClients::on_reply(const Value& reply) {
-    const bool ok = reply["ok"].is_true();
-    if (!ok && reply["error"].text() != "UNAUTHORIZED") return;
-    if (reply["id"].empty()) {
-        if (!ok) throw RuleBroken("the admin is refused: " + std::string(reply["message"].text()));
+    const bool ok = reply[Field::ok].is_true();
+    if (!ok && reply[Field::error].text() != "UNAUTHORIZED") return;
+    if (reply[Field::id].empty()) {
+        if (!ok)
+            throw RuleBroken("the admin is refused: " + std::string(reply[Field::message].text()));
         return;
     }
-    const Asked& asked = asked_.at(reply["id"].number());
-    if (ok && asked.op == "SESSION") names_[asked.name].session = reply["session"].number();
+    const Asked& asked = asked_.at(reply[Field::id].number());
+    if (ok && asked.op == "SESSION") names_[asked.name].session = reply[Field::session].number();
     // Where the reply names its place in the log, the role of that very place counts.
     LogIndex first = asked.known, last = cluster_.rules().commit();
-    if (ok && !asked.use.writes.empty()) first = last = LogIndex(reply["revision"].number());
-    if (!reply["applied"].empty())
-        first = last = std::max(first, LogIndex(reply["applied"].number()));
-    if (!reply["event"].empty()) first = std::max(first, LogIndex(reply["revision"].number()));
+    if (ok && !asked.use.writes.empty()) first = last = LogIndex(reply[Field::revision].number());
+    if (!reply[Field::applied].empty())
+        first = last = std::max(first, LogIndex(reply[Field::applied].number()));
+    if (!reply[Field::event].empty())
+        first = std::max(first, LogIndex(reply[Field::revision].number()));
     model_.follow(cluster_.rules().committed());
     if (asked.forbidden ? !ok : model_.was(ok, asked.use, first, last)) return;
     throw RuleBroken(
         (ok ? "a request outside its role is served: " : "a permitted request is refused: ") +
         asked.op + " of " + asked.use.name + ", from index " + std::to_string(first.value) +
-        " to " + std::to_string(last.value) + " " + std::string(reply["message"].text()));
+        " to " + std::to_string(last.value) + " " + std::string(reply[Field::message].text()));
 }
 
 }  // namespace raftbus::sim

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "sim/clients/limit_client.hpp"
 
+#include "messages/protocol/field.hpp"
 #include "messages/protocol/value_codec.hpp"
 #include "sim/clients/store_clients.hpp"
 
@@ -39,8 +40,8 @@ void LimitClient::ask() {
 }
 
 void LimitClient::on_reply(const Value& reply) {
-    if (!waits_ || reply["id"].number() != id_) return;
-    if (const std::uint64_t session = reply["session"].number()) sessions_.push_back(session);
+    if (!waits_ || reply[Field::id].number() != id_) return;
+    if (const std::uint64_t session = reply[Field::session].number()) sessions_.push_back(session);
     if (sessions_.size() > kSessionsKept) sessions_.pop_front();
     later();
 }

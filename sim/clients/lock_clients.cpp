@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "messages/protocol/field.hpp"
+
 namespace raftbus::sim {
 namespace {
 
@@ -143,30 +145,31 @@ void LockClients::receive(std::size_t number, const Value& reply) {
     One& one = all_[number];
     if (one.does == Does::waits) return told(number, reply);
     ++one.attempt;  // it is answered
-    const bool answers = reply["ok"].is_true() || reply["error"].text() == "CONDITION_FAILED";
-    if (!answers && reply["error"].text() != "TIMEOUT" && !is_transient(reply))
+    const bool answers =
+        reply[Field::ok].is_true() || reply[Field::error].text() == "CONDITION_FAILED";
+    if (!answers && reply[Field::error].text() != "TIMEOUT" && !is_transient(reply))
         throw RuleBroken("a good request is refused: " + refusal_text(reply));
     if (!answers) {
         // It may have the lock, or get it yet: under this name it does not want it.
-        if (one.does == Does::takes && reply["error"].text() == "TIMEOUT")
+        if (one.does == Does::takes && reply[Field::error].text() == "TIMEOUT")
             return give_back(number, true);
         return later(number, kAgainAfter);
     }
     if (one.does == Does::takes) return taken(number, reply);
     if (one.does == Does::holds) return renewed(number, reply);
-    if (reply["ok"].is_true() && reply["found"].is_true())
-        freed_[one.key] = std::max(freed_[one.key], reply["revision"].number());
+    if (reply[Field::ok].is_true() && reply[Field::found].is_true())
+        freed_[one.key] = std::max(freed_[one.key], reply[Field::revision].number());
     one.does = one.again ? Does::takes : Does::nothing;
     later(number, one.again ? kAgainAfter : kThinkMax);
 }
 
 void LockClients::taken(std::size_t number, const Value& reply) {
     One& one = all_[number];
-    if (!reply["ok"].is_true()) {
-        one.held_at = reply["revision"].number();
+    if (!reply[Field::ok].is_true()) {
+        one.held_at = reply[Field::revision].number();
         return wait(number);
     }
-    const std::uint64_t token = reply["revision"].number();
+    const std::uint64_t token = reply[Field::revision].number();
     if (!tokens_.insert(token).second)
         throw RuleBroken("two holders of locks have the token " + std::to_string(token));
     if (token <= one.newest)
@@ -180,13 +183,13 @@ void LockClients::taken(std::size_t number, const Value& reply) {
 
 void LockClients::renewed(std::size_t number, const Value& reply) {
     One& one = all_[number];
-    if (!reply["ok"].is_true()) {
+    if (!reply[Field::ok].is_true()) {
         if (cluster_.now() < one.certain_until)
             throw RuleBroken(one.key + " is lost before its time is over");
         one.does = Does::nothing;
         return later(number, kThinkMax);
     }
-    one.held_at = reply["revision"].number();
+    one.held_at = reply[Field::revision].number();
     one.certain_until = one.sent + certain(one.ttl_ms);
     check_alone(one);
     later(number, certain(one.ttl_ms) / 3);
@@ -206,24 +209,27 @@ void LockClients::check_alone(const One& one) const {
 void LockClients::told(std::size_t number, const Value& reply) {
     One& one = all_[number];
     const Moment now = cluster_.now();
-    if (reply["error"].text() == "TIMEOUT") {
+    if (reply[Field::error].text() == "TIMEOUT") {
         if (now - one.heard >= kSilenceMax) return wait(number);
         return during_attempt(number, one.heard + kSilenceMax - now,
                               [=, this] { told(number, kNoReply); });
     }
     one.heard = now;
-    const bool gone = reply["event"].text() == "delete" || reply["event"].text() == "expire";
-    if (gone || reply["error"].text() == "COMPACTED" || reply["error"].text() == "BAD_REVISION") {
+    const bool gone =
+        reply[Field::event].text() == "delete" || reply[Field::event].text() == "expire";
+    if (gone || reply[Field::error].text() == "COMPACTED" ||
+        reply[Field::error].text() == "BAD_REVISION") {
         ++one.attempt;
         one.does = Does::takes;
         return later(number, kAgainAfter);
     }
-    if (!reply["ok"].is_true()) {
+    if (!reply[Field::ok].is_true()) {
         ++one.attempt;
         return later(number, kAgainAfter);
     }
     const std::uint64_t freed = freed_[one.key];
-    if (reply["progress"].is_true() && freed > one.held_at && reply["revision"].number() >= freed)
+    if (reply[Field::progress].is_true() && freed > one.held_at &&
+        reply[Field::revision].number() >= freed)
         throw RuleBroken("a client that waits for " + one.key + " is not told that it is free");
 }
 

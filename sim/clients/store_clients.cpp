@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "messages/protocol/field.hpp"
 #include "messages/protocol/value_codec.hpp"
 #include "sim/clients/client_frames.hpp"
 
@@ -22,13 +23,13 @@ std::uint64_t product_below(Random& random, std::uint64_t first_bound, std::uint
 }
 
 bool is_query(const Value& request) {
-    const std::string_view op = request["op"].text();
+    const std::string_view op = request[Field::op].text();
     return op == "GET" || op == "SCAN" || op == "COUNT" || op == "HISTORY";
 }
 
 bool is_on_lease(const Value& request) {
-    return request["op"].text() == "LEASE" || !request["lease"].empty() ||
-           request["prefix"].text().starts_with(kLeased);
+    return request[Field::op].text() == "LEASE" || !request[Field::lease].empty() ||
+           request[Field::prefix].text().starts_with(kLeased);
 }
 
 // A reply, or a request, for a person.
@@ -93,7 +94,7 @@ void StoreClients::read_during_write(Area& area, int reads_left) {
 }
 
 void StoreClients::receive_overlap(const Overlap& overlap, const Value& reply) {
-    if (is_transient(reply) || reply["error"].text() == "TIMEOUT") return;
+    if (is_transient(reply) || reply[Field::error].text() == "TIMEOUT") return;
     Area& area = *overlap.area;
     area.reads.push_back({overlap.request, reply});
     if (overlap.reads_left > 0 && area.seq == overlap.seq && !area.request.empty() && area.node)
@@ -128,20 +129,20 @@ void StoreClients::send(Area& area) {
 }
 
 void StoreClients::on_reply(const Value& reply) {
-    const std::uint64_t id = reply["id"].number();
+    const std::uint64_t id = reply[Field::id].number();
     if (const auto watching = watches_.find(id); watching != watches_.end()) {
-        if (!reply["event"].empty()) watching->second.told.push_back(reply);
+        if (!reply[Field::event].empty()) watching->second.told.push_back(reply);
         return judge_watch(watching->second);
     }
     if (const auto overlap = overlaps_.extract(id)) return receive_overlap(overlap.mapped(), reply);
     const auto attempt = attempts_.extract(id);
-    if (attempt && !is_transient(reply) && reply["error"].text() != "TIMEOUT")
+    if (attempt && !is_transient(reply) && reply[Field::error].text() != "TIMEOUT")
         receive(*attempt.mapped(), reply);
 }
 
 void StoreClients::receive(Area& area, const Value& reply) {
-    const bool lost =
-        reply["error"].text() == "SESSION_EXPIRED" || reply["executed"].text() == "unknown";
+    const bool lost = reply[Field::error].text() == "SESSION_EXPIRED" ||
+                      reply[Field::executed].text() == "unknown";
     if (!lost && !judge(area, reply))
         throw RuleBroken("the store answers wrongly: " + shown(reply) + " to " +
                          shown(area.request));
@@ -158,7 +159,7 @@ void StoreClients::watch(const Area& area) {
     const std::vector<Value>& events = area.model.events();
     const std::uint64_t from = some_revision(area);
     const auto first = std::ranges::lower_bound(
-        events, from, {}, [](const Value& event) { return event["revision"].number(); });
+        events, from, {}, [](const Value& event) { return event[Field::revision].number(); });
     watches_.emplace(++last_id_, Watching{&area, static_cast<std::size_t>(first - events.begin())});
     Value::Map request{{"op", "WATCH"}, {"id", last_id_}, {"prefix", area.prefix},
                        {"from", from},  {"prev", true},   {"keepalive_ms", 2'000}};
@@ -227,7 +228,7 @@ std::uint64_t StoreClients::some_revision(const Area& area) {
     const std::vector<Value>& events = area.model.events();
     const std::size_t back =
         random_.below(1 + random_.below(std::min<std::size_t>(events.size(), 30)));
-    return events[events.size() - 1 - back]["revision"].number() - random_.below(2);
+    return events[events.size() - 1 - back][Field::revision].number() - random_.below(2);
 }
 
 Value::Map StoreClients::draw_step(const Area& area, bool alone) {
@@ -272,8 +273,8 @@ Value::Map StoreClients::draw_transaction(const Area& area) {
         Value::List steps;
         for (std::uint64_t left = random_.below(5); left > 0; --left)
             steps.push_back(draw_step(area, false));
-        const auto ranged =
-            std::ranges::find_if(steps, [](const Value& step) { return !step["prefix"].empty(); });
+        const auto ranged = std::ranges::find_if(
+            steps, [](const Value& step) { return !step[Field::prefix].empty(); });
         if (ranged != steps.end())
             steps = {*ranged};
         else if (versioned_ && area.model.newest())
@@ -350,28 +351,29 @@ Value::Map StoreClients::draw_on_lease(const Area& area) {
 
 bool StoreClients::judge(Area& area, const Value& reply) {
     const Value& request = area.request;
-    const std::string_view op = request["op"].text();
-    const bool ok = reply["ok"].is_true();
-    if (op == "SESSION") return (area.session = reply["session"].number()) != 0;
+    const std::string_view op = request[Field::op].text();
+    const bool ok = reply[Field::ok].is_true();
+    if (op == "SESSION") return (area.session = reply[Field::session].number()) != 0;
     if (is_on_lease(request)) return judge_lease(area, reply);
     if (is_query(request)) return judge_read(area, request, reply);
     if (op == "QUOTAS") return ok && judge_quotas(area, reply);
     if (op == "CONFIG") return ok;
-    if (op == "COMPACT") return ok || reply["first"].number() >= request["revision"].number();
-    if (op == "QUOTA" && reply["error"].text() == "QUOTA_EXCEEDED") return true;  // too many
-    if (reply["error"].text() == "TOO_LARGE")  // only a second range can exceed the limit
-        return !request["if"].list().empty() &&
+    if (op == "COMPACT")
+        return ok || reply[Field::first].number() >= request[Field::revision].number();
+    if (op == "QUOTA" && reply[Field::error].text() == "QUOTA_EXCEEDED") return true;  // too many
+    if (reply[Field::error].text() == "TOO_LARGE")  // only a second range can exceed the limit
+        return !request[Field::if_].list().empty() &&
                limits_.walked_keys_max < CommandLimits().walked_keys_max;
-    if (request["key"].text() == kSharedCounter) return ok && judge_counter(reply);
-    const std::uint64_t revision = reply["revision"].number();
+    if (request[Field::key].text() == kSharedCounter) return ok && judge_counter(reply);
+    const std::uint64_t revision = reply[Field::revision].number();
     if (ok && revision <= area.model.newest()) return false;
     return has_all_of(area.model.write(request, revision), reply);
 }
 
 // No increment is lost, and none counts twice.
 bool StoreClients::judge_counter(const Value& reply) {
-    const std::uint64_t value = std::stoull(std::string(reply["value"].text()));
-    const auto [at, fresh] = counted_.emplace(reply["revision"].number(), value);
+    const std::uint64_t value = std::stoull(std::string(reply[Field::value].text()));
+    const auto [at, fresh] = counted_.emplace(reply[Field::revision].number(), value);
     if (!modern_) modern_ = at->first;
     return fresh && value <= increments_ &&
            (at == counted_.begin() || std::prev(at)->second < value) &&
@@ -379,55 +381,57 @@ bool StoreClients::judge_counter(const Value& reply) {
 }
 
 bool StoreClients::judge_read(const Area& area, const Value& request, const Value& reply) {
-    const std::uint64_t asked = request["at"].number(), at = reply["at"].number();
-    if (reply["error"].text() == "COMPACTED")  // also a long read whose pin was not kept
-        return reply["first"].number() > asked;
-    if (!reply["ok"].is_true()) return false;
-    if (request["op"].text() == "HISTORY") return judge_history(area, request, reply);
-    const bool local = request["consistency"].text() == "local";
+    const std::uint64_t asked = request[Field::at].number(), at = reply[Field::at].number();
+    if (reply[Field::error].text() == "COMPACTED")  // also a long read whose pin was not kept
+        return reply[Field::first].number() > asked;
+    if (!reply[Field::ok].is_true()) return false;
+    if (request[Field::op].text() == "HISTORY") return judge_history(area, request, reply);
+    const bool local = request[Field::consistency].text() == "local";
     if (asked ? at != asked : !local && at < area.model.newest()) return false;
     Value::Map expected = area.model.read(request, at);
-    if (request["op"].text() != "SCAN") return has_all_of(expected, reply);
+    if (request[Field::op].text() != "SCAN") return has_all_of(expected, reply);
     // A page may end early.
     Value::List items = expected[0].second.list();
-    const std::size_t page = reply["items"].list().size();
-    if (reply["more"].is_true() && page > 0 && page < items.size()) items.resize(page);
-    return page <= request["limit"].number() && has_all_of(items, reply["items"]);
+    const std::size_t page = reply[Field::items].list().size();
+    if (reply[Field::more].is_true() && page > 0 && page < items.size()) items.resize(page);
+    return page <= request[Field::limit].number() && has_all_of(items, reply[Field::items]);
 }
 
 // Newest first: all changes after `first`, and then what the key held at that revision.
 bool StoreClients::judge_history(const Area& area, const Value& request, const Value& reply) {
-    std::uint64_t last = request["at"].empty() ? UINT64_MAX : request["at"].number();
-    if (request["at"].empty() && request["consistency"].text() == "local") {
+    std::uint64_t last = request[Field::at].empty() ? UINT64_MAX : request[Field::at].number();
+    if (request[Field::at].empty() && request[Field::consistency].text() == "local") {
         // The newest event is the only revision that such a reply reports.
-        if (reply["events"].list().empty()) return true;
-        last = reply["events"][0]["revision"].number();
+        if (reply[Field::events].list().empty()) return true;
+        last = reply[Field::events][0][Field::revision].number();
     }
     Value::List expected;
     for (auto event = area.model.events().rbegin(); event != area.model.events().rend(); ++event) {
-        const std::uint64_t revision = (*event)["revision"].number();
-        if ((*event)["key"].text() != request["key"].text() || revision > last) continue;
-        const bool known = revision > reply["first"].number();
-        if (known || !(*event)["value"].empty())
-            expected.push_back(Value::Map{{"revision", revision}, {"value", (*event)["value"]}});
+        const std::uint64_t revision = (*event)[Field::revision].number();
+        if ((*event)[Field::key].text() != request[Field::key].text() || revision > last) continue;
+        const bool known = revision > reply[Field::first].number();
+        if (known || !(*event)[Field::value].empty())
+            expected.push_back(
+                Value::Map{{"revision", revision}, {"value", (*event)[Field::value]}});
         if (!known) break;
     }
     // A page ends between two revisions: at the last such place within the limit, or the first one.
     const auto splits = [&](std::size_t size) {
-        return size < expected.size() &&
-               expected[size]["revision"].number() == expected[size - 1]["revision"].number();
+        return size < expected.size() && expected[size][Field::revision].number() ==
+                                             expected[size - 1][Field::revision].number();
     };
-    std::size_t page = std::min<std::size_t>(expected.size(), request["limit"].number());
+    std::size_t page = std::min<std::size_t>(expected.size(), request[Field::limit].number());
     while (page > 1 && splits(page)) --page;
     while (page > 0 && splits(page)) ++page;
     const bool more = page < expected.size();
     expected.resize(page);
-    return reply["more"].is_true() == more && has_all_of(expected, reply["events"]);
+    return reply[Field::more].is_true() == more && has_all_of(expected, reply[Field::events]);
 }
 
 bool StoreClients::judge_quotas(const Area& area, const Value& reply) {
-    for (const Value& quota : reply["quotas"].list())
-        if (quota["prefix"].text() == area.prefix) return has_all_of(area.model.quota(), quota);
+    for (const Value& quota : reply[Field::quotas].list())
+        if (quota[Field::prefix].text() == area.prefix)
+            return has_all_of(area.model.quota(), quota);
     return area.model.quota().empty();
 }
 
@@ -441,26 +445,26 @@ bool StoreClients::may_have_expired(const Lease& lease) const {
 }
 
 bool StoreClients::judge_lease_report(const Lease& lease, const Value& reply) const {
-    if (reply["leases"].list().empty()) return lease.gone || may_have_expired(lease);
-    return !lease.gone && reply["leases"][0]["keys"].number() == lease.keys &&
-           (reply["more"].is_true() || reply["keys"].list().size() == lease.keys);
+    if (reply[Field::leases].list().empty()) return lease.gone || may_have_expired(lease);
+    return !lease.gone && reply[Field::leases][0][Field::keys].number() == lease.keys &&
+           (reply[Field::more].is_true() || reply[Field::keys].list().size() == lease.keys);
 }
 
 // A lease is never gone early, never comes back, and has all of its keys or none, unless it is
 // so large that it expires in portions.
 bool StoreClients::judge_lease(Area& area, const Value& reply) const {
     Lease& lease = area.lease;
-    const std::string_view op = area.request["op"].text();
-    const bool ok = reply["ok"].is_true();
+    const std::string_view op = area.request[Field::op].text();
+    const bool ok = reply[Field::ok].is_true();
     if (op == "LEASE") {
-        lease = {reply["lease"].number(), reply["ttl_ms"].number(), area.asked};
-        return ok || (reply["error"].text() == "QUOTA_EXCEEDED" &&
+        lease = {reply[Field::lease].number(), reply[Field::ttl_ms].number(), area.asked};
+        return ok || (reply[Field::error].text() == "QUOTA_EXCEEDED" &&
                       limits_.leases_max < CommandLimits().leases_max);
     }
     if (op == "LEASES") return ok && judge_lease_report(lease, reply);
-    if (op == "COUNT" && (lease.keys == 0 || !ok)) return reply["count"].number() == 0;
-    if (!ok && reply["error"].text() != "LEASE_EXPIRED") return false;
-    const std::uint64_t count = reply["count"].number();
+    if (op == "COUNT" && (lease.keys == 0 || !ok)) return reply[Field::count].number() == 0;
+    if (!ok && reply[Field::error].text() != "LEASE_EXPIRED") return false;
+    const std::uint64_t count = reply[Field::count].number();
     const bool in_portions = lease.keys > limits_.lease_expiry_max && count < lease.keys;
     if (op == "COUNT" ? count == 0 || in_portions : !ok)
         return std::exchange(lease.gone, true) || may_have_expired(lease);

@@ -3,18 +3,20 @@
 
 #include <algorithm>
 
+#include "messages/protocol/field.hpp"
+
 namespace raftbus::sim {
 
 Value::Map StoreModel::write(const Value& request, std::uint64_t revision) {
-    if (request["op"].text() == "QUOTA") {
-        keys_max_ = request["keys_max"].number();
+    if (request[Field::op].text() == "QUOTA") {
+        keys_max_ = request[Field::keys_max].number();
         if (!keys_max_) return {{"ok", true}};
         return {{"keys", std::uint64_t{keys_.size()}}};
     }
     const Keys before = keys_;
     const std::size_t events = events_.size();
-    Value::Map reply = request["op"].text() == "TXN" ? transact(request, revision, before)
-                                                     : step(request, revision);
+    Value::Map reply = request[Field::op].text() == "TXN" ? transact(request, revision, before)
+                                                          : step(request, revision);
     if (reply[0].first != "error" && keys_max_ && keys_.size() > std::max(keys_max_, before.size()))
         reply = {{"error", "QUOTA_EXCEEDED"}};
     if (reply[0].first == "error") {
@@ -25,13 +27,13 @@ Value::Map StoreModel::write(const Value& request, std::uint64_t revision) {
 }
 
 Value::Map StoreModel::transact(const Value& request, std::uint64_t revision, const Keys& before) {
-    const bool succeeded = std::ranges::all_of(request["if"].list(), [&](const Value& one) {
-        return one["compare"].empty() ? holds(one) : compares(one, before);
+    const bool succeeded = std::ranges::all_of(request[Field::if_].list(), [&](const Value& one) {
+        return one[Field::compare].empty() ? holds(one) : compares(one, before);
     });
     Value::List results;
     for (const Value& one : request[succeeded ? "then" : "else"].list()) {
         Value::Map result =
-            one["op"].text() == "TXN" ? transact(one, revision, before) : step(one, revision);
+            one[Field::op].text() == "TXN" ? transact(one, revision, before) : step(one, revision);
         if (result[0].first == "error") return result;
         results.push_back(std::move(result));
     }
@@ -39,21 +41,23 @@ Value::Map StoreModel::transact(const Value& request, std::uint64_t revision, co
 }
 
 bool StoreModel::compares(const Value& condition, const Keys& keys) {
-    const std::string_view target = condition["compare"].text(), is = condition["is"].text();
+    const std::string_view target = condition[Field::compare].text(),
+                           is = condition[Field::is].text();
     const auto passes = [&](const Held& held) {
         const std::uint64_t number = target == "version"   ? held.version
                                      : target == "created" ? held.created
                                                            : held.revision;
-        const std::strong_ordering order = target == "value" ? held.value <=> condition["to"].text()
-                                                             : number <=> condition["to"].number();
+        const std::strong_ordering order = target == "value"
+                                               ? held.value <=> condition[Field::to].text()
+                                               : number <=> condition[Field::to].number();
         return is == "<"   ? std::is_lt(order)
                : is == ">" ? std::is_gt(order)
                            : std::is_eq(order) == (is == "=");
     };
     bool found = false;
     for (const auto& [key, held] : keys) {
-        if (key != condition["key"].text() &&
-            (key < condition["start"].text() || key >= condition["end"].text()))
+        if (key != condition[Field::key].text() &&
+            (key < condition[Field::start].text() || key >= condition[Field::end].text()))
             continue;
         if (!passes(held)) return false;
         found = true;
@@ -62,20 +66,20 @@ bool StoreModel::compares(const Value& condition, const Keys& keys) {
 }
 
 bool StoreModel::holds(const Value& condition) const {
-    if (!condition["count"].empty())
-        return Value(read_in(keys_, condition))["items"].list().size() ==
-               condition["count"].number();
+    if (!condition[Field::count].empty())
+        return Value(read_in(keys_, condition))[Field::items].list().size() ==
+               condition[Field::count].number();
     return std::ranges::none_of(events_, [&](const Value& event) {
-        return event["key"].text().starts_with(condition["prefix"].text()) &&
-               event["revision"].number() > condition["unchanged_since"].number();
+        return event[Field::key].text().starts_with(condition[Field::prefix].text()) &&
+               event[Field::revision].number() > condition[Field::unchanged_since].number();
     });
 }
 
 Value::Map StoreModel::step(const Value& request, std::uint64_t revision) {
-    const std::string_view op = request["op"].text();
+    const std::string_view op = request[Field::op].text();
     if (op == "GET" || op == "SCAN" || op == "COUNT") return read_in(keys_, request);
     if (op == "DELETE") return erase(request, revision);
-    std::string key(request["key"].text()), value(request["value"].text());
+    std::string key(request[Field::key].text()), value(request[Field::value].text());
     const auto held = keys_.find(key);
     const std::string old = held == keys_.end() ? "" : held->second.value;
     Value::Map reply{{"revision", revision}};
@@ -85,28 +89,28 @@ Value::Map StoreModel::step(const Value& request, std::uint64_t revision) {
     } else if (op == "INCREMENT") {
         if (old.size() > 18 || old.find_first_not_of("0123456789") != std::string::npos)
             return {{"error", "BAD_REQUEST"}};
-        value = std::to_string(std::stoull("0" + old) + request["by"].number());
+        value = std::to_string(std::stoull("0" + old) + request[Field::by].number());
         reply.emplace_back("value", value);
-    } else if (request["sequence"].is_true()) {
+    } else if (request[Field::sequence].is_true()) {
         const std::string digits = std::to_string(revision);
         key += std::string(16 - digits.size(), '0') + digits;
         reply.emplace_back("key", key);
     }
     const Value previous = change(key, value, revision);
-    if (request["prev"].is_true()) reply.emplace_back("previous", previous);
+    if (request[Field::prev].is_true()) reply.emplace_back("previous", previous);
     return reply;
 }
 
 Value::Map StoreModel::erase(const Value& request, std::uint64_t revision) {
-    if (request["prefix"].empty()) {
-        const std::string key(request["key"].text());
+    if (request[Field::prefix].empty()) {
+        const std::string key(request[Field::key].text());
         const Value previous = keys_.contains(key) ? change(key, std::nullopt, revision) : Value();
         return {{"found", !previous.empty()},
-                {"previous", request["prev"].is_true() ? previous : Value()}};
+                {"previous", request[Field::prev].is_true() ? previous : Value()}};
     }
     const Value::List all =
-        Value(read_in(keys_, Value::Map{{"prefix", request["prefix"]}}))["items"].list();
-    const std::uint64_t limit = request["limit"].number();
+        Value(read_in(keys_, Value::Map{{"prefix", request[Field::prefix]}}))[Field::items].list();
+    const std::uint64_t limit = request[Field::limit].number();
     const std::uint64_t deleted = limit ? std::min<std::uint64_t>(limit, all.size()) : all.size();
     for (std::size_t i = 0; i < deleted; ++i)
         change(std::string(all[i][0].text()), std::nullopt, revision);
@@ -140,13 +144,13 @@ Value::Map StoreModel::fields_of(const Held& held) const {
 Value::Map StoreModel::read(const Value& request, std::uint64_t revision) const {
     Keys then;
     for (const Value& event : events_) {
-        if (event["revision"].number() > revision) break;
-        const std::string key(event["key"].text());
-        if (event["value"].empty())
+        if (event[Field::revision].number() > revision) break;
+        const std::string key(event[Field::key].text());
+        if (event[Field::value].empty())
             then.erase(key);
         else
-            then[key] = {std::string(event["value"].text()), event["revision"].number(),
-                         event["created"].number(), event["version"].number()};
+            then[key] = {std::string(event[Field::value].text()), event[Field::revision].number(),
+                         event[Field::created].number(), event[Field::version].number()};
     }
     return read_in(then, request);
 }
@@ -157,22 +161,23 @@ Value::Map StoreModel::quota() const {
 }
 
 Value::Map StoreModel::read_in(const Keys& keys, const Value& request) const {
-    if (request["op"].text() == "GET") {
-        const auto held = keys.find(request["key"].text());
+    if (request[Field::op].text() == "GET") {
+        const auto held = keys.find(request[Field::key].text());
         if (held == keys.end()) return {{"found", false}};
         return fields_of(held->second);
     }
     Value::List items;
     for (const auto& [key, held] : keys)
-        if (key.starts_with(request["prefix"].text()) &&
-            held.revision >= request["min_revision"].number() &&
-            (request["max_revision"].empty() || held.revision <= request["max_revision"].number()))
+        if (key.starts_with(request[Field::prefix].text()) &&
+            held.revision >= request[Field::min_revision].number() &&
+            (request[Field::max_revision].empty() ||
+             held.revision <= request[Field::max_revision].number()))
             items.push_back(versioned_ ? Value::List{key, held.value, held.revision, held.created,
                                                      held.version, std::uint64_t{0}}
                                        : Value::List{key, held.value, held.revision});
-    if (request["op"].text() == "COUNT") return {{"count", std::uint64_t{items.size()}}};
-    const bool reverse = request["reverse"].is_true();
-    if (const std::string_view sort = request["sort"].text(); !sort.empty()) {
+    if (request[Field::op].text() == "COUNT") return {{"count", std::uint64_t{items.size()}}};
+    const bool reverse = request[Field::reverse].is_true();
+    if (const std::string_view sort = request[Field::sort].text(); !sort.empty()) {
         const std::size_t column = sort == "revision" ? 2 : sort == "created" ? 3 : 4;
         std::ranges::stable_sort(items, [&](const Value& a, const Value& b) {
             return reverse ? a[column].number() > b[column].number()

@@ -8,6 +8,7 @@
 #include <map>
 #include <optional>
 
+#include "messages/protocol/field.hpp"
 #include "messages/protocol/value.hpp"
 
 namespace raftbus::sim {
@@ -29,7 +30,7 @@ public:
     const std::vector<Value>& events() const { return events_; }
     // Of the last change; 0: there was none.
     std::uint64_t newest() const {
-        return events_.empty() ? 0 : events_.back()["revision"].number();
+        return events_.empty() ? 0 : events_.back()[Field::revision].number();
     }
 
 private:

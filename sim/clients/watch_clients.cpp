@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "messages/protocol/field.hpp"
 #include "sim/sim_base.hpp"
 #include "storage/kv/layers.hpp"
 
@@ -88,40 +89,40 @@ ClientEvents::Heard WatchClients::on_stream(const StreamFrame& frame) {
     if (one.attempt != attempt) return ClientEvents::Heard::gone;
     if (one.random.below(one.full) == 0) return ClientEvents::Heard::full;
     const Value reply = unpack_reply(frame.whole().view());
-    if (reply["id"].number() != attempt) throw RuleBroken("a reply that is not one");
+    if (reply[Field::id].number() != attempt) throw RuleBroken("a reply that is not one");
     if (calm_ || !chance(one.random, one.dropped)) take(one, reply);
     return ClientEvents::Heard::taken;
 }
 
 // After a loss the rest is worthless: the client watches again from where it was.
 bool WatchClients::follows(One& one, const Value& reply) const {
-    if (reply["watching"].is_true()) {
+    if (reply[Field::watching].is_true()) {
         one.begun = true;
         return true;
     }
-    if (one.begun && reply["seq"].number() == one.seq + 1) {
+    if (one.begun && reply[Field::seq].number() == one.seq + 1) {
         ++one.seq;
         return true;
     }
     if (one.dropped == 0)
-        throw RuleBroken("a watch's reply " + std::to_string(reply["seq"].number()) +
+        throw RuleBroken("a watch's reply " + std::to_string(reply[Field::seq].number()) +
                          " comes after " + std::to_string(one.seq));
     one.attempt = 0;
     return false;
 }
 
 void WatchClients::on_end(One& one, const Value& reply) {
-    const std::string_view error = reply["error"].text();
+    const std::string_view error = reply[Field::error].text();
     one.attempt = 0;
     if (error == "COMPACTED") {
-        const std::uint64_t first = reply["first"].number();
+        const std::uint64_t first = reply[Field::first].number();
         // A client that has heard everything of an incarnation is told of its end, too.
         const Incarnation& now = cluster_.rules().incarnation();
         const bool restored =
             now.cause != Incarnation::Cause::formed && LogIndex(first) == now.since.next();
         if (first < one.next || (first == one.next && !restored))
             throw RuleBroken("a watch is refused what there is: " +
-                             std::string(reply["message"].text()));
+                             std::string(reply[Field::message].text()));
         one.seen.clear();  // the changes in between will never be known
         one.begin = one.next = first;
         one.partial = 0;
@@ -137,7 +138,8 @@ void WatchClients::on_end(One& one, const Value& reply) {
 
 // Its place among the changes of its revision that this watch is told of.
 void WatchClients::check_part(One& one, const Value& reply) {
-    const std::uint64_t revision = reply["revision"].number(), part = reply["part"].number();
+    const std::uint64_t revision = reply[Field::revision].number(),
+                        part = reply[Field::part].number();
     if (std::exchange(one.revision, revision) != revision) one.parts = 0;
     if (part != one.parts++)
         throw RuleBroken("a watch is told part " + std::to_string(part) + " as part " +
@@ -148,26 +150,26 @@ void WatchClients::check_part(One& one, const Value& reply) {
 void WatchClients::check_incarnation(const One& one, const Value& reply) const {
     const Incarnation& now = cluster_.rules().incarnation();
     if (now.cause != Incarnation::Cause::formed && one.next != 0 && one.next <= now.since.value &&
-        reply["revision"].number() > now.since.value)
+        reply[Field::revision].number() > now.since.value)
         throw RuleBroken("a watch goes on in another incarnation as if nothing had happened");
 }
 
 void WatchClients::take(One& one, const Value& reply) {
-    const std::uint64_t revision = reply["revision"].number();
-    const bool more = reply["more"].is_true();
+    const std::uint64_t revision = reply[Field::revision].number();
+    const bool more = reply[Field::more].is_true();
     one.heard = cluster_.now();
-    if (!reply["ok"].is_true()) return on_end(one, reply);
+    if (!reply[Field::ok].is_true()) return on_end(one, reply);
     if (!follows(one, reply)) return;
-    if (!reply["event"].text().empty()) {
+    if (!reply[Field::event].text().empty()) {
         check_part(one, reply);
         check_incarnation(one, reply);
     }
-    if (reply["watching"].is_true()) {
-        one.incarnation = reply["incarnation"].number();
+    if (reply[Field::watching].is_true()) {
+        one.incarnation = reply[Field::incarnation].number();
         if (one.next == 0) one.begin = one.next = revision + 1;
         if (revision + 1 != one.next)
             throw RuleBroken("a watch begins somewhere else than it was asked to");
-    } else if (reply["progress"].is_true()) {
+    } else if (reply[Field::progress].is_true()) {
         if (revision < one.next) return;
         one.next = revision + 1;
         one.partial = one.to_skip = 0;
@@ -175,8 +177,9 @@ void WatchClients::take(One& one, const Value& reply) {
         --one.to_skip;
     } else {
         if (revision < one.next) throw RuleBroken("a watch is told what it was told before");
-        one.seen.push_back({std::string(reply["event"].text()), std::string(reply["key"].text()),
-                            std::string(reply["value"].text()), revision});
+        one.seen.push_back({std::string(reply[Field::event].text()),
+                            std::string(reply[Field::key].text()),
+                            std::string(reply[Field::value].text()), revision});
         one.partial = !more ? 0 : one.next == revision ? one.partial + 1 : 1;
         one.next = more ? revision : revision + 1;
     }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "sim/clients/workload.hpp"
 
+#include "messages/protocol/field.hpp"
+
 namespace raftbus::sim {
 namespace {
 
@@ -31,10 +33,11 @@ std::vector<std::string> names_of_keys(std::size_t count) {
 
 // A transaction is judged as the conditional set that it is.
 Value as_set(const Value& reply) {
-    if (!reply["ok"].is_true() || reply["succeeded"].is_true()) return reply;
-    const Value& key = reply["results"][0];
-    return Value::Map{
-        {"error", "CONDITION_FAILED"}, {"found", key["found"]}, {"revision", key["revision"]}};
+    if (!reply[Field::ok].is_true() || reply[Field::succeeded].is_true()) return reply;
+    const Value& key = reply[Field::results][0];
+    return Value::Map{{"error", "CONDITION_FAILED"},
+                      {"found", key[Field::found]},
+                      {"revision", key[Field::revision]}};
 }
 
 // Returns the write that the history records for `ask`; nullopt if it is no such write.
@@ -233,7 +236,7 @@ void Workload::on_reply(const ClientFrame& frame) {
     const Duration way = up_to(client.random, options_.way_max);
     cluster_.after(way, [this, number, reply = std::move(reply)] {
         const auto& under_way = clients_[number].under_way;
-        if (under_way && under_way->attempt == reply["id"].number()) receive(number, reply);
+        if (under_way && under_way->attempt == reply[Field::id].number()) receive(number, reply);
     });
 }
 
@@ -243,8 +246,8 @@ void Workload::receive(std::size_t number, const Value& answer) {
     if (as_transaction || std::holds_alternative<AskPair>(client.under_way->ask))
         check_pair(answer);
     const Value& reply = as_transaction ? as_set(answer) : answer;
-    const std::string_view error = reply["error"].text();
-    const bool answers = reply["ok"].is_true() || error == "CONDITION_FAILED";
+    const std::string_view error = reply[Field::error].text();
+    const bool answers = reply[Field::ok].is_true() || error == "CONDITION_FAILED";
     const bool gone = error == "SESSION_EXPIRED";
     if (error == "TIMEOUT") return give_up(number);
     // A node need not be one that may lead.
@@ -287,22 +290,23 @@ void Workload::note_session_used(Client& client, const UnderWay& u, const Value&
     client.session_used = u.begin;
     const Incarnation& now = cluster_.rules().incarnation();
     if (now.cause != Incarnation::Cause::formed && now.since > client.session_opened &&
-        reply["ok"].is_true() && reply["revision"].number() > now.since.value)
+        reply[Field::ok].is_true() && reply[Field::revision].number() > now.since.value)
         throw RuleBroken("a session of another incarnation still writes");
 }
 
 // What was written together is read together; and a transaction reads what it has just written.
 void Workload::check_pair(const Value& reply) {
-    if (!reply["ok"].is_true()) return;
-    const Value::List& results = reply["results"].list();
+    if (!reply[Field::ok].is_true()) return;
+    const Value::List& results = reply[Field::results].list();
     const std::size_t count = results.size();
     if (count < 2) return;  // the other branch
     const Value &a = results[count - 2], &b = results[count - 1];
-    if (a["found"] != b["found"] || a["value"] != b["value"] || a["revision"] != b["revision"])
+    if (a[Field::found] != b[Field::found] || a[Field::value] != b[Field::value] ||
+        a[Field::revision] != b[Field::revision])
         throw RuleBroken("a transaction is seen in part");
-    if (count > 2 &&
-        (results[1]["value"] != a["value"] || results[1]["revision"] != reply["revision"] ||
-         a["revision"] != reply["revision"]))
+    if (count > 2 && (results[1][Field::value] != a[Field::value] ||
+                      results[1][Field::revision] != reply[Field::revision] ||
+                      a[Field::revision] != reply[Field::revision]))
         throw RuleBroken("a transaction does not see what it has done");
 }
 
@@ -382,8 +386,9 @@ void Workload::record_as(std::size_t client, const UnderWay& u, const std::strin
 }
 
 void Workload::record_timed(const UnderWay& u, const Value& reply) {
-    const bool found = reply["found"].is_true();
-    const auto value = found ? std::optional(std::string(reply["value"].text())) : std::nullopt;
+    const bool found = reply[Field::found].is_true();
+    const auto value =
+        found ? std::optional(std::string(reply[Field::value].text())) : std::nullopt;
     const auto wrong = u.writes_timed()
                            ? timed_.answered(u.key, found, cluster_.now())
                            : timed_.read(u.key, u.version, value, u.begin, cluster_.now());
@@ -392,11 +397,11 @@ void Workload::record_timed(const UnderWay& u, const Value& reply) {
 
 void Workload::record(std::size_t number, const UnderWay& u, const Value& reply) {
     Client& client = clients_[number];
-    const bool ok = reply["ok"].is_true(), found = reply["found"].is_true();
-    const std::uint64_t revision = reply["revision"].number();
+    const bool ok = reply[Field::ok].is_true(), found = reply[Field::found].is_true();
+    const std::uint64_t revision = reply[Field::revision].number();
     if (u.manner.session) note_session_used(client, u, reply);
     if (std::holds_alternative<AskSession>(u.ask)) {
-        client.session = reply["session"].number();
+        client.session = reply[Field::session].number();
         client.last_seq = 0;
         client.session_used = u.begin;
         client.session_opened = cluster_.rules().commit();
@@ -413,13 +418,13 @@ void Workload::record(std::size_t number, const UnderWay& u, const Value& reply)
     } else if (u.reading == Reading::local) {
         return;
     } else if (std::holds_alternative<Get>(u.ask)) {
-        if (found) client.seen[u.key] = {std::string(reply["value"].text()), revision};
+        if (found) client.seen[u.key] = {std::string(reply[Field::value].text()), revision};
         record_as(number, u, u.key, Get{}, found ? Outcome(client.seen[u.key]) : Outcome(Absent{}));
     } else if (std::holds_alternative<ScanAll>(u.ask)) {
-        const Value::List& items = reply["items"].list();  // Each is [key, value, revision].
+        const Value::List& items = reply[Field::items].list();  // Each is [key, value, revision].
         for (const std::string& key : keys_) {
             // An answer that ended early says nothing of the keys after its last one.
-            if (reply["more"].is_true() && (items.empty() || key > items.back()[0].text()))
+            if (reply[Field::more].is_true() && (items.empty() || key > items.back()[0].text()))
                 continue;
             Outcome outcome = Absent{};
             for (const Value& item : items)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "sim/machine/machine_clients.hpp"
 
+#include "messages/protocol/field.hpp"
 #include "messages/protocol/value_codec.hpp"
 #include "sim/clients/client_frames.hpp"
 #include "sim/draws.hpp"
@@ -86,15 +87,16 @@ void MachineClients::on_reply(const ClientFrame& frame) {
     if (client.attempt != attempt || chance(random_, lost_)) return;
     const Value reply = unpack_reply(frame.body->view());
     const Duration pause = up_to(random_, kMachineThinkMax);
-    if (reply["error"].text() == "TIMEOUT" || is_transient(reply))
+    if (reply[Field::error].text() == "TIMEOUT" || is_transient(reply))
         return after(number, pause, &MachineClients::send);
     // Under small limits, a session may end or forget an outcome.
-    if (reply["error"].text() == "SESSION_EXPIRED" || reply["executed"].text() == "unknown")
+    if (reply[Field::error].text() == "SESSION_EXPIRED" ||
+        reply[Field::executed].text() == "unknown")
         client.session = 0;
-    else if (!reply["ok"].is_true())
+    else if (!reply[Field::ok].is_true())
         throw RuleBroken("a request to the machine is refused: " + refusal_text(reply));
     else if (client.op == Op::session)
-        client.session = reply["session"].number();
+        client.session = reply[Field::session].number();
     else
         check(client, reply);
     client.answers.clear();
@@ -116,7 +118,8 @@ void MachineClients::check(const Client& client, const Value& reply) const {
         throw RuleBroken(what + " is acknowledged, but was not executed there");
     const MachineReply& expected =
         queries ? std::prev(client.answers.upper_bound(index))->second : executed->reply;
-    const MachineReply told{std::string(reply["value"].text()), reply["rejected"].is_true()};
+    const MachineReply told{std::string(reply[Field::value].text()),
+                            reply[Field::rejected].is_true()};
     if (told.value != expected.value || told.rejected != expected.rejected)
         throw RuleBroken("a node answers " + what + " with \"" + client::printable(told.value) +
                          "\", but the reference machine with \"" +

@@ -190,9 +190,9 @@ std::string page() {
     return {std::istreambuf_iterator<char>(file), {}};
 }
 
-TEST(ProtocolPage, NamesEveryFieldOfRequestsAndEveryError) {
+TEST(ProtocolPage, NamesEveryFieldAndEveryError) {
     const std::string text = page();
-    for (std::size_t i = 0; i < kFieldCount; ++i) {
+    for (std::size_t i = 0; i < kProtocolFieldNames.size(); ++i) {
         const std::string name = '`' + std::string(to_string(static_cast<Field>(i))) + '`';
         EXPECT_NE(text.find(name), std::string::npos) << name;
     }

@@ -14,7 +14,7 @@ etcd::RpcStatus status_for(ErrorCode code, Incident::Reason reason, const char* 
     std::string reply;
     client::append_reply(reply, {},
                          client::Failure{.code = code, .message = message, .reason = reason});
-    return etcd::status_of(etcd::ParsedReply(reply).root());
+    return etcd::status_of(ParsedReply(reply).root());
 }
 
 etcd::Code code_for(ErrorCode code, Incident::Reason reason, const char* message) {

@@ -324,12 +324,12 @@ mutate(watch_misses_long_deletion actors/state_machine/watches/watch_registry.cp
 mutate(pin_covers_all_keys storage/kv/history/pinned_keys.hpp
     AFTER [[for (const Pin& pin : pins_) if (]] REPLACE [[pin.keys.contains(keys)]] BY true)
 mutate(count_has_later_revision etcd/services/ranges.cpp
-    REPLACE [[signed_in(reply["at"])]]
-    BY [[signed_in(reply[request_.revision > 0 ? "at" : "applied"])]])
+    REPLACE [[signed_in(reply[Field::at])]]
+    BY [[signed_in(reply[request_.revision > 0 ? Field::at : Field::applied])]])
 mutate(slow_reads_block_others actors/gateway/reads.cpp
     REPLACE [[later.place = Place::slow;]])
 mutate(retried_lock_withdrawn etcd/services/locks.cpp
-    AFTER [[{"key", Binary{key_}}, {]] REPLACE [["if_revision"]] BY [["ignored_field"]])
+    AFTER [[{Field::key, Binary{key_}}, {]] REPLACE [[Field::if_revision]] BY [[Field::epoch]])
 
 # ---- limits
 

@@ -41,7 +41,8 @@ TEST(Core, ReadsEachErrorOfANodeAsItsCode) {
     for (std::uint8_t number = 0; in_library(ErrorCode{number}); ++number) {
         const std::string_view name = to_string(ErrorCode{number});
         const std::string bytes = pack(Value::Map{{"error", name}});
-        EXPECT_EQ(read_failure(Reply(bytes)).code, in_library(ErrorCode{number})) << name;
+        EXPECT_EQ(read_failure(ParsedReply(bytes).root()).code, in_library(ErrorCode{number}))
+            << name;
     }
 }
 
@@ -61,21 +62,12 @@ TEST(Core, ARequestThatIsPackedFieldByFieldReadsAsItsMap) {
     for (const std::size_t size : {0, 255, 256, 70'000}) {
         const std::string value(size, '\xff');
         Body body = Body::of("SET");
-        body.add_bytes("value", value).add_value("ttl_ms", -5);
+        body.add(Field::value, Binary{value}).add_value(Field::ttl_ms, -5);
         const Body::Mark bare = body.mark();
-        body.add("id", 1).add("seq", 2).take_back(bare);
-        EXPECT_EQ(*unpack(body.add("id", UINT64_MAX).bytes()),
+        body.add(Field::id, 1).add(Field::seq, 2).take_back(bare);
+        EXPECT_EQ(*unpack(body.add(Field::id, UINT64_MAX).bytes()),
                   Value(Value::Map{
                       {"op", "SET"}, {"value", Blob{value}}, {"ttl_ms", -5}, {"id", UINT64_MAX}}));
-    }
-}
-
-TEST(Core, TheFieldsOfAReplyAreFoundInAnyOrderAndBeforeABreak) {
-    const std::string bytes = pack(Value::Map{{"a", 1}, {"b", 2}, {"c", 3}});
-    const Reply reply(bytes), broken(std::string_view(bytes).substr(0, bytes.size() - 1));
-    for (const char* name : {"c", "a", "a", "x", "b", "c", "b"}) {
-        EXPECT_EQ(reply[name].number, (*unpack(bytes))[name].number());
-        EXPECT_EQ(broken[name].number, *name == 'c' ? 0 : reply[name].number);
     }
 }
 

@@ -45,7 +45,7 @@ struct BulkWriter::Write {
 BulkWriter::BulkWriter(Client& client, std::uint64_t window)
     : client_(client),
       window_(std::clamp<std::uint64_t>(window, 1, kWindowMax)),
-      session_(client.ask({{"op", "SESSION"}})["session"].number()),
+      session_(client.ask({{"op", "SESSION"}})[Field::session].number()),
       core_(std::make_unique<Core>(preferred_first(client), link_rules(client))),
       progressed_at_(Clock::now()) {}
 
@@ -128,7 +128,7 @@ void BulkWriter::throw_refused(const Write& write, const Reply& reply) const {
     if (!write.doubtful && last_seq_ == 1) succeeded(reply);
     const Exit exit = exit_of(reply.body);
     throw Failure(write.doubtful || exit == Exit::not_executed ? Exit::unknown : exit,
-                  fmt::format("{}: {}", reply.error(), escaped(reply.body["message"].text())),
+                  fmt::format("{}: {}", reply.error(), escaped(reply.body[Field::message].text())),
                   write.doubtful ? "an earlier attempt of this write may have been executed"
                                  : "other writes of this command may have been executed");
 }

@@ -117,7 +117,7 @@ Reply Client::call(Value::Map request, Effect effect) {
 Reply Client::reply_to(const Value::Map& request, Effect effect) {
     if (effect == Effect::writes_once && !knows_sessions_) effect = Effect::writes;
     Fate fate = fate_of(request, effect);
-    const std::string_view error = fate.body["error"].text();
+    const std::string_view error = fate.body[Field::error].text();
     if (fate.last.for_session && (error == "UNSUPPORTED" || error == "BAD_REQUEST")) {
         knows_sessions_ = false;
         return reply_to(request, effect);
@@ -137,7 +137,7 @@ Reply Client::reply_from(Fate fate, Effect effect) const {
                       fmt::format("{}: {} ({}), and an earlier attempt received no reply; whether "
                                   "the request was executed is unknown",
                                   short_form(reply.endpoint), reply.error(),
-                                  escaped(reply.body["message"].text())),
+                                  escaped(reply.body[Field::message].text())),
                       kReadFirst);
     return reply;
 }
@@ -206,7 +206,7 @@ std::vector<Answer> Client::ask_each(const std::vector<std::string>& endpoints, 
     for (const std::string& endpoint : endpoints) questions.emplace_back(loop, rules, endpoint);
     const Moment began = steady_now();  // lookups do not count for the timeout
     core::Body body = body_for(std::move(request), Effect::reads);
-    body.add("timeout_ms", core::to_ms(timeout));
+    body.add(Field::timeout_ms, core::to_ms(timeout));
     for (Duration left = timeout; left > 0s; left = began + timeout - steady_now()) {
         bool hoping = false;
         for (Question& question : questions) hoping |= question.pursue(body, began, timeout);
@@ -232,9 +232,9 @@ void throw_no_node(const std::string& tried, bool about_keys) {
 }
 
 Exit exit_of(const Value& reply) {
-    const std::string_view error = reply["error"].text();
+    const std::string_view error = reply[Field::error].text();
     if (error == "CONDITION_FAILED" || error == "LEASE_EXPIRED") return Exit::answered_no;
-    if (reply["executed"].text() == "unknown" || error == "TIMEOUT") return Exit::unknown;
+    if (reply[Field::executed].text() == "unknown" || error == "TIMEOUT") return Exit::unknown;
     if (client::retry_after(error) != client::RetryWhen::never) return Exit::not_executed;
     if (error == "UNAUTHORIZED") return Exit::unauthorized;
     return Exit::refused;
@@ -243,23 +243,23 @@ Exit exit_of(const Value& reply) {
 namespace {
 
 std::string advice_when_unauthorized(const Value& reply) {
-    if (reply["time_ms"].empty())
+    if (reply[Field::time_ms].empty())
         return "an admin can change a user's permissions with raftbus keys grant";
     const WallTime now = wall_now();
     const Duration apart =
-        std::chrono::milliseconds(reply["time_ms"].number()) - Duration(now.value);
+        std::chrono::milliseconds(reply[Field::time_ms].number()) - Duration(now.value);
     if (std::chrono::abs(apart) < 1min) return {};
     return "this machine's clock shows " + auth::date_text(now) +
            ", which differs from the node's clock; correct the wrong clock";
 }
 
 std::string advice_for(const Value& reply, Effect effect) {
-    const std::string_view error = reply["error"].text();
-    if (error != "TIMEOUT" && reply["executed"].text() == "unknown")
+    const std::string_view error = reply[Field::error].text();
+    if (error != "TIMEOUT" && reply[Field::executed].text() == "unknown")
         return "the request may have been executed: read the key before writing again";
     if (error == "CONDITION_FAILED") {
-        return reply["found"].is_true()
-                   ? fmt::format("the key is at revision {}", reply["revision"].number())
+        return reply[Field::found].is_true()
+                   ? fmt::format("the key is at revision {}", reply[Field::revision].number())
                    : "the key does not exist";
     }
     if (error == "NO_LEADER")
@@ -280,9 +280,10 @@ std::string advice_for(const Value& reply, Effect effect) {
 
 const Reply& succeeded(const Reply& reply) {
     if (reply.ok()) return reply;
-    Failure failure(exit_of(reply.body),
-                    fmt::format("{}: {}", reply.error(), escaped(reply.body["message"].text())),
-                    advice_for(reply.body, reply.effect));
+    Failure failure(
+        exit_of(reply.body),
+        fmt::format("{}: {}", reply.error(), escaped(reply.body[Field::message].text())),
+        advice_for(reply.body, reply.effect));
     failure.error = reply.error();
     throw failure;
 }

@@ -18,6 +18,7 @@
 #include <zmq.hpp>
 
 #include "messages/auth/key_files.hpp"
+#include "messages/protocol/field.hpp"
 #include "messages/protocol/value.hpp"
 #include "toolkit/failure.hpp"
 
@@ -42,8 +43,8 @@ struct Reply {
     std::chrono::microseconds took;  // from sending to receiving
     Effect effect = Effect::writes;  // of the request
 
-    bool ok() const { return body["ok"].is_true(); }
-    std::string_view error() const { return body["error"].text(); }
+    bool ok() const { return body[Field::ok].is_true(); }
+    std::string_view error() const { return body[Field::error].text(); }
 };
 
 // The reply of one of several nodes.

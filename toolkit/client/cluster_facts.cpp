@@ -3,6 +3,7 @@
 
 #include <thread>
 
+#include "messages/protocol/field.hpp"
 #include "messages/raft/versions.hpp"
 #include "toolkit/interrupt.hpp"
 
@@ -24,16 +25,16 @@ ClusterFacts ClusterFacts::settled(Client& client) {
 
 // In a new cluster, a member whose versions are unknown is about to start.
 bool ClusterFacts::may_rise() const {
-    if (status_["cluster_version"].empty()) return false;
-    return std::ranges::all_of(status_["members"].list(), [&](const Value& member) {
-        const Value& newest = member["speaks"][1];
+    if (status_[Field::cluster_version].empty()) return false;
+    return std::ranges::all_of(status_[Field::members].list(), [&](const Value& member) {
+        const Value& newest = member[Field::speaks][1];
         return newest.empty() ? version() == 1 : newest.number() > version();
     });
 }
 
 std::optional<std::uint64_t> ClusterFacts::setting_in(const Value& status, std::string_view name) {
-    for (const Value& setting : status["settings"].list())
-        if (setting["name"].text() == name) return setting["value"].number();
+    for (const Value& setting : status[Field::settings].list())
+        if (setting[Field::name].text() == name) return setting[Field::value].number();
     return std::nullopt;
 }
 

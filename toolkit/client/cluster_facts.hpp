@@ -5,6 +5,7 @@
 
 #include <optional>
 
+#include "messages/protocol/field.hpp"
 #include "toolkit/client/client.hpp"
 
 namespace raftbus::cli {
@@ -17,10 +18,10 @@ public:
     static ClusterFacts settled(Client& client);
 
     std::uint64_t version() const {
-        return std::max<std::uint64_t>(1, status_["cluster_version"].number());
+        return std::max<std::uint64_t>(1, status_[Field::cluster_version].number());
     }
-    std::uint64_t revision() const { return status_["applied"].number(); }
-    std::uint64_t epoch() const { return status_["epoch"].number(); }
+    std::uint64_t revision() const { return status_[Field::applied].number(); }
+    std::uint64_t epoch() const { return status_[Field::epoch].number(); }
     // The value in force at that node; nullopt if its release does not report settings.
     std::optional<std::uint64_t> setting(std::string_view name) const {
         return setting_in(status_, name);

@@ -7,6 +7,7 @@
 #include <map>
 
 #include "clients/cpp/core/endpoints.hpp"
+#include "messages/protocol/field.hpp"
 #include "toolkit/display.hpp"
 
 namespace raftbus::cli {
@@ -29,14 +30,14 @@ bool answered(const Answer& answer) {
 Value::List members_of(const Answers& answers) {
     const Value* best = nullptr;
     const auto rank = [](const Value& status) {
-        return std::pair(status["term"].number(), status["commit"].number());
+        return std::pair(status[Field::term].number(), status[Field::commit].number());
     };
     for (const auto& [endpoint, answer] : answers) {
         if (!answered(answer)) continue;
         const Value& status = answer.reply->body;
         if (best == nullptr || rank(*best) < rank(status)) best = &status;
     }
-    return best == nullptr ? Value::List{} : (*best)["members"].list();
+    return best == nullptr ? Value::List{} : (*best)[Field::members].list();
 }
 
 // Endpoints of members that were not asked yet, as seen from the node that named them.
@@ -44,8 +45,8 @@ std::vector<std::string> unasked_members(const Answers& answers) {
     std::vector<std::string> endpoints;
     for (const auto& [endpoint, answer] : answers) {
         if (!answered(answer)) continue;
-        for (const Value& member : answer.reply->body["members"].list()) {
-            const std::string told = reachable(member["client"].text(), endpoint);
+        for (const Value& member : answer.reply->body[Field::members].list()) {
+            const std::string told = reachable(member[Field::client].text(), endpoint);
             const bool known =
                 answers.contains(told) ||
                 std::find(endpoints.begin(), endpoints.end(), told) != endpoints.end();
@@ -62,7 +63,7 @@ std::vector<std::string> unasked_members(const Answers& answers) {
         if (!tried.empty()) tried += ", ";
         tried += fmt::format(
             "{} ({})", short_form(endpoint),
-            answer.reply ? escaped(answer.reply->body["message"].text()) : answer.reason);
+            answer.reply ? escaped(answer.reply->body[Field::message].text()) : answer.reason);
     }
     throw_no_node(tried, std::ranges::any_of(
                              answers, [](const auto& one) { return one.second.unauthorized; }));
@@ -72,7 +73,7 @@ std::vector<std::string> unasked_members(const Answers& answers) {
 
 std::string NodeView::trace() const {
     if (!status) return {};
-    return reachable((*status)["trace"].text(), client);
+    return reachable((*status)[Field::trace].text(), client);
 }
 
 std::vector<NodeView> survey(Client& client, std::chrono::microseconds patience) {
@@ -90,11 +91,11 @@ std::vector<NodeView> survey(Client& client, std::chrono::microseconds patience)
     if (!some()) throw_nobody(answers);
     std::map<std::uint64_t, NodeView> views;
     for (const Value& member : members_of(answers)) {
-        NodeView& view = views[member["node"].number()];
-        view.node = member["node"].number();
-        view.kind = member["kind"].text();
-        view.peer = member["peer"].text();
-        view.client = member["client"].text();
+        NodeView& view = views[member[Field::node].number()];
+        view.node = member[Field::node].number();
+        view.kind = member[Field::kind].text();
+        view.peer = member[Field::peer].text();
+        view.client = member[Field::client].text();
         if (is_ipc(view.client)) view.client = reachable(view.client, client.endpoints().front());
         view.reason =
             view.client.empty() ? "the node's client address is not yet known" : "no answer";
@@ -111,8 +112,8 @@ std::vector<NodeView> survey(Client& client, std::chrono::microseconds patience)
     }
     for (auto& [endpoint, answer] : answers) {
         if (!answered(answer)) continue;
-        NodeView& view = views[answer.reply->body["node"].number()];
-        view.node = answer.reply->body["node"].number();
+        NodeView& view = views[answer.reply->body[Field::node].number()];
+        view.node = answer.reply->body[Field::node].number();
         view.client = endpoint;
         view.status = std::move(answer.reply->body);
         view.reason.clear();

@@ -36,8 +36,8 @@ core::Body request_for(const WatchTarget& target) {
 }
 
 [[noreturn]] void refuse_watch(const Value& reply, const WatchTarget& target) {
-    const std::string_view error = reply["error"].text();
-    const std::string message = fmt::format("{}: {}", error, escaped(reply["message"].text()));
+    const std::string_view error = reply[Field::error].text();
+    const std::string message = fmt::format("{}: {}", error, escaped(reply[Field::message].text()));
     if (error != "COMPACTED" && error != "BAD_REVISION") throw Failure(exit_of(reply), message);
     throw ChangesGone(Exit::refused, message,
                       fmt::format("read the current data with `raftbus {}{}{}`, then continue with "

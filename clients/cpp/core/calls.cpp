@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "messages/protocol/field.hpp"
+
 namespace raftbus::v1::detail {
 namespace {
 
@@ -144,7 +146,8 @@ void Calls::attempt(Pending& call) {
     if (!call.request.in_session) return ask(call, *link, body);
     if (call.session == 0) call.session = session_;
     if (call.session != 0)
-        return ask(call, *link, body.add("session", call.session).add("seq", call.number));
+        return ask(call, *link,
+                   body.add(Field::session, call.session).add(Field::seq, call.number));
     if (opener_ != nullptr) return await_session(call);
     opener_ = &call;
     Body opening = Body::of("SESSION");
@@ -175,12 +178,12 @@ void Calls::ask(Pending& call, Link& link, Body& body) {
     call.sent = steady_now();
     if (call.request.kind == Request::Kind::query) {
         // The node has all the remaining time, unless it cannot even begin.
-        body.add("confirm_ms", to_ms(kQuickPatience));
+        body.add(Field::confirm_ms, to_ms(kQuickPatience));
         call.patience = std::max(time_left(call), Duration());
-        call.asked.push_back(link.status()["node"].number());
+        call.asked.push_back(link.status()[Field::node].number());
     }
     const Duration time = std::clamp(call.deadline - call.sent, {}, call.patience);
-    if (!call.request.has_timeout_ms || &call == opener_) body.add("timeout_ms", to_ms(time));
+    if (!call.request.has_timeout_ms || &call == opener_) body.add(Field::timeout_ms, to_ms(time));
     link.set_reading(call.request.reads());
     if (call.request.timeout.outlasts_failover) link.ask_status_if_delayed();
     call.exchange.begin(link, body, time + kSlack, call.sent);
@@ -199,7 +202,7 @@ void Calls::on_reply(Pending& call, Outcome<Reply>&& reply) {
     if (call.request.favourite) *call.request.favourite = reply ? link.endpoint() : "";
     if (reply && !opening) return finish(call, std::move(reply));
     if (reply) {
-        session_ = reply.value()["session"].number;
+        session_ = reply.value()[Field::session].number();
         if (session_ != 0) return attempt(call);
         return finish(call, Failure{Code::other, "the reply to SESSION contains no session ID"});
     }
@@ -210,7 +213,8 @@ void Calls::on_reply(Pending& call, Outcome<Reply>&& reply) {
     }
     if (call.request.kind == Request::Kind::query) return on_query_failure(call, link, failure);
     // Each attempt counts from the first key again.
-    if (failure.code == Code::timeout && Reply(call.request.body.bytes())["op"].bytes == "COUNT")
+    if (failure.code == Code::timeout &&
+        ParsedReply(call.request.body.bytes()).root()[Field::op].text() == "COUNT")
         call.patience = kLongestPatience;
     if (failure.executed == Executed::unknown && !opening)
         call.doubtful = call.request.kind != Request::Kind::read;

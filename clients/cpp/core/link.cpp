@@ -66,7 +66,7 @@ void Exchange::begin(Link& link, Body& request, Duration patience, Moment now) {
     id_ = ++link.last_id_;
     open_ = true;
     link.exchanges_.emplace_hint(link.exchanges_.end(), id_, this);
-    link.send(request.add("id", id_));
+    link.send(request.add(Field::id, id_));
     if (replies_ == Replies::many) link.keep_watches_alive();
     expect(patience, now);
 }
@@ -80,7 +80,7 @@ void Exchange::close() {
     timer_.stop();
     link_->exchanges_.erase(id_);
     // A node compares ids byte for byte, so this one is packed as begin() has packed it.
-    if (replies_ == Replies::many) link_->send(Body::of("CANCEL").add("id", id_));
+    if (replies_ == Replies::many) link_->send(Body::of("CANCEL").add(Field::id, id_));
 }
 
 void Exchange::deliver(Outcome<Reply>&& reply) {
@@ -171,7 +171,7 @@ void Link::flush_and_read() {
 void Link::keep_watches_alive() {
     if (rules_.standing || exchanges_.empty()) return;
     next_.start(kStatusEvery, [this] {
-        send(Body::of("KEEPALIVE").add("id", ++last_id_));
+        send(Body::of("KEEPALIVE").add(Field::id, ++last_id_));
         keep_watches_alive();
     });
 }
@@ -343,7 +343,7 @@ void Link::read_replies(std::size_t enough) {
         const std::string_view body = frame.to_string_view();
         const bool parcel = open_parcel(body, opened);
         for (const std::string_view one : parcel ? opened : std::span(&body, 1)) {
-            on_reply(Reply(one));
+            on_reply(ParsedReply(one).root());
             ++count;
         }
     }
@@ -351,15 +351,15 @@ void Link::read_replies(std::size_t enough) {
 }
 
 void Link::on_reply(const Reply& reply) {
-    const MsgpackValue id = reply["id"];
+    const ValueView& id = reply[Field::id];
     // A node's port for peers refuses without an id.
-    if (id.kind == MsgpackKind::nil && exchanges_.size() > 1)
-        return fail("the address is not a node's client port");
+    if (id.empty() && exchanges_.size() > 1) return fail("the address is not a node's client port");
     auto found = exchanges_.begin();  // most replies come in the order of their requests
-    if (id.kind != MsgpackKind::nil && found != exchanges_.end() && found->first != id.number)
-        found = exchanges_.find(id.number);
+    if (!id.empty() && found != exchanges_.end() && found->first != id.number())
+        found = exchanges_.find(id.number());
     if (found == exchanges_.end()) return;  // its caller has given up
-    found->second->deliver(reply["ok"].boolean ? Outcome<Reply>(reply) : read_failure(reply));
+    found->second->deliver(reply[Field::ok].is_true() ? Outcome<Reply>(reply)
+                                                      : read_failure(reply));
 }
 
 // If this thread was kept waiting, the reply may have come long ago.
@@ -370,7 +370,7 @@ void Link::time_out(std::uint64_t id) {
 }
 
 void Link::ask_status() {
-    asking_.begin(*this, Body::of("STATUS").add("timeout_ms", to_ms(kStatusEvery)), kSilence);
+    asking_.begin(*this, Body::of("STATUS").add(Field::timeout_ms, to_ms(kStatusEvery)), kSilence);
 }
 
 void Link::ask_status_if_delayed() {
@@ -390,7 +390,7 @@ void Link::on_status(const Outcome<Reply>& reply) {
     next_.start(kStatusEvery, [this] { ask_status(); });
     if (!reply) return;
     status_ = reply->whole();
-    takes_parcels_ = status_["parcel_max"].number() >= kParcelBodiesMax;
+    takes_parcels_ = status_[Field::parcel_max].number() >= kParcelBodiesMax;
     on_status_(*this);
 }
 

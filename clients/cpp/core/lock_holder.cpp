@@ -69,9 +69,9 @@ void LockHolder::take() {
 
 void LockHolder::on_tried(const Outcome<Reply>& reply, Moment sent) {
     if (!reply && reply.failure().code == Code::condition_failed)
-        return wait_for(reply.failure().reply["revision"].number());
+        return wait_for(reply.failure().reply[Field::revision].number());
     if (!reply) return listener_.on_not_taken(reply.failure());
-    if (renewal_.begin(sent)) return listener_.on_taken(reply.value()["revision"].number);
+    if (renewal_.begin(sent)) return listener_.on_taken(reply.value()[Field::revision].number());
     listener_.on_not_taken(
         {Code::lock_lost, "taking " + claim_.key + " took longer than it lasts: raise its ttl"});
 }
@@ -99,7 +99,7 @@ void LockHolder::take_after(Duration delay) {
 }
 
 void LockHolder::on_change(const Reply& change) {
-    if (change["event"].bytes != "set") take_after({});
+    if (change[Field::event].text() != "set") take_after({});
 }
 
 // If the changes are no longer available, the next attempt shows whether the lock is free.

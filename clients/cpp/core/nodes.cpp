@@ -4,15 +4,17 @@
 #include <algorithm>
 #include <charconv>
 
+#include "messages/protocol/field.hpp"
+
 namespace raftbus::v1::detail {
 namespace {
 
 // Returns MAX of the option election-timeout, which has a form such as "5110ms-6s". Returns zero
 // if the node does not report the option.
 Duration longest_election_timeout(const Value& status) {
-    for (const Value& option : status["options"].list()) {
-        if (option["name"].text() != "election-timeout") continue;
-        const std::string_view range = option["value"].text();
+    for (const Value& option : status[Field::options].list()) {
+        if (option[Field::name].text() != "election-timeout") continue;
+        const std::string_view range = option[Field::value].text();
         const std::string_view longest = range.substr(range.find('-') + 1);
         const char* const end = longest.data() + longest.size();
         std::uint32_t number = 0;
@@ -71,13 +73,15 @@ bool Nodes::can_lose_another(const std::vector<std::uint64_t>& lost) const {
     if (witness == links_.end()) return false;
     const Value& status = witness->status();
     std::size_t voters = 0, down = lost.size();
-    for (const Value& member : status["members"].list()) {
-        if (member["kind"].text() != "voter") continue;
+    for (const Value& member : status[Field::members].list()) {
+        if (member[Field::kind].text() != "voter") continue;
         ++voters;
-        const std::uint64_t node = member["node"].number();
-        const auto is_node = [node](const Value& peer) { return peer["node"].number() == node; };
+        const std::uint64_t node = member[Field::node].number();
+        const auto is_node = [node](const Value& peer) {
+            return peer[Field::node].number() == node;
+        };
         if (std::ranges::count(lost, node) == 0 &&
-            std::ranges::any_of(status["unreachable"].list(), is_node))
+            std::ranges::any_of(status[Field::unreachable].list(), is_node))
             ++down;
     }
     return 2 * (down + 1) < voters;
@@ -119,7 +123,7 @@ bool Nodes::is_seed(const Link& link) const {
 bool Nodes::works(const Link& link) const {
     if (!link.up()) return false;
     return is_seed(link) ||
-           (!cluster_id_.empty() && link.status()["cluster"].text() == cluster_id_);
+           (!cluster_id_.empty() && link.status()[Field::cluster].text() == cluster_id_);
 }
 
 std::list<Link>::iterator Nodes::place_of(const Link& link) {
@@ -128,16 +132,17 @@ std::list<Link>::iterator Nodes::place_of(const Link& link) {
 
 void Nodes::on_status(Link& link) {
     const Value& status = link.status();
-    if (is_seed(link)) cluster_id_ = status["cluster"].text();
-    if (status["role"].text() == "leader") links_.splice(links_.begin(), links_, place_of(link));
+    if (is_seed(link)) cluster_id_ = status[Field::cluster].text();
+    if (status[Field::role].text() == "leader")
+        links_.splice(links_.begin(), links_, place_of(link));
     if (!is_seed(link)) loop_.tell_news();  // it works once its cluster is known
     if (!cluster_.discover || &link != pick()) return;
 
     std::vector<std::string> wanted = cluster_.seeds;
-    for (const Value& member : status["members"].list())
-        wanted.emplace_back(member["client"].text());
+    for (const Value& member : status[Field::members].list())
+        wanted.emplace_back(member[Field::client].text());
     // A node that does not know all addresses yet is no reason to drop a link.
-    if (std::erase(wanted, "") > 0 || status["members"].list().empty())
+    if (std::erase(wanted, "") > 0 || status[Field::members].list().empty())
         for (const Link& other : links_) wanted.push_back(other.endpoint());
     update_.start({}, [this, wanted] { connect_to(wanted); });  // it may destroy `link`
 }

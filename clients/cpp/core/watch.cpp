@@ -50,9 +50,9 @@ void Watch::search() {
 
 void Watch::ask(Link& link) {
     Body request = request_;
-    if (place_.from) request.add("from", *place_.from);
-    if (place_.from_part != 0) request.add("from_part", place_.from_part);
-    if (place_.incarnation != 0) request.add("incarnation", place_.incarnation);
+    if (place_.from) request.add(Field::from, *place_.from);
+    if (place_.from_part != 0) request.add(Field::from_part, place_.from_part);
+    if (place_.incarnation != 0) request.add(Field::incarnation, place_.incarnation);
     watching_ = false;
     seq_ = 0;
     to_skip_ = place_.from_part;
@@ -64,33 +64,33 @@ void Watch::on_reply(const Outcome<Reply>& outcome) {
     if (!outcome) return on_failure(outcome.failure());
     const Reply& reply = outcome.value();
     // Replies were lost on the way, so this one is useless. Nodes of version 1 number none.
-    if (const MsgpackValue seq = reply["seq"]; seq.number != seq_++ && seq.number != 0)
+    if (const std::uint64_t seq = reply[Field::seq].number(); seq != seq_++ && seq != 0)
         return ask(exchange_.link());
     exchange_.expect(silence_);
-    if (reply["event"].kind != MsgpackKind::nil) return on_change(reply);
-    if (reply["watching"].boolean) return on_watching(reply);
+    if (!reply[Field::event].empty()) return on_change(reply);
+    if (reply[Field::watching].is_true()) return on_watching(reply);
     compacted_.clear();
-    passed(reply["revision"].number);
+    passed(reply[Field::revision].number());
 }
 
 void Watch::on_watching(const Reply& reply) {
     watching_ = true;
-    place_.incarnation = reply["incarnation"].number;
-    if (!place_.from) place_.from = reply["revision"].number + 1;
+    place_.incarnation = reply[Field::incarnation].number();
+    if (!place_.from) place_.from = reply[Field::revision].number() + 1;
     if (!std::exchange(begun_, true)) listener_.on_begun();
 }
 
 void Watch::on_change(const Reply& reply) {
     compacted_.clear();
-    const std::uint64_t revision = reply["revision"].number;
-    const MsgpackValue part = reply["part"];
-    const bool numbered = part.kind != MsgpackKind::nil;
+    const std::uint64_t revision = reply[Field::revision].number();
+    const ValueView& part = reply[Field::part];
+    const bool numbered = !part.empty();
     const std::uint64_t known = place_.from == revision ? place_.from_part : 0;
     // Nodes of version 1 ignore `from_part`, and do not number the changes of a revision.
-    if (numbered ? part.number < known : to_skip_ > 0 && to_skip_-- > 0) return;
-    if (reply["more"].boolean) {
+    if (numbered ? part.number() < known : to_skip_ > 0 && to_skip_-- > 0) return;
+    if (reply[Field::more].is_true()) {
         place_.from = revision;
-        place_.from_part = (numbered ? part.number : known) + 1;
+        place_.from_part = (numbered ? part.number() : known) + 1;
     } else {
         passed(revision);
     }

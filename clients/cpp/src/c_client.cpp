@@ -9,6 +9,7 @@
 
 #include "clients/cpp/src/c_ranges.hpp"
 #include "clients/cpp/src/c_values.hpp"
+#include "messages/protocol/field.hpp"
 #include "os/wakeup.hpp"
 #include "raftbus/client.hpp"
 
@@ -122,7 +123,7 @@ raftbus_code report(raftbus_error* error, const Failure& failure) noexcept {
         report(error, failure.code, unknown, failure.text());
     } catch (const std::exception&) {  // the plain message has to do
     }
-    error->revision = failure.reply["revision"].number();
+    error->revision = failure.reply[Field::revision].number();
     return code;
 }
 

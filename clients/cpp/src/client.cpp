@@ -26,41 +26,41 @@ Outcome<Cluster> cluster_of(const Settings& settings) {
 
 Body body_of(std::string_view op, std::string_view key, std::size_t more_bytes = 0) {
     Body body = Body::of(op, key.size() + more_bytes);
-    body.add_bytes("key", key);
+    body.add(Field::key, Binary{key});
     return body;
 }
 
 Request write_request(const Engine& engine, Body&& body, const WriteOptions& options) {
-    if (options.if_revision) body.add("if_revision", *options.if_revision);
-    if (options.if_value) body.add_bytes("if_value", *options.if_value);
+    if (options.if_revision) body.add(Field::if_revision, *options.if_revision);
+    if (options.if_value) body.add(Field::if_value, Binary{*options.if_value});
     return {Request::Kind::write, std::move(body), engine.time_for(options.timeout)};
 }
 
 Request set_request(const Engine& engine, std::string_view key, std::string_view value,
                     const WriteOptions& options) {
     Body body = body_of("SET", key, value.size());
-    body.add_bytes("value", value);
-    if (options.ttl) body.add_value("ttl_ms", options.ttl->count());
-    if (options.lease != 0) body.add("lease", options.lease);
+    body.add(Field::value, Binary{value});
+    if (options.ttl) body.add_value(Field::ttl_ms, options.ttl->count());
+    if (options.lease != 0) body.add(Field::lease, options.lease);
     return write_request(engine, std::move(body), options);
 }
 
 Request read_request(const Engine& engine, Body&& body, const ReadOptions& options) {
     if (options.consistency != Consistency::linearizable)
-        body.add_value("consistency", to_value(options.consistency));
-    if (options.at != 0) body.add("at", options.at);
+        body.add_value(Field::consistency, to_value(options.consistency));
+    if (options.at != 0) body.add(Field::at, options.at);
     return {Request::Kind::read, std::move(body), engine.time_for(options.timeout)};
 }
 
-Request with_ttl_field(Request request, std::string_view name) {
-    request.body.add_value(name, true);
-    request.body.add("needs_version", client::kTtlFieldsVersion);
+Request with_ttl_field(Request request, Field name) {
+    request.body.add(name, true);
+    request.body.add(Field::needs_version, client::kTtlFieldsVersion);
     return request;
 }
 
 // For a flag that cluster version 11 has introduced.
-Request with_newer_flag(Request request, std::string_view name) {
-    request.body.add_value(name, true).add("needs_version", kKnowsKeyVersions);
+Request with_newer_flag(Request request, Field name) {
+    request.body.add(name, true).add(Field::needs_version, kKnowsKeyVersions);
     return request;
 }
 
@@ -81,8 +81,8 @@ Call<Written> written(const SharedEngine& engine, Request request, std::string_v
 
 Call<VersionedWritten> versioned_written(const SharedEngine& engine, Request request,
                                          std::string_view key) {
-    request.body.add_value("prev", true);
-    return call(engine, with_newer_flag(std::move(request), "with_version"),
+    request.body.add(Field::prev, true);
+    return call(engine, with_newer_flag(std::move(request), Field::with_version),
                 [key = std::string(key)](const Reply& reply) {
                     return read_versioned_written(key, reply);
                 });
@@ -160,7 +160,7 @@ Call<std::optional<KeyValue>> Client::get(std::string_view key, const ReadOption
 Call<std::optional<VersionedKey>> Client::get_versioned(std::string_view key,
                                                         const ReadOptions& options) const {
     detail::Request get = detail::read_request(*engine_, detail::body_of("GET", key), options);
-    return detail::call(engine_, detail::with_newer_flag(std::move(get), "with_version"),
+    return detail::call(engine_, detail::with_newer_flag(std::move(get), Field::with_version),
                         [key = std::string(key)](const detail::Reply& reply) {
                             return detail::read_versioned(key, reply);
                         });
@@ -168,7 +168,7 @@ Call<std::optional<VersionedKey>> Client::get_versioned(std::string_view key,
 
 Call<std::optional<Lifetime>> Client::ttl(std::string_view key, const ReadOptions& options) const {
     detail::Request get = detail::read_request(*engine_, detail::body_of("GET", key), options);
-    return detail::call(engine_, detail::with_ttl_field(std::move(get), "with_ttl"),
+    return detail::call(engine_, detail::with_ttl_field(std::move(get), Field::with_ttl),
                         detail::read_lifetime);
 }
 
@@ -180,8 +180,9 @@ Call<History> Client::history(std::string_view key, std::uint64_t limit, Timeout
 
 Call<HistoryPage> Client::history_page(std::string_view key, const HistoryOptions& options) const {
     detail::Body body = detail::body_of("HISTORY", key);
-    body.add("limit", options.limit);
-    if (options.offset) body.add("offset", *options.offset).add("needs_version", kKnowsBounds);
+    body.add(Field::limit, options.limit);
+    if (options.offset)
+        body.add(Field::offset, *options.offset).add(Field::needs_version, kKnowsBounds);
     return detail::call(engine_, detail::read_request(*engine_, std::move(body), options.read),
                         detail::read_history_page);
 }
@@ -194,14 +195,14 @@ Call<Revision> Client::set(std::string_view key, std::string_view value,
 Call<Revision> Client::set_keep_ttl(std::string_view key, std::string_view value,
                                     const WriteOptions& options) const {
     detail::Request request = detail::set_request(*engine_, key, value, options);
-    return detail::call(engine_, detail::with_ttl_field(std::move(request), "keep_ttl"),
+    return detail::call(engine_, detail::with_ttl_field(std::move(request), Field::keep_ttl),
                         detail::read_revision);
 }
 
 Call<Written> Client::swap(std::string_view key, std::string_view value,
                            const WriteOptions& options) const {
     detail::Request request = detail::set_request(*engine_, key, value, options);
-    request.body.add_value("prev", true);
+    request.body.add(Field::prev, true);
     return detail::written(engine_, std::move(request), key);
 }
 
@@ -214,7 +215,7 @@ Call<VersionedWritten> Client::swap_versioned(std::string_view key, std::string_
 Call<Revision> Client::set_existing(std::string_view key, std::string_view value,
                                     const WriteOptions& options) const {
     detail::Request request = detail::set_request(*engine_, key, value, options);
-    return detail::call(engine_, detail::with_newer_flag(std::move(request), "existing"),
+    return detail::call(engine_, detail::with_newer_flag(std::move(request), Field::existing),
                         detail::read_revision);
 }
 
@@ -228,7 +229,7 @@ Call<Revision> Client::set_keep_value(std::string_view key, const WriteOptions& 
 Call<Written> Client::set_sequential(std::string_view prefix, std::string_view value,
                                      const WriteOptions& options) const {
     detail::Request request = detail::set_request(*engine_, prefix, value, options);
-    request.body.add_value("sequence", true);
+    request.body.add(Field::sequence, true);
     return detail::written(engine_, std::move(request), prefix);
 }
 
@@ -246,7 +247,7 @@ Call<Appended> Client::append(std::string_view key, std::string_view value, Time
 
 Call<MachineResult> Client::apply(std::string_view command, Timeout timeout) const {
     detail::Body body = detail::Body::of("APPLY", command.size());
-    body.add_bytes("value", command);
+    body.add(Field::value, Binary{command});
     return detail::call(engine_,
                         detail::write_request(*engine_, std::move(body), {.timeout = timeout}),
                         detail::read_machine_result);
@@ -254,7 +255,7 @@ Call<MachineResult> Client::apply(std::string_view command, Timeout timeout) con
 
 Call<MachineResult> Client::query(std::string_view question, const ReadOptions& options) const {
     detail::Body body = detail::Body::of("QUERY", question.size());
-    body.add_bytes("value", question);
+    body.add(Field::value, Binary{question});
     detail::Request request = detail::read_request(*engine_, std::move(body), options);
     request.kind = detail::Request::Kind::query;
     return detail::call(engine_, std::move(request), detail::read_machine_result);
@@ -431,7 +432,7 @@ Call<LeaseId> Client::grant_lease_with_id(LeaseId id, Milliseconds ttl, Timeout 
                       {"lease_id", id},
                       {"needs_version", std::uint64_t{kKnowsKeyVersions}}};
     return detail::call(engine_, {std::move(fields), engine_->time_for(timeout)},
-                        [](const detail::Reply& reply) { return reply["lease"].number; });
+                        [](const detail::Reply& reply) { return reply[Field::lease].number(); });
 }
 
 Call<Milliseconds> Client::renew_lease(LeaseId lease, Timeout timeout) const {
@@ -469,7 +470,7 @@ Call<LeaseId> Client::restore_lease(const SavedLease& saved, Timeout timeout) co
                       {"owner", detail::if_given(saved.owner)}};
     detail::guard_version(fields);
     return detail::call(engine_, {std::move(fields), engine_->time_for(timeout)},
-                        [](const detail::Reply& reply) { return reply["lease"].number; });
+                        [](const detail::Reply& reply) { return reply[Field::lease].number(); });
 }
 
 Call<Revision> Client::configure(std::string_view name, std::optional<std::uint64_t> value,

@@ -32,7 +32,7 @@ public:
 private:
     void on_granted(const Outcome<Reply>& granted, Moment sent) {
         if (!granted) return stop(granted.failure());
-        state_.id = granted.value()["lease"].number;
+        state_.id = granted.value()[Field::lease].number();
         state_.loss = {Code::lease_expired,
                        "lease " + std::to_string(state_.id) + " was lost in use",
                        Executed::unknown};
@@ -60,12 +60,12 @@ private:
 
 Call<LeaseId> grant_lease(const SharedEngine& engine, Milliseconds ttl, Timeout timeout) {
     return call(engine, {{{"op", "LEASE"}, {"ttl_ms", ttl.count()}}, engine->time_for(timeout)},
-                [](const Reply& reply) { return reply["lease"].number; });
+                [](const Reply& reply) { return reply[Field::lease].number(); });
 }
 
 Call<Milliseconds> renew_lease(const SharedEngine& engine, LeaseId lease, Timeout timeout) {
     return call(engine, {{{"op", "RENEW"}, {"lease", lease}}, engine->time_for(timeout)},
-                [](const Reply& reply) { return Milliseconds(reply["ttl_ms"].number); });
+                [](const Reply& reply) { return Milliseconds(reply[Field::ttl_ms].number()); });
 }
 
 Call<DeletedKeys> revoke_lease(const SharedEngine& engine, LeaseId lease, Timeout timeout) {

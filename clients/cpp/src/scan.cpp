@@ -13,8 +13,9 @@ namespace {
 std::string end_for_older_node(const Reply& reply) {
     const Value status = reply.whole();
     std::uint64_t longest = 4096;
-    for (const Value& setting : status["settings"].list())
-        if (setting["name"].text() == "key-bytes-max") longest = setting["value"].number();
+    for (const Value& setting : status[Field::settings].list())
+        if (setting[Field::name].text() == "key-bytes-max")
+            longest = setting[Field::value].number();
     return std::string(longest + 1, '\xff');
 }
 

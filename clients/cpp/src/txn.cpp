@@ -2,6 +2,7 @@
 #include "raftbus/txn.hpp"
 
 #include "clients/cpp/src/wire.hpp"
+#include "messages/protocol/field.hpp"
 
 namespace raftbus::v1 {
 
@@ -192,8 +193,8 @@ Op Op::with_previous() const {
 
 Op Op::with_version() const {
     // A GET takes either `with_ttl` or `with_version`.
-    if (fields["with_ttl"].is_true()) return *this;
-    if (fields["op"].text() != "TXN") return with_flag(*this, "with_version");
+    if (fields[Field::with_ttl].is_true()) return *this;
+    if (fields[Field::op].text() != "TXN") return with_flag(*this, "with_version");
     // A node passes the flag on to the steps only from the outermost transaction.
     Op nested = *this;
     for (auto& [name, branch] : std::get<Value::Map>(nested.fields.data)) {

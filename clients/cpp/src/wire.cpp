@@ -2,7 +2,6 @@
 #include "clients/cpp/src/wire.hpp"
 
 #include <algorithm>
-#include <array>
 #include <charconv>
 
 #include "messages/protocol/key_prefix.hpp"
@@ -10,59 +9,55 @@
 namespace raftbus::v1 {
 namespace {
 
-template <class Visit>
-void for_each_item(const MsgpackValue& list, const Visit& visit) {
-    MsgpackReader reader(list.raw);
-    MsgpackValue item;
-    if (list.kind != MsgpackKind::array || !reader.enter(item)) return;
-    for (std::uint64_t left = list.number; left > 0 && reader.read(item); --left) visit(item);
+KeyValue key_in_row(const ValueView& item) {
+    return {std::string(item[0].text()), std::string(item[1].text()), item[2].number()};
 }
 
 std::optional<KeyValue> read_previous(std::string_view key, const detail::Reply& reply) {
-    const MsgpackValue field = reply["previous"];
-    if (field.kind != MsgpackKind::map) return std::nullopt;
-    const detail::Reply previous(field.raw);
-    return KeyValue{std::string(key), std::string(previous["value"].bytes),
-                    previous["revision"].number};
+    const ValueView& previous = reply[Field::previous];
+    if (previous.empty()) return std::nullopt;
+    return KeyValue{std::string(key), std::string(previous[Field::value].text()),
+                    previous[Field::revision].number()};
 }
 
 OpResult read_step(const Value& step, const detail::Reply& result) {
-    const std::string_view op = step["op"].text();
-    if (step["prev"].is_true() || step["sequence"].is_true())
-        return detail::read_written(step["key"].text(), result);
-    if (op == "GET") return detail::read_item(step["key"].text(), result);
+    const std::string_view op = step[Field::op].text();
+    if (step[Field::prev].is_true() || step[Field::sequence].is_true())
+        return detail::read_written(step[Field::key].text(), result);
+    if (op == "GET") return detail::read_item(step[Field::key].text(), result);
     if (op == "SCAN") return detail::read_page(result);
     if (op == "COUNT") return detail::read_counted(result);
     if (op == "INCREMENT") return detail::read_incremented(result);
     if (op == "APPEND") return detail::read_appended(result);
-    if (op == "DELETE" && step["key"].empty()) return detail::read_deleted_keys(result);
+    if (op == "DELETE" && step[Field::key].empty()) return detail::read_deleted_keys(result);
     if (op == "DELETE") return detail::read_deleted(result);
     return detail::read_revision(result);
 }
 
 // `fields` is a found key or a `previous` map.
 VersionedKey versioned_key(std::string_view key, const detail::Reply& fields) {
-    return {{std::string(key), std::string(fields["value"].bytes), fields["revision"].number},
-            fields["created"].number,
-            fields["version"].number,
-            fields["lease"].number};
+    return {{std::string(key), std::string(fields[Field::value].text()),
+             fields[Field::revision].number()},
+            fields[Field::created].number(),
+            fields[Field::version].number(),
+            fields[Field::lease].number()};
 }
 
 std::optional<VersionedKey> read_versioned_previous(std::string_view key,
                                                     const detail::Reply& reply) {
-    const MsgpackValue field = reply["previous"];
-    if (field.kind != MsgpackKind::map) return std::nullopt;
-    return versioned_key(key, detail::Reply(field.raw));
+    const ValueView& previous = reply[Field::previous];
+    if (previous.empty()) return std::nullopt;
+    return versioned_key(key, previous);
 }
 
 ExtendedOpResult read_extended_step(const Value& step, const detail::Reply& result) {
-    const std::string_view op = step["op"].text(), key = step["key"].text();
+    const std::string_view op = step[Field::op].text(), key = step[Field::key].text();
     if (op == "TXN") return detail::read_extended_txn(step, result);
-    if (op == "GET" && step["with_ttl"].is_true()) return detail::read_lifetime(result);
-    if (step["with_version"].is_true()) {
+    if (op == "GET" && step[Field::with_ttl].is_true()) return detail::read_lifetime(result);
+    if (step[Field::with_version].is_true()) {
         if (op == "GET") return detail::read_versioned(key, result);
         if (op == "SCAN") return detail::read_versioned_page(result);
-        if (step["prev"].is_true() || step["sequence"].is_true())
+        if (step[Field::prev].is_true() || step[Field::sequence].is_true())
             return detail::read_versioned_written(key, result);
     }
     OpResult plain = read_step(step, result);
@@ -104,100 +99,95 @@ Value::Map range_request(std::string_view op, const KeyRange& keys) {
 }
 
 Revision read_revision(const Reply& reply) {
-    return reply["revision"].number;
+    return reply[Field::revision].number();
 }
 
 Deleted read_deleted(const Reply& reply) {
-    return {read_revision(reply), reply["found"].boolean};
+    return {read_revision(reply), reply[Field::found].is_true()};
 }
 
 DeletedKeys read_deleted_keys(const Reply& reply) {
-    return {read_revision(reply), reply["deleted"].number};
+    return {read_revision(reply), reply[Field::deleted].number()};
 }
 
 Written read_written(std::string_view key, const Reply& reply) {
-    const std::string_view named = reply["key"].bytes;
+    const std::string_view named = reply[Field::key].text();
     return {std::string(named.empty() ? key : named), read_revision(reply),
             read_previous(key, reply)};
 }
 
 Incremented read_incremented(const Reply& reply) {
     Incremented done{read_revision(reply)};
-    const std::string_view digits = reply["value"].bytes;
+    const std::string_view digits = reply[Field::value].text();
     std::from_chars(digits.data(), digits.data() + digits.size(), done.value);
     return done;
 }
 
 Appended read_appended(const Reply& reply) {
-    return {read_revision(reply), reply["size"].number};
+    return {read_revision(reply), reply[Field::size].number()};
 }
 
 MachineResult read_machine_result(const Reply& reply) {
-    return {std::string(reply["value"].bytes), reply["rejected"].boolean,
-            std::max(reply["revision"].number, reply["at"].number)};
+    return {std::string(reply[Field::value].text()), reply[Field::rejected].is_true(),
+            std::max(reply[Field::revision].number(), reply[Field::at].number())};
 }
 
 Counted read_counted(const Reply& reply) {
-    return {reply["count"].number, reply["at"].number};
+    return {reply[Field::count].number(), reply[Field::at].number()};
 }
 
 std::optional<KeyValue> read_item(std::string_view key, const Reply& reply) {
-    if (!reply["found"].boolean) return std::nullopt;
-    return KeyValue{std::string(key), std::string(reply["value"].bytes), read_revision(reply)};
+    if (!reply[Field::found].is_true()) return std::nullopt;
+    return KeyValue{std::string(key), std::string(reply[Field::value].text()),
+                    read_revision(reply)};
 }
 
 std::optional<VersionedKey> read_versioned(std::string_view key, const Reply& reply) {
-    if (!reply["found"].boolean) return std::nullopt;
+    if (!reply[Field::found].is_true()) return std::nullopt;
     return versioned_key(key, reply);
 }
 
 std::optional<Lifetime> read_lifetime(const Reply& reply) {
-    if (!reply["found"].boolean) return std::nullopt;
-    Lifetime lifetime{.lease = reply["lease"].number};
-    if (const std::uint64_t ms = reply["ttl_ms"].number) lifetime.ttl = Milliseconds(ms);
+    if (!reply[Field::found].is_true()) return std::nullopt;
+    Lifetime lifetime{.lease = reply[Field::lease].number()};
+    if (const std::uint64_t ms = reply[Field::ttl_ms].number()) lifetime.ttl = Milliseconds(ms);
     return lifetime;
 }
 
 Page read_page(const Reply& reply) {
-    Page page{.more = reply["more"].boolean, .at = reply["at"].number};
-    for_each_item(reply["items"], [&](const MsgpackValue& item) {
-        MsgpackReader reader(item.raw);
-        MsgpackValue head, key, value, revision;
-        if (reader.enter(head) && reader.read(key) && reader.read(value) && reader.read(revision))
-            page.items.push_back(
-                {std::string(key.bytes), std::string(value.bytes), revision.number});
-    });
+    Page page{.more = reply[Field::more].is_true(), .at = reply[Field::at].number()};
+    for (const ValueView& item : reply[Field::items].list()) page.items.push_back(key_in_row(item));
     return page;
 }
 
 Change read_change(const Reply& reply) {
-    const std::string_view event = reply["event"].bytes;
+    const std::string_view event = reply[Field::event].text();
     return {.event = event == "set"      ? Change::Event::set
                      : event == "expire" ? Change::Event::expire
                                          : Change::Event::erase,
-            .key = std::string(reply["key"].bytes),
-            .value = std::string(reply["value"].bytes),
+            .key = std::string(reply[Field::key].text()),
+            .value = std::string(reply[Field::value].text()),
             .revision = read_revision(reply),
-            .part = reply["part"].number,
-            .more = reply["more"].boolean,
-            .previous = read_previous(reply["key"].bytes, reply)};
+            .part = reply[Field::part].number(),
+            .more = reply[Field::more].is_true(),
+            .previous = read_previous(reply[Field::key].text(), reply)};
 }
 
 History read_history(const Reply& reply) {
-    History history{.first = reply["first"].number, .more = reply["more"].boolean};
-    for_each_item(reply["events"], [&](const MsgpackValue& event) {
-        history.changes.push_back(read_change(Reply(event.raw)));
-    });
+    History history{.first = reply[Field::first].number(), .more = reply[Field::more].is_true()};
+    for (const ValueView& event : reply[Field::events].list()) {
+        history.changes.push_back(read_change(event));
+    }
     return history;
 }
 
 LeaseList read_leases(const Reply& reply) {
-    LeaseList list{.more = reply["more"].boolean};
-    for_each_item(reply["leases"], [&](const MsgpackValue& item) {
-        const Reply one(item.raw);
-        list.leases.push_back({one["lease"].number, Milliseconds(one["ttl_ms"].number),
-                               Milliseconds(one["left_ms"].number), one["keys"].number});
-    });
+    LeaseList list{.more = reply[Field::more].is_true()};
+    for (const ValueView& one : reply[Field::leases].list()) {
+        list.leases.push_back(
+            {one[Field::lease].number(), Milliseconds(one[Field::ttl_ms].number()),
+             Milliseconds(one[Field::left_ms].number()), one[Field::keys].number()});
+    }
     return list;
 }
 
@@ -209,75 +199,64 @@ std::vector<LeaseId> read_gone_leases(const Reply& reply) {
 }
 
 TxnResult read_txn(const Txn& txn, const Reply& reply) {
-    TxnResult done{reply["succeeded"].boolean, read_revision(reply)};
+    TxnResult done{reply[Field::succeeded].is_true(), read_revision(reply)};
     const Value::List& steps = done.succeeded ? txn.if_so : txn.if_not;
-    for_each_item(reply["results"], [&](const MsgpackValue& result) {
+    for (const ValueView& result : reply[Field::results].list()) {
         const std::size_t next = done.results.size();
-        if (next < steps.size()) done.results.push_back(read_step(steps[next], Reply(result.raw)));
-    });
+        if (next < steps.size()) done.results.push_back(read_step(steps[next], result));
+    }
     return done;
 }
 
 VersionedWritten read_versioned_written(std::string_view key, const Reply& reply) {
-    const std::string_view named = reply["key"].bytes;
+    const std::string_view named = reply[Field::key].text();
     return {std::string(named.empty() ? key : named), read_revision(reply),
             read_versioned_previous(key, reply)};
 }
 
 VersionedPage read_versioned_page(const Reply& reply) {
-    VersionedPage page{.more = reply["more"].boolean,
-                       .at = reply["at"].number,
-                       .applied = reply["applied"].number};
-    for_each_item(reply["items"], [&](const MsgpackValue& item) {
-        // A sorted scan without versions has only the first three columns.
-        std::array<MsgpackValue, 6> columns{};
-        std::size_t count = 0;
-        for_each_item(item, [&](const MsgpackValue& column) {
-            if (count < columns.size()) columns[count++] = column;
-        });
-        const auto& [key, value, revision, created, version, lease] = columns;
-        page.items.push_back({{std::string(key.bytes), std::string(value.bytes), revision.number},
-                              created.number,
-                              version.number,
-                              lease.number});
-    });
+    VersionedPage page{.more = reply[Field::more].is_true(),
+                       .at = reply[Field::at].number(),
+                       .applied = reply[Field::applied].number()};
+    // A sorted scan without versions has only the first three columns.
+    for (const ValueView& item : reply[Field::items].list())
+        page.items.push_back(
+            {key_in_row(item), item[3].number(), item[4].number(), item[5].number()});
     return page;
 }
 
 VersionedChange read_versioned_change(const Reply& reply) {
-    VersionedChange versioned{read_change(reply), reply["created"].number, reply["version"].number,
-                              reply["lease"].number,
-                              read_versioned_previous(reply["key"].bytes, reply)};
+    VersionedChange versioned{read_change(reply), reply[Field::created].number(),
+                              reply[Field::version].number(), reply[Field::lease].number(),
+                              read_versioned_previous(reply[Field::key].text(), reply)};
     versioned.change.previous.reset();
     return versioned;
 }
 
 HistoryPage read_history_page(const Reply& reply) {
-    HistoryPage page{.first = reply["first"].number, .more = reply["more"].boolean};
-    for_each_item(reply["events"], [&](const MsgpackValue& item) {
-        const Reply event(item.raw);
-        Lifetime replaced{.lease = event["prev_lease"].number};
-        if (const std::uint64_t ms = event["prev_ttl_ms"].number) replaced.ttl = Milliseconds(ms);
+    HistoryPage page{.first = reply[Field::first].number(), .more = reply[Field::more].is_true()};
+    for (const ValueView& event : reply[Field::events].list()) {
+        Lifetime replaced{.lease = event[Field::prev_lease].number()};
+        if (const std::uint64_t ms = event[Field::prev_ttl_ms].number())
+            replaced.ttl = Milliseconds(ms);
         page.entries.push_back({read_change(event), replaced});
-    });
+    }
     return page;
 }
 
 ExtendedTxnResult read_extended_txn(const Value& request, const Reply& reply) {
-    ExtendedTxnResult done{reply["succeeded"].boolean, read_revision(reply), {}};
-    const Value::List& steps = request[done.succeeded ? "then" : "else"].list();
-    for_each_item(reply["results"], [&](const MsgpackValue& result) {
+    ExtendedTxnResult done{reply[Field::succeeded].is_true(), read_revision(reply), {}};
+    const Value::List& steps = request[done.succeeded ? Field::then : Field::else_].list();
+    for (const ValueView& result : reply[Field::results].list()) {
         const std::size_t next = done.results.size();
-        if (next < steps.size())
-            done.results.push_back(read_extended_step(steps[next], Reply(result.raw)));
-    });
+        if (next < steps.size()) done.results.push_back(read_extended_step(steps[next], result));
+    }
     return done;
 }
 
 LeaseKeysPage read_lease_keys(const Reply& reply) {
-    LeaseKeysPage page{.more = reply["more"].boolean};
-    for_each_item(reply["keys"],
-                  [&](const MsgpackValue& key) { page.keys.emplace_back(key.bytes); });
+    LeaseKeysPage page{.more = reply[Field::more].is_true()};
+    for (const ValueView& key : reply[Field::keys].list()) page.keys.emplace_back(key.text());
     return page;
 }
 

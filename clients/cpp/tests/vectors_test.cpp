@@ -82,8 +82,8 @@ TEST(Vectors, RequestsArePackedByteForByteAfterTheCountOfTheirFields) {
         Value::Map fields = fields_of(vector);
         detail::Body body(fields);
         EXPECT_EQ(body.bytes().substr(5), bytes_of(vector["hex"]).substr(1));
-        fields.emplace_back("added", UINT64_MAX - 1);
-        EXPECT_EQ(unpack(body.add("added", UINT64_MAX - 1).bytes()).value(), Value(fields));
+        fields.emplace_back("epoch", UINT64_MAX - 1);
+        EXPECT_EQ(unpack(body.add(Field::epoch, UINT64_MAX - 1).bytes()).value(), Value(fields));
     }
 }
 
@@ -148,7 +148,7 @@ void expect_read(std::string_view kind, const detail::Reply& reply, const Value&
         EXPECT_EQ(failure.executed == Executed::unknown, failure.code == Code::timeout);
     } else {
         for (const auto& [name, value] : std::get<Value::Map>(meant.data))
-            EXPECT_EQ(reply[name].number, value.number());
+            EXPECT_EQ(reply.whole()[name].number(), value.number());
     }
 }
 
@@ -156,14 +156,14 @@ TEST(Vectors, RepliesAreRead) {
     for (const Value& vector : vectors("replies")) {
         SCOPED_TRACE(vector["about"].text());
         const std::string bytes = bytes_of(vector["hex"]);
-        expect_read(vector["kind"].text(), detail::Reply(bytes), vector["reply"]);
+        expect_read(vector["kind"].text(), ParsedReply(bytes).root(), vector["reply"]);
     }
 }
 
 TEST(Vectors, AnUnknownCodeKeepsItsNameAndItsDoubt) {
     const std::string bytes =
         pack(Value::Map{{"error", "NEW"}, {"message", "m"}, {"executed", "unknown"}});
-    const Failure failure = detail::read_failure(detail::Reply(bytes));
+    const Failure failure = detail::read_failure(ParsedReply(bytes).root());
     EXPECT_EQ(failure.code, Code::other);
     EXPECT_EQ(failure.text(), "NEW: m (executed: unknown)");
 }

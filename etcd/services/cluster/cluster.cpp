@@ -39,12 +39,12 @@ void report_status(Exchange& exchange) {
         StatusResponse response{.header = exchange.header(),
                                 .version = {kEtcdVersion},
                                 .db_size = bytes,
-                                .leader = status["leader"].number(),
-                                .raft_index = status["commit"].number(),
-                                .raft_term = status["term"].number(),
-                                .raft_applied_index = status["applied"].number(),
+                                .leader = status[Field::leader].number(),
+                                .raft_index = status[Field::commit].number(),
+                                .raft_term = status[Field::term].number(),
+                                .raft_applied_index = status[Field::applied].number(),
                                 .db_size_in_use = bytes,
-                                .is_learner = status["role"].text() == "learner",
+                                .is_learner = status[Field::role].text() == "learner",
                                 .storage_version = {kEtcdVersion},
                                 .db_size_quota = static_cast<std::int64_t>(size.quota),
                                 .downgrade_info = DowngradeInfo()};
@@ -110,12 +110,12 @@ void raise_alarm(Exchange& exchange, const AlarmMember& alarm) {
 }
 
 void transfer_leadership(Exchange& exchange, std::uint64_t target) {
-    exchange.try_to({{"op", "ELECT"}, {"node", target}}, [&exchange,
-                                                          target](const ValueView& reply) {
+    exchange.try_to({{Field::op, "ELECT"}, {Field::node, target}}, [&exchange, target](
+                                                                       const ValueView& reply) {
         if (failed_with(reply, "BAD_REQUEST"))
             return exchange.finish(etcd_error(Code::failed_precondition, "bad leader transferee"));
         if (!succeeded(reply)) return exchange.finish(status_of(reply));
-        if (reply["leader"].number() != target)
+        if (reply[Field::leader].number() != target)
             return exchange.finish(etcd_error(Code::unavailable, "leader changed"));
         exchange.reply(HeaderResponse{exchange.header()});
     });
@@ -133,9 +133,9 @@ void serve_alarm(Exchange& exchange, const AlarmRequest& request) {
     const Audience audience = request.action == AlarmAction::get ? Audience::users : Audience::root;
     with_alarms(exchange, audience, [&exchange, request](const ValueView& status) {
         if (request.action == AlarmAction::activate)
-            return raise_alarm(exchange, {status["node"].number(), request.alarm});
+            return raise_alarm(exchange, {status[Field::node].number(), request.alarm});
         if (request.action == AlarmAction::deactivate)
-            return disarm(exchange, {status["node"].number(), request.alarm});
+            return disarm(exchange, {status[Field::node].number(), request.alarm});
         const AlarmType type = request.alarm;
         std::vector<AlarmMember> alarms = alarms_in(status, exchange.translator().quota());
         if (type != AlarmType::none)
@@ -152,7 +152,7 @@ void serve_defragment(Exchange& exchange, const Empty&) {
 
 void serve_move_leader(Exchange& exchange, const MoveLeaderRequest& request) {
     with_guarded_status(exchange, Audience::root, [&exchange, request](const ValueView& status) {
-        if (status["role"].text() != "leader")
+        if (status[Field::role].text() != "leader")
             return exchange.finish(etcd_error(Code::failed_precondition, "not leader"));
         transfer_leadership(exchange, request.target_id);
     });

@@ -17,17 +17,17 @@ void with_status_for_root(Exchange& exchange, const std::string& name, const OnR
         // This request also fails if the user has been deleted in the meantime.
         with_guarded_status(exchange, Audience::users, then);
     };
-    exchange.ask_as_node({{"op", "KEYS"}, {"name", name}}, check);
+    exchange.ask_as_node({{Field::op, "KEYS"}, {Field::name, name}}, check);
 }
 
 }  // namespace
 
 void with_guarded_status(Exchange& exchange, Audience audience, OnReply then) {
-    exchange.ask({{"op", "STATUS"}},
+    exchange.ask({{Field::op, "STATUS"}},
                  [&exchange, audience, then = std::move(then)](const ValueView& status) {
                      exchange.translator().on_status(status);
-                     if (!status["login_required"].is_true()) return then(status);
-                     const std::string user(status["user"].text());
+                     if (!status[Field::login_required].is_true()) return then(status);
+                     const std::string user(status[Field::user].text());
                      if (user.empty())
                          return exchange.finish(status_of(Incident::Reason::login_required));
                      if (audience == Audience::users) return then(status);

@@ -48,7 +48,7 @@ void hash_keys(Exchange& exchange, std::int64_t revision, std::function<void(Has
 void serve_hash_kv(Exchange& exchange, const HashKvRequest& request) {
     with_guarded_status(exchange, Audience::root, [&exchange, request](const ValueView& status) {
         // etcd reports -1 before its first compaction.
-        const std::int64_t first = signed_in(status["history_first"]);
+        const std::int64_t first = signed_in(status[Field::history_first]);
         hash_keys(exchange, request.revision, [&exchange, first](HashResponse response) {
             response.compact_revision = first > 0 ? first : -1;
             exchange.reply(response);

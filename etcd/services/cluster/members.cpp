@@ -44,28 +44,28 @@ std::vector<Text> texts_of(std::string_view list) {
 
 // A new voter is a learner until it has caught up, but etcd's clients must not promote it.
 bool stays_learner(const ValueView& member) {
-    return member["kind"].text() == "learner" && !member["promote"].is_true();
+    return member[Field::kind].text() == "learner" && !member[Field::promote].is_true();
 }
 
 // etcd's clients do not connect to a member without a name.
 Member member_of(Exchange& exchange, const ValueView& native) {
-    Member member{.id = native["node"].number(), .is_learner = stays_learner(native)};
+    Member member{.id = native[Field::node].number(), .is_learner = stays_learner(native)};
     if (const std::optional<PeerSchemes>& schemes = exchange.translator().options().peer_schemes) {
-        member.name = {std::string(native["name"].text())};
+        member.name = {std::string(native[Field::name].text())};
         member.peer_urls = texts_of(list_of(peer_urls_of(native, *schemes)));
-        member.client_urls = texts_of(native["client_urls"].text());
+        member.client_urls = texts_of(native[Field::client_urls].text());
         return member;
     }
-    member.is_learner = native["kind"].text() == "learner";
-    member.peer_urls = texts_of(native["peer"].text());
-    member.client_urls = texts_of(native["etcd"].text());
+    member.is_learner = native[Field::kind].text() == "learner";
+    member.peer_urls = texts_of(native[Field::peer].text());
+    member.client_urls = texts_of(native[Field::etcd].text());
     if (!member.client_urls.empty()) member.name = {"n" + std::to_string(member.id)};
     return member;
 }
 
 MemberListResponse list_in(Exchange& exchange, const ValueView& reply) {
     MemberListResponse response{exchange.header()};
-    for (const ValueView& member : reply["members"].list())
+    for (const ValueView& member : reply[Field::members].list())
         response.members.push_back(member_of(exchange, member));
     return response;
 }
@@ -92,10 +92,10 @@ void list_committed_members(Exchange& exchange, const std::optional<SeenMembers>
     with_current_members(exchange, [&exchange, earlier, polls](const ValueView& status) {
         const MemberListResponse list = list_in(exchange, status);
         SeenMembers seen{protobuf::encode(MemberListResponse{{}, list.members}),
-                         status["last"].number()};
+                         status[Field::last].number()};
         if (earlier && earlier->encoded == seen.encoded)
             seen.log_end = std::min(seen.log_end, earlier->log_end);
-        if (status["commit"].number() >= seen.log_end) return exchange.reply(list);
+        if (status[Field::commit].number() >= seen.log_end) return exchange.reply(list);
         if (polls == kCommitPollsMax)
             return exchange.finish(etcd_error(Code::unavailable, "request timed out"));
         exchange.run_after(kCommitPoll, [&exchange, seen, polls] {
@@ -136,19 +136,20 @@ std::optional<NativeRequest> fields_for(Exchange& exchange, const ValueView& sta
         return refuse(own_error(Code::invalid_argument,
                                 "this member cannot reach a peer URL with TLS; first restart each "
                                 "member with --peer-cert-file or --peer-auto-tls"));
-    for (const ValueView& member : status["members"].list())
+    for (const ValueView& member : status[Field::members].list())
         for (const Url& used : peer_urls_of(member, schemes))
-            if (member["node"].number() != id &&
+            if (member[Field::node].number() != id &&
                 std::ranges::count(*urls, used.address, &Url::address) > 0)
                 return refuse(etcd_error(Code::failed_precondition, "Peer URLs already exists"));
-    return NativeRequest{
-        {"node", id}, {"peer", urls->front().peer_endpoint()}, {"peer_urls", list_of(*urls)}};
+    return NativeRequest{{Field::node, id},
+                         {Field::peer, urls->front().peer_endpoint()},
+                         {Field::peer_urls, list_of(*urls)}};
 }
 
 std::uint64_t unused_id(const ValueView& status) {
-    std::uint64_t highest = status["highest_removed"].number();
-    for (const ValueView& member : status["members"].list())
-        highest = std::max(highest, member["node"].number());
+    std::uint64_t highest = status[Field::highest_removed].number();
+    for (const ValueView& member : status[Field::members].list())
+        highest = std::max(highest, member[Field::node].number());
     return highest + 1;
 }
 
@@ -161,14 +162,15 @@ void reply_with_members(Exchange& exchange, const ValueView& reply) {
 }
 
 bool is_last_voter(const ValueView& status, std::uint64_t id) {
-    return std::ranges::all_of(status["members"].list(), [&](const ValueView& member) {
-        return (member["kind"].text() == "voter") == (member["node"].number() == id);
+    return std::ranges::all_of(status[Field::members].list(), [&](const ValueView& member) {
+        return (member[Field::kind].text() == "voter") == (member[Field::node].number() == id);
     });
 }
 
 bool is_unreachable(const ValueView& status, std::uint64_t id) {
-    return std::ranges::any_of(status["unreachable"].list(),
-                               [&](const ValueView& peer) { return peer["node"].number() == id; });
+    return std::ranges::any_of(status[Field::unreachable].list(), [&](const ValueView& peer) {
+        return peer[Field::node].number() == id;
+    });
 }
 
 // A member announces its name once it has caught up, and then reports that it is ready. The other
@@ -185,9 +187,9 @@ void promote_learner(Exchange& exchange, std::uint64_t id, int polls) {
         if (!stays_learner(member))
             return exchange.finish(
                 etcd_error(Code::failed_precondition, "can only promote a learner member"));
-        if (member["name"].empty()) return exchange.finish(learner_not_ready());
+        if (member[Field::name].empty()) return exchange.finish(learner_not_ready());
         if (is_unreachable(status, id)) return try_again();
-        exchange.try_to({{"op", "PROMOTE"}, {"node", id}},
+        exchange.try_to({{Field::op, "PROMOTE"}, {Field::node, id}},
                         [&exchange, try_again](const ValueView& reply) {
                             if (is_throttled(reply)) return try_again();
                             reply_with_members(exchange, reply);
@@ -198,14 +200,14 @@ void promote_learner(Exchange& exchange, std::uint64_t id, int polls) {
 }  // namespace
 
 const ValueView& member_in(const ValueView& reply, std::uint64_t id) {
-    for (const ValueView& member : reply["members"].list())
-        if (member["node"].number() == id) return member;
+    for (const ValueView& member : reply[Field::members].list())
+        if (member[Field::node].number() == id) return member;
     return ValueView::none();
 }
 
 std::vector<Url> peer_urls_of(const ValueView& member, const PeerSchemes& schemes) {
-    const std::string_view peer = member["peer"].text();
-    const auto stored = parse_urls(member["peer_urls"].text(), UrlUse::advertise);
+    const std::string_view peer = member[Field::peer].text();
+    const auto stored = parse_urls(member[Field::peer_urls].text(), UrlUse::advertise);
     if (stored && std::ranges::count(*stored, peer, &Url::peer_endpoint) > 0) return *stored;
     const Result<Endpoint> endpoint = parse_endpoint(peer);
     if (!endpoint) return {};
@@ -224,8 +226,8 @@ void serve_member_add(Exchange& exchange, const MemberAddRequest& request) {
         const std::uint64_t id = unused_id(status);
         std::optional<NativeRequest> add = fields_for(exchange, status, id, request.peer_urls);
         if (!add) return;
-        add->add("op", "ADD");
-        add->add("learner", request.is_learner);
+        add->add(Field::op, "ADD");
+        add->add(Field::learner, request.is_learner);
         exchange.ask(std::move(*add), [&exchange, id](const ValueView& reply) {
             exchange.reply(MemberAddResponse{exchange.header(),
                                              member_of(exchange, member_in(reply, id)),
@@ -240,7 +242,7 @@ void serve_member_remove(Exchange& exchange, const MemberRequest& request) {
             return exchange.finish(
                 etcd_error(Code::failed_precondition,
                            "re-configuration failed due to not enough started members"));
-        exchange.try_to({{"op", "REMOVE"}, {"node", id}},
+        exchange.try_to({{Field::op, "REMOVE"}, {Field::node, id}},
                         std::bind_front(reply_with_members, std::ref(exchange)));
     });
 }
@@ -249,7 +251,7 @@ void serve_member_update(Exchange& exchange, const MemberRequest& request) {
     before_change_of(exchange, request.id, [&exchange, request](const ValueView& status) {
         auto update = fields_for(exchange, status, request.id, request.peer_urls);
         if (!update) return;
-        update->add("op", "UPDATE");
+        update->add(Field::op, "UPDATE");
         exchange.try_to(std::move(*update),
                         std::bind_front(reply_with_members, std::ref(exchange)));
     });

@@ -28,7 +28,8 @@ const char* name_of_consistency(embedded::Node::Consistency consistency) {
 }
 
 LocalCall::Result refusal_in(const v1::detail::Reply& reply) {
-    return not_executed(std::string(reply["error"].bytes), std::string(reply["message"].bytes));
+    return not_executed(std::string(reply[Field::error].text()),
+                        std::string(reply[Field::message].text()));
 }
 
 bool is_temporary(const LocalCall::Result& failure) {
@@ -81,11 +82,11 @@ void LocalCalls::attempt(Pending& pending) {
     }
     v1::detail::Body body =
         v1::detail::Body::of(call.writes ? "APPLY" : "QUERY", call.value.size());
-    body.add_bytes("value", call.value);
+    body.add(Field::value, Binary{call.value});
     if (call.writes)
-        body.add("session", pending.session).add("seq", pending.number);
+        body.add(Field::session, pending.session).add(Field::seq, pending.number);
     else
-        body.add_value("consistency", name_of_consistency(call.consistency));
+        body.add_value(Field::consistency, name_of_consistency(call.consistency));
     // A slow query gets all the time, because each attempt would run it again.
     const Duration left = call.deadline - steady_now();
     pending.in_flight = true;
@@ -93,14 +94,15 @@ void LocalCalls::attempt(Pending& pending) {
 }
 
 void LocalCalls::send(v1::detail::Body& body, std::uint64_t id, Duration timeout) {
-    body.add("id", id).add("timeout_ms", v1::detail::to_ms(timeout));
+    body.add(Field::id, id).add(Field::timeout_ms, v1::detail::to_ms(timeout));
     gateway_.send({}, std::string(body.bytes()));
 }
 
 void LocalCalls::read_replies() {
     for (const LocalClients::Reply& taken : gateway_.take_replies()) {
-        const Reply reply(taken.body.view());
-        const std::uint64_t id = reply["id"].number;
+        const ParsedReply parsed(taken.body.view());
+        const Reply& reply = parsed.root();
+        const std::uint64_t id = reply[Field::id].number();
         if (const auto found = pending_.find(id); found != pending_.end())
             on_reply(found->second, reply);
         else if (id == session_request_)
@@ -110,7 +112,7 @@ void LocalCalls::read_replies() {
 
 void LocalCalls::on_session(const Reply& reply) {
     session_request_ = 0;
-    session_ = reply["ok"].boolean ? reply["session"].number : 0;
+    session_ = reply[Field::ok].is_true() ? reply[Field::session].number() : 0;
     const LocalCall::Result failure = refusal_in(reply);
     std::vector<Pending*> waiting;
     for (auto& [id, pending] : pending_)
@@ -126,12 +128,12 @@ void LocalCalls::on_session(const Reply& reply) {
 void LocalCalls::on_reply(Pending& pending, const Reply& reply) {
     pending.in_flight = false;
     const bool writes = pending.call.writes;
-    if (reply["ok"].boolean)
-        return finish(pending,
-                      {.status = reply["rejected"].boolean ? CallStatus::rejected : CallStatus::ok,
-                       .value = std::string(reply["value"].bytes),
-                       .index = reply[writes ? "revision" : "at"].number});
-    pending.doubtful = pending.doubtful || (writes && reply["executed"].bytes != "no");
+    if (reply[Field::ok].is_true())
+        return finish(pending, {.status = reply[Field::rejected].is_true() ? CallStatus::rejected
+                                                                           : CallStatus::ok,
+                                .value = std::string(reply[Field::value].text()),
+                                .index = reply[writes ? Field::revision : Field::at].number()});
+    pending.doubtful = pending.doubtful || (writes && reply[Field::executed].text() != "no");
     const LocalCall::Result failure = refusal_in(reply);
     if (failure.error != "SESSION_EXPIRED")
         return retry_or_fail(pending, failure, is_temporary(failure));

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// value_view: reads a reply of the gateway in place.
+// value_view: reads a reply of the native protocol in place.
 //
 // A view has the accessors of a Value, but copies no bytes: what is missing, or of another type,
 // reads as empty. Must not know: which fields a reply has.
@@ -13,16 +13,15 @@
 #include <string_view>
 
 #include "messages/msgpack/reader.hpp"
+#include "messages/protocol/field.hpp"
+#include "messages/protocol/value.hpp"
 
-namespace raftbus::etcd {
+namespace raftbus {
 
-// A view cannot be copied, because it is valid only as long as its ParsedReply and the reply's
-// bytes.
+// A view and its copies are valid only as long as their ParsedReply and the reply's bytes.
 class ValueView {
 public:
     constexpr ValueView() = default;
-    ValueView(const ValueView&) = delete;
-    ValueView& operator=(const ValueView&) = delete;
 
     static const ValueView& none() {
         static constexpr ValueView kNone;
@@ -36,14 +35,16 @@ public:
     std::string_view text() const { return bytes_; }
     std::span<const ValueView> list() const { return parts_if(MsgpackKind::array); }
 
-    const ValueView& operator[](std::string_view field) const {
+    const ValueView& operator[](Field field) const {
         for (const ValueView& part : parts_if(MsgpackKind::map))
-            if (part.name_ == field) return part;
+            if (part.name_ == to_string(field)) return part;
         return none();
     }
     const ValueView& operator[](int position) const {
         return position < std::ssize(list()) ? parts_[position] : none();
     }
+    // Returns a copy that owns its bytes.
+    Value whole() const;
 
 private:
     friend class ParsedReply;
@@ -54,7 +55,8 @@ private:
 
     std::string_view name_;  // The name of a map's field.
     std::string_view bytes_;
-    std::uint64_t number_ = 0;  // The number, the truth value, or the number of parts.
+    std::uint64_t number_ =
+        0;  // The number, the truth value, the bits of a double, or the number of parts.
     const ValueView* parts_ = nullptr;
     MsgpackKind kind_ = MsgpackKind::nil;
 };
@@ -62,7 +64,8 @@ private:
 // Owns the views into one reply. A usual reply needs no heap memory.
 class ParsedReply {
 public:
-    // The bytes must be one msgpack value that this node has written, and must outlive the object.
+    // The bytes must outlive the object. Any bytes are accepted: the parts from the first malformed
+    // one on are missing.
     explicit ParsedReply(std::string_view bytes);
     // Reads that many pairs without a head as one map.
     ParsedReply(std::string_view pairs, std::uint32_t count);
@@ -70,12 +73,14 @@ public:
     const ValueView& root() const { return root_; }
 
 private:
-    void read(MsgpackReader& reader, ValueView& view);
-    void read_parts(MsgpackReader& reader, ValueView& view);
+    // These two methods return false if the value is malformed.
+    bool read(MsgpackReader& reader, ValueView& view, std::size_t depth);
+    bool read_parts(MsgpackReader& reader, ValueView& view, std::size_t depth);
 
     alignas(ValueView) std::array<std::byte, 64 * sizeof(ValueView)> buffer_;
     std::pmr::monotonic_buffer_resource memory_{buffer_.data(), buffer_.size()};
+    std::size_t parts_left_;  // Each part has at least one byte, which bounds the memory.
     ValueView root_;
 };
 
-}  // namespace raftbus::etcd
+}  // namespace raftbus

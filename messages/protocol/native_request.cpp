@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-#include "etcd/translator/native_request.hpp"
+#include "messages/protocol/native_request.hpp"
 
 #include <endian.h>
 
@@ -7,15 +7,27 @@
 #include <msgpack/pack.hpp>
 
 #include "messages/check.hpp"
+#include "messages/msgpack/reader.hpp"
 #include "messages/msgpack/sink.hpp"
+#include "messages/protocol/value_codec.hpp"
 
-namespace raftbus::etcd {
+namespace raftbus {
 namespace {
 
-// The heads of an empty map and an empty list. Neither changes its size when it counts further
-// items.
+// The heads of empty maps and of an empty list. None changes its size when it counts further items.
 constexpr char kEmptyFixMap = '\x80';
-constexpr std::string_view kEmptyArray32{"\xdd\0\0\0\0", 5};
+constexpr std::string_view kEmptyMap32{"\xdf\0\0\0\0", 5}, kEmptyArray32{"\xdd\0\0\0\0", 5};
+
+// These two functions access the count in a head of five bytes.
+std::uint32_t wide_count_at(const char* head) {
+    std::uint32_t count = 0;
+    std::memcpy(&count, head + 1, sizeof count);
+    return be32toh(count);
+}
+void set_wide_count(char* head, std::size_t count) {
+    const std::uint32_t big_endian = htobe32(static_cast<std::uint32_t>(count));
+    std::memcpy(head + 1, &big_endian, sizeof big_endian);
+}
 
 class ScalarPacker {
 public:
@@ -43,26 +55,59 @@ private:
 NativeRequest::NativeRequest(std::size_t payload_bytes) {
     constexpr std::size_t kUsualFieldsBytes = 256;
     bytes_.reserve(payload_bytes + kUsualFieldsBytes);
-    bytes_ += kEmptyFixMap;
+    bytes_ += kEmptyMap32;
+}
+
+NativeRequest::NativeRequest(Value::Map fields) {
+    const std::string packed = pack(std::move(fields));
+    MsgpackValue head;
+    MsgpackReader(packed).enter(head);
+    *this = NativeRequest(packed.size());
+    bytes_.append(packed, head.raw.size());
+    set_wide_count(bytes_.data(), head.number);
+}
+
+NativeRequest NativeRequest::of(std::string_view op, std::size_t payload_bytes) {
+    NativeRequest request(payload_bytes);
+    request.add(Field::op, op);
+    return request;
+}
+
+NativeRequest& NativeRequest::add_value(Field name, const Value& value) {
+    fields().count(1);
+    ScalarPacker{bytes_}(to_string(name));
+    bytes_ += pack(value);
+    return *this;
+}
+
+NativeRequest::Mark NativeRequest::mark() const {
+    return {bytes_.size(), wide_count_at(bytes_.data())};
+}
+
+void NativeRequest::take_back(Mark mark) {
+    CHECK(mark.bytes <= bytes_.size(), "the mark is from this request");
+    bytes_.resize(mark.bytes);
+    set_wide_count(bytes_.data(), mark.fields);
 }
 
 void FieldWriter::add(NativeFields fields) {
     count(fields.size());
     ScalarPacker pack(out_);
     for (const auto& [name, value] : fields) {
-        pack(name);
+        pack(to_string(name));
         std::visit(pack, value);
     }
 }
 
-ListWriter FieldWriter::add_list(std::string_view name) {
+ListWriter FieldWriter::add_list(Field name) {
     count(1);
-    ScalarPacker{out_}(name);
+    ScalarPacker{out_}(to_string(name));
     out_ += kEmptyArray32;
     return {out_, out_.size() - kEmptyArray32.size()};
 }
 
 void FieldWriter::count(std::size_t fields) {
+    if (head_ == 0) return set_wide_count(out_.data(), wide_count_at(out_.data()) + fields);
     constexpr std::size_t kFixMapMax = 15;
     const std::size_t all = (static_cast<unsigned char>(out_[head_]) & kFixMapMax) + fields;
     CHECK(all <= kFixMapMax, "no operation takes more fields");
@@ -83,10 +128,7 @@ FieldWriter ListWriter::add_map(NativeFields fields) {
 }
 
 void ListWriter::count_item() {
-    std::uint32_t items = 0;
-    std::memcpy(&items, &out_[head_ + 1], sizeof items);
-    items = htobe32(be32toh(items) + 1);
-    std::memcpy(&out_[head_ + 1], &items, sizeof items);
+    set_wide_count(&out_[head_], wide_count_at(&out_[head_]) + std::size_t{1});
 }
 
-}  // namespace raftbus::etcd
+}  // namespace raftbus

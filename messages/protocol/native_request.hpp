@@ -1,15 +1,20 @@
 // SPDX-License-Identifier: MPL-2.0
 // native_request: writes a request of the native protocol directly as msgpack, so that a value is
-// copied once. Must not know: which fields an operation has.
+// copied once. The client libraries, the commands and the etcd port all use it. Must not know:
+// which fields an operation has.
 #pragma once
 
+#include <concepts>
 #include <cstdint>
 #include <initializer_list>
 #include <string>
 #include <string_view>
 #include <variant>
 
-namespace raftbus::etcd {
+#include "messages/protocol/field.hpp"
+#include "messages/protocol/value.hpp"
+
+namespace raftbus {
 
 // A key or a value. Any other string is text.
 struct Binary {
@@ -17,7 +22,7 @@ struct Binary {
 };
 using Scalar = std::variant<bool, std::uint64_t, std::int64_t, std::string_view, Binary>;
 struct NativeField {
-    std::string_view name;
+    Field name;
     Scalar value;
 };
 using NativeFields = std::initializer_list<NativeField>;
@@ -28,10 +33,10 @@ class ListWriter;
 // may be used until something is added to an enclosing map or list, or the request is moved.
 class FieldWriter {
 public:
-    // A map may have at most 15 fields.
+    // A map inside a request may have at most 15 fields.
     void add(NativeFields fields);
-    void add(std::string_view name, Scalar value) { add({NativeField{name, value}}); }
-    ListWriter add_list(std::string_view name);
+    void add(Field name, Scalar value) { add({NativeField{name, value}}); }
+    ListWriter add_list(Field name);
 
 private:
     friend class ListWriter;
@@ -63,14 +68,34 @@ public:
     // `payload_bytes` estimates the keys and values that will be added.
     explicit NativeRequest(std::size_t payload_bytes = 0);
     NativeRequest(NativeFields fields) : NativeRequest() { add(fields); }
+    explicit NativeRequest(Value::Map fields);
+    // Returns a request that has only the field `op`.
+    static NativeRequest of(std::string_view op, std::size_t payload_bytes = 0);
 
     FieldWriter fields() { return {bytes_, 0}; }
-    void add(NativeFields more) { fields().add(more); }
-    void add(std::string_view name, Scalar value) { fields().add(name, value); }
-    std::string bytes() && { return std::move(bytes_); }
+    NativeRequest& add(NativeFields more) {
+        fields().add(more);
+        return *this;
+    }
+    NativeRequest& add(Field name, Scalar value) { return add({NativeField{name, value}}); }
+    NativeRequest& add(Field name, std::same_as<std::uint32_t> auto number) {
+        return add(name, std::uint64_t{number});
+    }
+    NativeRequest& add_value(Field name, const Value& value);
+
+    // An attempt adds its own fields after a mark, and the next attempt takes them back.
+    struct Mark {
+        std::size_t bytes = 0;
+        std::uint32_t fields = 0;
+    };
+    Mark mark() const;
+    void take_back(Mark mark);
+
+    std::string_view bytes() const { return bytes_; }
+    std::string take() && { return std::move(bytes_); }
 
 private:
-    std::string bytes_;
+    std::string bytes_;  // A map with a count of 32 bits.
 };
 
-}  // namespace raftbus::etcd
+}  // namespace raftbus
