@@ -38,9 +38,9 @@ Server::Server(const ServerOptions& options, LocalClients& gateway, spdlog::logg
     const auto warn = std::bind_front(&Server::on_complaint, this);
     translator_.quota().report_to([this](const std::string& text) { log_.warn("{}", text); });
     if (options.member)
-        startup_.emplace<MemberStartup>(translator_, *options.member, inform, warn);
+        startup_ = std::make_unique<MemberStartup>(translator_, *options.member, inform, warn);
     else
-        startup_.emplace<Startup>(translator_, options.startup, inform, warn);
+        startup_ = std::make_unique<PortStartup>(translator_, options.startup, inform, warn);
 }
 
 TranslatorOptions Server::translator_options(const ServerOptions& options) {

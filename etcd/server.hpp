@@ -13,7 +13,7 @@
 #include "etcd/listen_url.hpp"
 #include "etcd/translator/auto_compaction.hpp"
 #include "etcd/translator/member_startup.hpp"
-#include "etcd/translator/startup.hpp"
+#include "etcd/translator/port_startup.hpp"
 #include "etcd/transport/scrapes.hpp"
 #include "net/server.hpp"
 
@@ -75,7 +75,7 @@ private:
     Logins logins_;
     Scrapes scrapes_;
     Translator translator_;
-    std::variant<std::monostate, Startup, MemberStartup> startup_;
+    std::unique_ptr<Startup> startup_;
     AutoCompaction compaction_;
     std::atomic<bool> drain_wanted_{false};
     std::optional<Moment> drained_by_;  // It is set once the port stops.

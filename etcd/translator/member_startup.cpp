@@ -26,43 +26,31 @@ bool lacks_key_versions(const ValueView& status) {
 
 MemberStartup::MemberStartup(Translator& translator, MemberOptions options, Report inform,
                              Report warn)
-    : translator_(translator),
+    : Startup(translator),
       options_(std::move(options)),
       inform_(std::move(inform)),
-      warn_(std::move(warn)),
-      begun_(translator.now()) {
-    translator_.enter(Translator::Phase::starting);
-    translator_.set_prepared(false);
-    poll({});
+      warn_(std::move(warn)) {
+    translator.set_prepared(false);
 }
 
-void MemberStartup::poll(Duration delay) {
-    translator_.run_at(translator_.now() + delay, [this] {
-        translator_.view().with_status(std::bind_front(&MemberStartup::on_status, this));
-    });
-}
-
-void MemberStartup::on_status(const ValueView& status) {
-    if (translator_.phase() == Translator::Phase::stopping) return;
-    const Duration waited = translator_.now() - begun_;
-    const Duration patience =
-        std::max(kMemberPatienceMin, 3 * translator_.options().election_timeout);
-    if (changing_ == 0 && has_caught_up(status) &&
-        (waited >= patience || translator_.view().check_caught_up())) {
+Startup::Verdict MemberStartup::examine(const ValueView& status) {
+    const bool patient =
+        waited() < std::max(kMemberPatienceMin, 3 * translator().options().election_timeout);
+    if (!is_changing() && has_caught_up(status) &&
+        (!patient || translator().view().check_caught_up())) {
         std::vector<Change> changes = missing_changes(status);
         if (changes.empty() && quota_applied_) {
-            translator_.set_prepared(true);
-            translator_.enter(Translator::Phase::running);
-            return inform_("ready to serve client requests");
+            translator().set_prepared(true);
+            inform_("ready to serve client requests");
+            return {};
         }
-        if (translator_.now() >= retry_at_) {
-            for (Change& change : changes) request(std::move(change));
+        if (translator().now() >= retry_at_) {
+            for (Change& wanted : changes) request(std::move(wanted));
             if (!quota_applied_) apply_quota();
         }
     }
-    if (waited >= patience && (!lacks_key_versions(status) || !translator_.serves()))
-        translator_.enter(Translator::Phase::running);
-    poll(std::clamp(waited / 10, kMemberPollMin, kMemberPollMax));
+    return {.holds_calls = patient || (lacks_key_versions(status) && translator().serves()),
+            .poll_after = std::clamp(waited() / 10, kMemberPollMin, kMemberPollMax)};
 }
 
 // An entry that is not applied yet may be an operator's setting, which must not be overwritten.
@@ -70,11 +58,9 @@ bool MemberStartup::has_caught_up(const ValueView& status) {
     if (status[Field::leader].number() == 0 ||
         status[Field::cluster_version].number() < kKnowsMemberLabels)
         return false;
-    const std::uint64_t applied = status[Field::applied].number();
-    const std::uint64_t end =
-        std::max(status[Field::last].number(), applied + status[Field::behind].number());
-    log_end_ = std::min(log_end_.value_or(end), end);
-    return applied >= *log_end_;
+    const std::uint64_t known_end =
+        status[Field::applied].number() + status[Field::behind].number();
+    return has_applied(status, std::max(status[Field::last].number(), known_end));
 }
 
 std::vector<MemberStartup::Change> MemberStartup::missing_changes(const ValueView& status) const {
@@ -84,7 +70,7 @@ std::vector<MemberStartup::Change> MemberStartup::missing_changes(const ValueVie
                            fmt::format("set {} to {}", name, value)});
     };
     // The setting is never lowered, because another member may have a higher --max-txn-ops.
-    const std::uint64_t parts = txn_parts_for(translator_.options().txn_ops_max);
+    const std::uint64_t parts = txn_parts_for(translator().options().txn_ops_max);
     if (setting_in(status, "txn-parts-max")[Field::value].number() < parts)
         set("txn-parts-max", parts);
     if (lacks_key_versions(status)) set("key-versions", 1);
@@ -96,7 +82,7 @@ std::vector<MemberStartup::Change> MemberStartup::missing_changes(const ValueVie
 // The flag has only the initial peer URLs, so it must not undo a MemberUpdate. The listeners,
 // however, decide whether the URLs have TLS, because the other members connect accordingly.
 std::string MemberStartup::own_peer_urls(const ValueView& self) const {
-    const PeerSchemes& schemes = translator_.options().peer_schemes.value();
+    const PeerSchemes& schemes = translator().options().peer_schemes.value();
     const bool is_new = self[Field::peer_urls].empty() &&
                         self[Field::peer].text() == options_.peer_urls[0].peer_endpoint();
     std::vector<Url> urls = is_new ? options_.peer_urls : peer_urls_of(self, schemes);
@@ -120,31 +106,25 @@ std::optional<MemberStartup::Change> MemberStartup::announcement(const ValueView
     return change;
 }
 
-void MemberStartup::request(Change change) {
-    ++changing_;
-    translator_.native().send(
-        {}, std::move(change.request),
-        [this, description = std::move(change.description)](const ValueView& reply) {
-            --changing_;
-            if (succeeded(reply) || translator_.phase() == Translator::Phase::stopping) return;
-            retry_at_ = translator_.now() + kRetryChangeAfter;
-            warn_(fmt::format("cannot {}: {}; trying again", description,
-                              reply[Field::message].text()));
-        });
+void MemberStartup::request(Change wanted) {
+    change(std::move(wanted.request),
+           [this, description = std::move(wanted.description)](const ValueView& reply) {
+               if (succeeded(reply)) return;
+               retry_at_ = translator().now() + kRetryChangeAfter;
+               warn_(fmt::format("cannot {}: {}; trying again", description,
+                                 reply[Field::message].text()));
+           });
 }
 
 void MemberStartup::apply_quota() {
-    ++changing_;
-    translator_.quota().apply_flag(options_.quota_bytes,
-                                   [this](const BackendQuota::Outcome& outcome) {
-                                       --changing_;
-                                       if (translator_.phase() == Translator::Phase::stopping)
-                                           return;
-                                       quota_applied_ = outcome.done;
-                                       if (!outcome.done)
-                                           retry_at_ = translator_.now() + kRetryChangeAfter;
-                                       if (!outcome.warning.empty()) warn_(outcome.warning);
-                                   });
+    begin_change();
+    const auto on_outcome = [this](const BackendQuota::Outcome& outcome) {
+        if (!end_change()) return;
+        quota_applied_ = outcome.done;
+        if (!outcome.done) retry_at_ = translator().now() + kRetryChangeAfter;
+        if (!outcome.warning.empty()) warn_(outcome.warning);
+    };
+    translator().quota().apply_flag(options_.quota_bytes, on_outcome);
 }
 
 }  // namespace raftbus::etcd

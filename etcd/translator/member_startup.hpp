@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// member_startup: takes the place of Startup in `raftbus etcd`. At every start, it makes the
+// member_startup: takes the place of PortStartup in `raftbus etcd`. At every start, it makes the
 // cluster agree with the member's flags: the member's name and URLs, and the settings that etcd's
 // API needs, and the quota.
 //
@@ -8,7 +8,7 @@
 #pragma once
 
 #include "etcd/api/url.hpp"
-#include "etcd/translator/translator.hpp"
+#include "etcd/translator/startup.hpp"
 
 namespace raftbus::etcd {
 
@@ -18,13 +18,9 @@ struct MemberOptions {
     std::uint64_t quota_bytes = 0;            // It is 0 for no quota.
 };
 
-class MemberStartup {
+class MemberStartup final : public Startup {
 public:
-    using Report = std::function<void(const std::string& text)>;
-
-    // The translator must outlive this object.
     MemberStartup(Translator& translator, MemberOptions options, Report inform, Report warn);
-    MemberStartup(MemberStartup&&) = delete;
 
 private:
     struct Change {
@@ -32,23 +28,18 @@ private:
         std::string description;
     };
 
-    void poll(Duration delay);
-    void on_status(const ValueView& status);
+    Verdict examine(const ValueView& status) override;
     bool has_caught_up(const ValueView& status);
     std::vector<Change> missing_changes(const ValueView& status) const;
     std::string own_peer_urls(const ValueView& self) const;
     std::optional<Change> announcement(const ValueView& self) const;
-    void request(Change change);
+    void request(Change wanted);
     void apply_quota();
 
-    Translator& translator_;
     const MemberOptions options_;
     const Report inform_, warn_;
-    const Moment begun_;
-    std::size_t changing_ = 0;  // This many requests are in flight.
     bool quota_applied_ = false;
-    std::optional<std::uint64_t> log_end_;  // The end of the log when a leader was first known.
-    Moment retry_at_;                       // No change is requested before this time.
+    Moment retry_at_;  // No change is requested before this time.
 };
 
 }  // namespace raftbus::etcd

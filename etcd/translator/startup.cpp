@@ -1,55 +1,11 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "etcd/translator/startup.hpp"
 
-#include <fmt/format.h>
-
-#include "etcd/services/health.hpp"
-#include "etcd/translator/failures.hpp"
-#include "messages/raft/versions.hpp"
+#include "messages/check.hpp"
 
 namespace raftbus::etcd {
-namespace {
 
-using namespace std::chrono_literals;
-
-// Calls wait at most this long for the node to catch up, and for the settings of a new cluster.
-constexpr Duration kLeaderPatience = 2s, kSettingsPatience = 10s;
-constexpr Duration kPollWhileStarting = 50ms, kPollLater = 1s;
-// A node with an empty log may also be joining an old cluster, which has a longer log than this.
-constexpr std::uint64_t kNewClusterEntriesMax = 1'000;
-
-constexpr std::string_view kHistorySettings[] = {"history-bytes", "history-revisions",
-                                                 "history-time"};
-constexpr std::uint64_t kHistoryBytes = 4ULL << 30, kValueBytesMax = 1536 << 10;
-
-bool is_chosen(const ValueView& status, std::string_view setting) {
-    return setting_in(status, setting)[Field::revision].number() != 0;
-}
-bool is_on(const ValueView& status, std::string_view setting) {
-    return setting_in(status, setting)[Field::value].number() != 0;
-}
-
-std::vector<std::pair<std::string_view, std::uint64_t>> missing_settings(
-    const ValueView& status, const StartupOptions& options) {
-    std::vector<std::pair<std::string_view, std::uint64_t>> missing;
-    if (!options.keeps_history &&
-        std::ranges::none_of(kHistorySettings, std::bind_front(is_chosen, std::cref(status))))
-        for (const std::string_view name : kHistorySettings)
-            missing.emplace_back(name, name == "history-bytes" ? kHistoryBytes : 0);
-    if (!options.keeps_value_limit && !is_chosen(status, "value-bytes-max"))
-        missing.emplace_back("value-bytes-max", kValueBytesMax);
-    if (!is_chosen(status, "key-versions")) missing.emplace_back("key-versions", 1);
-    return missing;
-}
-
-}  // namespace
-
-Startup::Startup(Translator& translator, const StartupOptions& options, Report inform, Report warn)
-    : translator_(translator),
-      options_(options),
-      inform_(std::move(inform)),
-      warn_(std::move(warn)),
-      begun_(translator.now()) {
+Startup::Startup(Translator& translator) : translator_(translator), begun_(translator.now()) {
     translator_.enter(Translator::Phase::starting);
     poll({});
 }
@@ -62,53 +18,29 @@ void Startup::poll(Duration delay) {
 
 void Startup::on_status(const ValueView& status) {
     if (translator_.phase() == Translator::Phase::stopping) return;
-    const std::uint64_t entries =
-        std::max(status[Field::last].number(),
-                 status[Field::applied].number() + status[Field::behind].number());
-    options_.new_node = options_.new_node && entries <= kNewClusterEntriesMax;
-    const bool has_leader = status[Field::leader].number() != 0;
-    const Duration patience = options_.new_node ? kSettingsPatience : kLeaderPatience;
-    const bool patient = translator_.now() - begun_ < patience;
-    const bool done = has_leader && (!patient || translator_.view().check_caught_up()) &&
-                      (options_.new_node ? configure(status) : advise(status));
-    const bool starting = !done && patient;
-    if (!starting) translator_.enter(Translator::Phase::running);
-    if (!done) poll(starting ? kPollWhileStarting : kPollLater);
+    const Verdict verdict = examine(status);
+    CHECK(verdict.poll_after || !verdict.holds_calls, "only a later poll can release the calls");
+    if (!verdict.holds_calls) translator_.enter(Translator::Phase::running);
+    if (verdict.poll_after) poll(*verdict.poll_after);
 }
 
-// Returns true once no setting is missing. An entry that is not applied yet may be a user's
-// setting, which must not be overwritten, so a busy log delays the change for a moment.
-bool Startup::configure(const ValueView& status) {
-    if (status[Field::cluster_version].number() < kKnowsKeyVersions || changing_ > 0) return false;
-    const auto missing = missing_settings(status, options_);
-    if (missing.empty()) return true;
-    if (status[Field::applied].number() < status[Field::last].number() &&
-        translator_.now() - begun_ < kLeaderPatience)
-        return false;
-    for (const auto& [name, value] : missing) {
-        ++changing_;
-        const std::string change = fmt::format("{} = {}", name, value);
-        translator_.native().send(
-            {}, {{Field::op, "CONFIG"}, {Field::name, name}, {Field::value, value}},
-            [this, change](const ValueView& reply) {
-                --changing_;
-                if (succeeded(reply)) inform_("the cluster is new, so it now has " + change);
-            });
-    }
-    return false;
+bool Startup::has_applied(const ValueView& status, std::uint64_t log_end) {
+    log_end_ = std::min(log_end_, log_end);
+    return status[Field::applied].number() >= log_end_;
 }
 
-// Returns false until the node has applied the settings that its log had at the start.
-bool Startup::advise(const ValueView& status) {
-    log_end_ = std::min(log_end_.value_or(UINT64_MAX), status[Field::last].number());
-    if (status[Field::applied].number() < *log_end_ ||
-        status[Field::behind].number() > kNewClusterEntriesMax)
-        return false;
-    if (!is_on(status, "key-versions"))
-        warn_("it cannot serve keys until you run: raftbus config set key-versions on");
-    if (std::ranges::none_of(kHistorySettings, std::bind_front(is_on, std::cref(status))))
-        warn_("it cannot serve earlier revisions until you run: raftbus config set history 4GiB");
-    return true;
+void Startup::change(NativeRequest request, OnReply then) {
+    begin_change();
+    translator_.native().send({}, std::move(request),
+                              [this, then = std::move(then)](const ValueView& reply) {
+                                  if (end_change()) then(reply);
+                              });
+}
+
+bool Startup::end_change() {
+    CHECK(changing_ > 0, "a change ends once");
+    --changing_;
+    return translator_.phase() != Translator::Phase::stopping;
 }
 
 }  // namespace raftbus::etcd

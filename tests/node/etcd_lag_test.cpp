@@ -4,7 +4,7 @@
 
 #include "etcd/translator/exchange.hpp"
 #include "etcd/translator/methods.hpp"
-#include "etcd/translator/startup.hpp"
+#include "etcd/translator/port_startup.hpp"
 #include "messages/protocol/value_codec.hpp"
 
 namespace raftbus::etcd_lag_test {
@@ -58,7 +58,7 @@ protected:
     std::vector<Value> requests;
     std::string response;
     etcd::Translator translator{*this, {}, Moment()};
-    std::optional<etcd::Startup> startup;
+    std::optional<etcd::PortStartup> startup;
     std::shared_ptr<etcd::Exchange> exchange;
 };
 
