@@ -202,9 +202,8 @@ void StateCopy::open_view(const Options& options) {
 
 void StateCopy::open_view_at(std::uint64_t revision) {
     const bool back = revision < head_.revision;
-    auto view =
-        StateView::open(*stored_, made(), back ? std::optional(LogIndex(revision)) : std::nullopt,
-                        scratch_->path + "/changes");
+    auto view = StateView::open(
+        *stored_, made(), back ? std::optional(LogIndex(revision)) : std::nullopt, scratch_->path);
     if (!view && !back) throw Failure(Exit::refused, view.error().message, "use another backup");
     if (!view)
         throw Failure(

@@ -281,10 +281,11 @@ std::uint64_t EtcdDatabase::each_key(
         RunSorter sorter(scratch_directory, kSortMemoryBytes);
         const std::uint64_t revision = reader_->each_change(
             std::bind_front(&RunSorter::add, &sorter), std::bind_front(on_progress, "reading"));
-        sorter.merge([&](std::string_view, std::string_view record) {
-            if (!record.empty()) visit(etcd::database::decode_key_version(record));
-            if (sorter.bytes() > 0) on_progress("copying", sorter.bytes_merged(), sorter.bytes());
-        });
+        for (RunSorter::Cursor record(sorter); record.valid();) {
+            if (!record.value().empty()) visit(etcd::database::decode_key_version(record.value()));
+            record.next();
+            if (sorter.bytes() > 0) on_progress("copying", record.bytes_passed(), sorter.bytes());
+        }
         return revision;
     });
 }

@@ -7,11 +7,25 @@
 #include "messages/raft/versions.hpp"
 
 namespace raftbus {
+namespace {
+
+constexpr std::size_t kAmendedMemoryBytes = 16 << 20;
+
+}  // namespace
+
+// Going back, the first later change of a key has its value. Going forward, the last one has it.
+StateView::StateView(KvArchive& stored, WallTime made, std::string scratch, bool goes_back)
+    : stored_(stored),
+      goes_back_(goes_back),
+      amended_(std::move(scratch), kAmendedMemoryBytes,
+               goes_back ? RunSorter::Keep::first : RunSorter::Keep::last),
+      time_(made) {}
 
 Result<std::unique_ptr<StateView>> StateView::open(KvArchive& stored, WallTime made,
                                                    std::optional<LogIndex> back_to,
                                                    std::string scratch) {
-    std::unique_ptr<StateView> view(new StateView(stored, made, std::move(scratch)));
+    std::unique_ptr<StateView> view(
+        new StateView(stored, made, std::move(scratch), back_to.has_value()));
     if (const Status loaded = stored.load_parts(view->parts_, back_to.has_value()); !loaded)
         return loaded.error();
     view->take_parts();
@@ -24,15 +38,17 @@ std::string StateView::Amended::encode() const {
     std::string bytes;
     append_sized(bytes, value);
     for (const std::uint64_t number :
-         {revision, static_cast<std::uint64_t>(expires_at.value), ttl_ms, lease})
+         {revision, static_cast<std::uint64_t>(expires_at.value), ttl_ms, lease, lease_ttl_ms,
+          lease_owner, std::uint64_t{lease_is_session}, std::uint64_t{may_lack_lease}})
         append_varint(bytes, number);
     return bytes;
 }
 
 StateView::Amended StateView::Amended::decode(std::string_view bytes) {
     VarintReader in(bytes);
-    return {in.sized(), in.number(), WallTime(static_cast<std::int64_t>(in.number())), in.number(),
-            in.number()};
+    return {in.sized(),  in.number(),      WallTime(static_cast<std::int64_t>(in.number())),
+            in.number(), in.number(),      in.number(),
+            in.number(), in.number() != 0, in.number() != 0};
 }
 
 void StateView::take_parts() {
@@ -64,11 +80,13 @@ Status StateView::go_back_to(LogIndex revision) {
     const std::string damage = damage_in([&] {
         clock_ = clock_at(revision);
         each_change(revision, [&](const ChangeRecord& change) {
-            if (change.revision > revision.value && !amended_.contains(change.key)) undo(change);
+            if (change.revision > revision.value) undo(change);
             return true;
         });
     });
     if (!damage.empty()) return Error{damage};
+    for (RunSorter::Cursor key(amended_); key.valid(); key.next())
+        if (!key.value().empty()) restore_lease(Amended::decode(key.value()));
     // Later renewals are not recorded. Without them a lease had at most its whole time left.
     for (auto& [id, lease] : leases_)
         lease.expires_at = std::min(lease.expires_at, after(lease.ttl_ms));
@@ -133,15 +151,27 @@ void StateView::drop_leases_granted_after(LogIndex revision) {
 }
 
 void StateView::undo(const ChangeRecord& undo) {
-    if (!undo.before) return amended_.put(undo.key, {});
+    if (!undo.before) return amended_.add(undo.key, {});
     const KvFound& before = *undo.before;
     const ChangeRecord::Leased& leased = undo.leased;
-    amended_.put(undo.key,
-                 Amended{before.value, before.revision, before.expires_at, 0, leased.id}.encode());
-    lost_leases_ |= may_be_old(LogIndex(undo.revision)) && before.expires_at && !leased.id;
-    if (!leased.id) return;
-    const Held then{leased.ttl_ms, before.expires_at, name_of(leased.owner), leased.session};
-    Held& lease = leases_.try_emplace(leased.id, then).first->second;
+    const Amended amended{
+        .value = before.value,
+        .revision = before.revision,
+        .expires_at = before.expires_at,
+        .lease = leased.id,
+        .lease_ttl_ms = leased.ttl_ms,
+        .lease_owner = leased.owner,
+        .lease_is_session = leased.session,
+        .may_lack_lease = may_be_old(LogIndex(undo.revision)) && before.expires_at && !leased.id};
+    amended_.add(undo.key, amended.encode());
+}
+
+void StateView::restore_lease(const Amended& key) {
+    lost_leases_ |= key.may_lack_lease;
+    if (!key.lease) return;
+    const Held then{key.lease_ttl_ms, key.expires_at, name_of(key.lease_owner),
+                    key.lease_is_session};
+    Held& lease = leases_.try_emplace(key.lease, then).first->second;
     lease.expires_at = std::min(lease.expires_at, then.expires_at);
 }
 
@@ -158,11 +188,12 @@ void StateView::on_time(WallTime time, std::optional<WallTime> clock) {
 }
 
 void StateView::on_change(const Change& change) {
-    if (change.event != KeyEvent::set) return amended_.put(change.key, {});
+    CHECK(!goes_back_, "a view moves in one direction");
+    if (change.event != KeyEvent::set) return amended_.add(change.key, {});
     const Amended amended{change.value, change.revision,
                           change.ttl_ms ? after(change.ttl_ms) : WallTime(), change.ttl_ms,
                           change.lease};
-    amended_.put(change.key, amended.encode());
+    amended_.add(change.key, amended.encode());
 }
 
 void StateView::on_part(const PartChange& change) {
@@ -232,7 +263,8 @@ Result<std::uint64_t> StateView::each(std::string_view prefix,
         expired += !shown;
         wanted = !shown || use(*shown);
     };
-    ScratchMap::Cursor next(amended_, prefix);
+    RunSorter::Cursor next(amended_);
+    while (next.valid() && next.key() < prefix) next.next();
     // Returns true if the key `up_to` itself is amended.
     const auto visit_amended = [&](std::optional<std::string_view> up_to) {
         bool reached = false;
@@ -264,14 +296,16 @@ Result<std::uint64_t> StateView::each(std::string_view prefix,
 // An archive that has only keys shows the end of a lease only as the loss of its keys.
 std::vector<StateView::Lease> StateView::leases() const {
     std::set<std::uint64_t> bound;
-    for (ScratchMap::Cursor next(amended_, {}); approximate_ && next.valid(); next.next())
+    std::map<std::uint64_t, std::size_t> changed_keys;  // By the lease that they had as stored.
+    for (RunSorter::Cursor next(amended_); approximate_ && next.valid(); next.next()) {
         if (!next.value().empty()) bound.insert(Amended::decode(next.value()).lease);
+        ++changed_keys[parts_.leases.of(next.key())];
+    }
     const auto may_have_ended = [&](std::uint64_t id, const Held& lease) {
         const Leases::Lease* stored = parts_.leases.find(id);
         if (bound.contains(id)) return false;
         if (!stored || stored->keys.empty()) return lease.expires_at <= clock_;
-        return std::ranges::all_of(stored->keys,
-                                   [&](std::string_view key) { return amended_.contains(key); });
+        return changed_keys[id] == stored->keys.size();
     };
     std::vector<Lease> all;
     for (const auto& [id, lease] : leases_) {

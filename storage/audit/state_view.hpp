@@ -10,8 +10,8 @@
 #include <map>
 
 #include "storage/audit/archive_reader.hpp"
+#include "storage/disk/run_sorter.hpp"
 #include "storage/kv/rocksdb/archive.hpp"
-#include "storage/kv/rocksdb/scratch_map.hpp"
 
 namespace raftbus {
 
@@ -34,13 +34,13 @@ public:
     using Settings = std::map<std::string, std::uint64_t, std::less<>>;  // by name
 
     // `stored` outlives the view. `made`: the time of day of the backup. `back_to`: an earlier
-    // revision; the error says how far back the history reaches. `scratch` is a directory for the
-    // temporary files, which the caller removes.
+    // revision; the error says how far back the history reaches. `scratch` is an existing directory
+    // for the temporary files.
     static Result<std::unique_ptr<StateView>> open(KvArchive& stored, WallTime made,
                                                    std::optional<LogIndex> back_to,
                                                    std::string scratch);
 
-    // These move the view forward.
+    // These move the view forward. It must not have gone back.
     void on_time(WallTime time, std::optional<WallTime> clock) override;
     void on_change(const Change& change) override;
     void on_part(const PartChange& change) override;
@@ -64,6 +64,11 @@ private:
         WallTime expires_at;       // 0: never
         std::uint64_t ttl_ms = 0;  // when it was written
         std::uint64_t lease = 0;
+        // After going back, the lease as the history describes it; `owner` is a place in the
+        // keyring.
+        std::uint64_t lease_ttl_ms = 0, lease_owner = 0;
+        bool lease_is_session = false;
+        bool may_lack_lease = false;  // The record may be too old to name the lease.
 
         std::string encode() const;
         static Amended decode(std::string_view bytes);
@@ -75,8 +80,7 @@ private:
         bool session = false;
     };
 
-    StateView(KvArchive& stored, WallTime made, std::string scratch)
-        : stored_(stored), amended_(std::move(scratch)), time_(made) {}
+    StateView(KvArchive& stored, WallTime made, std::string scratch, bool goes_back);
     void take_parts();
     Status go_back_to(LogIndex revision);
     // Calls `use` for the changes from `revision` on, and the one before, until it returns false.
@@ -85,14 +89,17 @@ private:
     bool may_be_old(LogIndex revision) const;
     void drop_leases_granted_after(LogIndex revision);
     void undo(const ChangeRecord& undo);
+    void restore_lease(const Amended& key);
     std::string name_of(std::uint64_t owner) const;
     WallTime after(std::uint64_t ms) const;
     std::uint64_t left_ms(WallTime expires_at, std::uint64_t otherwise) const;
     std::optional<Key> alive(Key key, WallTime expires_at) const;
 
     KvArchive& stored_;
-    KvParts parts_;       // as stored
-    ScratchMap amended_;  // An encoded Amended for each changed key; no bytes if the key is absent.
+    KvParts parts_;  // as stored
+    const bool goes_back_;
+    // An encoded Amended for each changed key; no bytes if the key is absent. Reading sorts it.
+    mutable RunSorter amended_;
     std::map<std::uint64_t, Held> leases_;
     Quotas quotas_;
     Settings settings_;

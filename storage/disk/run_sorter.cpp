@@ -8,7 +8,8 @@
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
-#include <queue>
+#include <functional>
+#include <utility>
 
 #include "messages/check.hpp"
 
@@ -41,8 +42,9 @@ std::string_view sorted_value_at(const char* entry) {
 
 class RunSorter::RunReader {
 public:
-    RunReader(RunSorter& sorter, std::uint64_t start, std::uint64_t end, std::size_t piece_bytes)
-        : sorter_(sorter), next_(start), end_(end), piece_bytes_(piece_bytes) {}
+    RunReader(const RunSorter& sorter, std::uint64_t start, std::uint64_t end,
+              std::size_t piece_bytes)
+        : sorter_(sorter), start_(start), next_(start), end_(end), piece_bytes_(piece_bytes) {}
 
     // Moves to the next entry, or to the first one. Returns false at the end of the run.
     bool advance() {
@@ -54,6 +56,7 @@ public:
         return true;
     }
     const char* entry() const { return buffer_.data() + position_; }
+    std::uint64_t start() const { return start_; }
 
 private:
     void load(std::size_t bytes) {
@@ -72,11 +75,11 @@ private:
                             count < 0 ? errno : EIO);
             filled += count;
             next_ += count;
-            sorter_.bytes_merged_ += count;
         }
     }
 
-    RunSorter& sorter_;
+    const RunSorter& sorter_;
+    const std::uint64_t start_;
     std::uint64_t next_;  // The offset in the file that follows the buffer.
     const std::uint64_t end_;
     const std::size_t piece_bytes_;
@@ -95,12 +98,12 @@ void RunSorter::add(std::string_view key, std::string_view value) {
     entries_.append(reinterpret_cast<const char*>(&sizes), sizeof sizes).append(key).append(value);
 }
 
-// Leaves the offset of each key's last entry.
+// Leaves the offset of each key's kept entry.
 void RunSorter::sort_entries() {
     const auto key_at = [this](std::size_t offset) { return sorted_key_at(&entries_[offset]); };
     std::sort(offsets_.begin(), offsets_.end(), [&](std::size_t left, std::size_t right) {
         const int order = key_at(left).compare(key_at(right));
-        return order != 0 ? order < 0 : left > right;
+        return order != 0 ? order < 0 : keep_ == Keep::last ? left > right : left < right;
     });
     const auto same_key = [&](std::size_t left, std::size_t right) {
         return key_at(left) == key_at(right);
@@ -136,40 +139,64 @@ void RunSorter::write(std::string_view bytes, std::uint64_t offset) {
         posix::fail("cannot write a temporary file in", directory_, error);
 }
 
-void RunSorter::merge(const Visit& visit) {
-    if (run_ends_.empty()) {
-        sort_entries();
-        for (const std::size_t offset : offsets_)
-            visit(sorted_key_at(&entries_[offset]), sorted_value_at(&entries_[offset]));
-        return;
+RunSorter::Cursor::Cursor(RunSorter& sorter) : sorter_(sorter) {
+    if (sorter.run_ends_.empty()) {
+        sorter.sort_entries();
+    } else {
+        sorter.write_run();
+        sorter.entries_.shrink_to_fit();
+        sorter.offsets_.shrink_to_fit();
     }
-    write_run();
-    entries_.shrink_to_fit();
-    offsets_.shrink_to_fit();
-    const std::size_t piece_bytes =
-        std::clamp(memory_bytes_ / run_ends_.size(), kSortPieceBytesMin, kSortPieceBytesMax);
-    std::vector<RunReader> runs;
-    for (std::uint64_t start = 0; const std::uint64_t end : run_ends_)
-        runs.emplace_back(*this, std::exchange(start, end), end, piece_bytes);
+    for (std::uint64_t start = 0; const std::uint64_t end : sorter.run_ends_) {
+        const std::size_t piece_bytes = std::clamp(sorter.memory_bytes_ / sorter.run_ends_.size(),
+                                                   kSortPieceBytesMin, kSortPieceBytesMax);
+        runs_.push_back(
+            std::make_unique<RunReader>(sorter, std::exchange(start, end), end, piece_bytes));
+        if (runs_.back()->advance()) heap_.push_back(runs_.back().get());
+    }
+    std::make_heap(heap_.begin(), heap_.end(), std::bind_front(&Cursor::comes_later, this));
+    find_entry();
+}
 
-    // The top of the heap is the least key, in its latest run.
-    const auto comes_later = [](const RunReader* left, const RunReader* right) {
-        const int order = sorted_key_at(left->entry()).compare(sorted_key_at(right->entry()));
-        return order != 0 ? order > 0 : left < right;
-    };
-    std::priority_queue<RunReader*, std::vector<RunReader*>, decltype(comes_later)> heap;
-    for (RunReader& run : runs)
-        if (run.advance()) heap.push(&run);
-    std::string last;
-    for (bool first = true; !heap.empty(); first = false) {
-        RunReader* const run = heap.top();
-        heap.pop();
-        if (const std::string_view key = sorted_key_at(run->entry()); first || key != last) {
-            last = key;
-            visit(key, sorted_value_at(run->entry()));
-        }
-        if (run->advance()) heap.push(run);
+RunSorter::Cursor::~Cursor() = default;
+
+std::string_view RunSorter::Cursor::key() const {
+    return sorted_key_at(entry_);
+}
+
+std::string_view RunSorter::Cursor::value() const {
+    return sorted_value_at(entry_);
+}
+
+void RunSorter::Cursor::next() {
+    CHECK(valid(), "a cursor does not move past its end");
+    ++position_;
+    if (!heap_.empty()) passed_ = key();
+    const auto order = std::bind_front(&Cursor::comes_later, this);
+    while (!heap_.empty() && sorted_key_at(heap_.front()->entry()) == passed_) {
+        bytes_passed_ += SortedSizes::at(heap_.front()->entry()).all();
+        std::pop_heap(heap_.begin(), heap_.end(), order);
+        if (heap_.back()->advance())
+            std::push_heap(heap_.begin(), heap_.end(), order);
+        else
+            heap_.pop_back();
     }
+    find_entry();
+}
+
+// The top of the heap is the least key, in the run whose value is kept.
+bool RunSorter::Cursor::comes_later(const RunReader* left, const RunReader* right) const {
+    const int order = sorted_key_at(left->entry()).compare(sorted_key_at(right->entry()));
+    if (order != 0) return order > 0;
+    return sorter_.keep_ == Keep::last ? left->start() < right->start()
+                                       : left->start() > right->start();
+}
+
+void RunSorter::Cursor::find_entry() {
+    if (position_ < sorter_.offsets_.size())
+        entry_ = &sorter_.entries_[sorter_.offsets_[position_]];
+    else
+        entry_ = heap_.empty() ? nullptr : heap_.front()->entry();
 }
 
 }  // namespace raftbus

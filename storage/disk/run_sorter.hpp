@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MPL-2.0
-// run_sorter: sorts entries that do not fit into memory, and keeps the last value of each key.
+// run_sorter: sorts entries that do not fit into memory, and keeps one value of each key.
 //
-// Each entry is written to a temporary file at most once, as part of a sorted run, and one merge
-// reads all runs. Owns: that file, which has no name. All methods throw DiskFailed.
+// Each entry is written to a temporary file at most once, as part of a sorted run, and a cursor
+// merges all runs. Owns: that file, which has no name. All methods throw DiskFailed.
 #pragma once
 
 #include <cstdint>
-#include <functional>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -16,34 +16,60 @@
 namespace raftbus {
 
 class RunSorter {
-public:
-    // The sorter holds about `memory_bytes`, and during the merge also one entry of each run.
-    RunSorter(std::string directory, std::size_t memory_bytes)
-        : directory_(std::move(directory)), memory_bytes_(memory_bytes) {}
-
-    void add(std::string_view key, std::string_view value);
-
-    // Visits the last entry of each key, in the order of the keys. Call it once, after all add().
-    using Visit = std::function<void(std::string_view key, std::string_view value)>;
-    void merge(const Visit& visit);
-    // Returns the bytes of all runs, and those that the merge has read.
-    std::uint64_t bytes() const { return run_ends_.empty() ? 0 : run_ends_.back(); }
-    std::uint64_t bytes_merged() const { return bytes_merged_; }
-
-private:
     class RunReader;
 
+public:
+    // Which of the values that were added for one key is kept.
+    enum class Keep : std::uint8_t { first, last };
+
+    // Visits the kept entries in the order of their keys. The views last until the cursor moves.
+    class Cursor {
+    public:
+        // Nothing may be added to the sorter while the cursor lives.
+        explicit Cursor(RunSorter& sorter);
+        Cursor(Cursor&&) = delete;
+        ~Cursor();
+
+        bool valid() const { return entry_ != nullptr; }
+        std::string_view key() const;
+        std::string_view value() const;
+        void next();
+        // Returns the bytes of the runs that are behind the cursor.
+        std::uint64_t bytes_passed() const { return bytes_passed_; }
+
+    private:
+        bool comes_later(const RunReader* left, const RunReader* right) const;
+        void find_entry();
+
+        const RunSorter& sorter_;
+        std::size_t position_ = 0;  // The place in offsets_, if no run was written.
+        std::vector<std::unique_ptr<RunReader>> runs_;
+        std::vector<RunReader*> heap_;  // The runs that have not ended. The first has `entry_`.
+        std::string passed_;            // The key that next() is leaving.
+        std::uint64_t bytes_passed_ = 0;
+        const char* entry_ = nullptr;
+    };
+
+    // The sorter holds about `memory_bytes`, and a cursor also one entry of each run.
+    RunSorter(std::string directory, std::size_t memory_bytes, Keep keep = Keep::last)
+        : directory_(std::move(directory)), memory_bytes_(memory_bytes), keep_(keep) {}
+
+    void add(std::string_view key, std::string_view value);
+    // Returns the bytes of all runs.
+    std::uint64_t bytes() const { return run_ends_.empty() ? 0 : run_ends_.back(); }
+
+private:
     void sort_entries();
     void write_run();
     void write(std::string_view bytes, std::uint64_t offset);
 
     const std::string directory_;
     const std::size_t memory_bytes_;
+    const Keep keep_;
     std::string entries_;               // The entries of the next run, in the order of add().
     std::vector<std::size_t> offsets_;  // The start of each of those entries.
     posix::Fd file_;                    // It is opened for the first run.
     std::vector<std::uint64_t> run_ends_;
-    std::uint64_t bytes_merged_ = 0;
 };
 
 }  // namespace raftbus

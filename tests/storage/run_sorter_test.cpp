@@ -13,24 +13,31 @@
 namespace raftbus {
 namespace run_sorter_test {
 
-TEST(RunSorter, KeepsTheLastValueOfEachKeyInOrder) {
+void expect_like_a_map(RunSorter::Keep keep, std::size_t memory_bytes) {
     using Entries = std::vector<std::pair<std::string, std::string>>;
     const testing::TempDirectory place;
-    for (const std::size_t memory_bytes : {1, 100'000, 100'000'000}) {
-        RunSorter sorter(place.path(), memory_bytes);
-        std::map<std::string, std::string> expected;
-        Random random(memory_bytes);
-        for (int i = 0; i < 600; ++i) {
-            const std::string key(random.below(3), static_cast<char>(random.below(256)));
-            expected[key] = std::string(random.below(i % 10 ? 3 : 40'000), static_cast<char>(i));
-            sorter.add(key, expected[key]);
-        }
+    RunSorter sorter(place.path(), memory_bytes, keep);
+    std::map<std::string, std::string> expected;
+    Random random(memory_bytes);
+    for (int i = 1; i <= 600; ++i) {
+        const std::string key(random.below(3), static_cast<char>(random.below(256)));
+        const std::string value(random.below(i % 10 ? 3 : 40'000), static_cast<char>(i));
+        if (keep == RunSorter::Keep::last || !expected.contains(key)) expected[key] = value;
+        sorter.add(key, value);
+        if (i % 300 != 0) continue;
         Entries merged;
-        sorter.merge([&](auto key, auto value) { merged.emplace_back(key, value); });
+        RunSorter::Cursor entry(sorter);
+        for (; entry.valid(); entry.next()) merged.emplace_back(entry.key(), entry.value());
         EXPECT_TRUE(merged == Entries(expected.begin(), expected.end())) << memory_bytes;
-        EXPECT_EQ(sorter.bytes_merged(), sorter.bytes());
-        EXPECT_TRUE(std::filesystem::is_empty(place.path()));
+        EXPECT_EQ(entry.bytes_passed(), sorter.bytes());
     }
+    EXPECT_TRUE(std::filesystem::is_empty(place.path()));
+}
+
+TEST(RunSorter, KeepsTheFirstOrLastValueOfEachKeyInOrder) {
+    for (const RunSorter::Keep keep : {RunSorter::Keep::first, RunSorter::Keep::last})
+        for (const std::size_t memory_bytes : {1, 100'000, 100'000'000})
+            expect_like_a_map(keep, memory_bytes);
 }
 
 TEST(RunSorter, ReportsAnUnusableDirectory) {
