@@ -3,12 +3,14 @@
 
 #include <array>
 
+#include "messages/type_tables.hpp"
+
 namespace raftbus {
 namespace {
 
 // What is known of a message's type without a message.
 struct MessageKind {
-    std::string_view name;
+    const TypeTable& table;
     void (*make)(std::byte* place);
 };
 
@@ -21,14 +23,18 @@ void make_message(std::byte* place) {
 
 template <class... M>
 constexpr auto kinds_of(Messages<M...>) {
-    return std::array{MessageKind{M::kName, make_message<M>}...};
+    return std::array{MessageKind{kTableOf<M>, make_message<M>}...};
 }
 constexpr auto kMessageKinds = kinds_of(AllMessages());
 
 }  // namespace
 
 std::string_view name_of(MessageType type) {
-    return kMessageKinds.at(type).name;
+    return table_of(type).name;
+}
+
+const TypeTable& table_of(MessageType type) {
+    return kMessageKinds.at(type).table;
 }
 
 AnyMessage::AnyMessage(MessageType type) : type_(type) {

@@ -22,6 +22,8 @@ namespace raftbus {
 
 inline constexpr std::uint32_t kWireVersion = 1;
 
+struct TypeTable;
+
 // A message's number: its place in AllMessages.
 using MessageType = std::size_t;
 
@@ -113,6 +115,9 @@ public:
         CHECK(is<M>());
         return *get_if<M>();
     }
+    // Returns the message's own address, for a walk over table_of(type()).
+    void* object() { return bytes_; }
+    const void* object() const { return bytes_; }
     // Calls `use` with the message as its own type.
     template <class Use>
     void visit(Use use) {
@@ -145,6 +150,7 @@ constexpr bool from_peers_too(MessageType type) {
 
 // The message's name as in its struct, "RequestVote". `type` must be below kMessageCount.
 std::string_view name_of(MessageType type);
+const TypeTable& table_of(MessageType type);
 
 // A message with its envelope.
 struct Delivery {

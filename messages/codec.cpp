@@ -11,7 +11,7 @@ EncodedMessage encode(const Envelope& envelope, const AnyMessage& message) {
     wire::Packer packer(out);
     packer.array(4);
     packer.put(kWireVersion, message.type(), envelope);
-    message.visit([&](const auto& m) { packer.put(m); });
+    packer.put_described(table_of(message.type()), message.object());
     return out;
 }
 
@@ -30,7 +30,7 @@ Result<Delivery> decode(const SharedBytes& head, const std::vector<SharedBytes>&
         unpacker.get(delivery.envelope);
         if (type >= kMessageCount) throw wire::Malformed{"no such kind: " + std::to_string(type)};
         delivery.message = AnyMessage(type);
-        delivery.message.visit([&](auto& m) { unpacker.get(m); });
+        unpacker.get_described(table_of(type), delivery.message.object());
         unpacker.skip(count - 4);
         const Envelope& envelope = delivery.envelope;
         for (const Address& address : {envelope.from, envelope.to, envelope.cause.sender})

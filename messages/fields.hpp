@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MPL-2.0
 // fields: how a struct tells the codec and the text renderer what it is made of.
 //
-// RAFTBUS_FIELDS(Name, a, b, c) is written once in each struct that travels. From it come the
-// msgpack form (an array in the order written), the one-line text, equality, and the check of docs/
-// against the code. Missing trailing fields keep their defaults when decoded; surplus ones are
-// ignored. A frequent struct can therefore omit trailing fields that have their defaults, by
-// returning the number of the other fields from fields_in_use().
+// RAFTBUS_FIELDS(Name, a, b, c) is written once in each struct that travels. From it come equality
+// and a table (type_table.hpp), which gives the msgpack form (an array in the order written), the
+// one-line text, and the recorded form. Missing trailing fields keep their defaults when decoded;
+// surplus ones are ignored. A frequent struct can therefore omit trailing fields that have their
+// defaults, by returning the number of the other fields from fields_in_use().
 //
 // with_fields(use) calls use(a, b, c). It is a template, so that a file that does not look at the
 // fields does not pay for them when it is compiled: there are a hundred such structs.

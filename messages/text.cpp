@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <charconv>
 
+#include "messages/type_tables.hpp"
+
 namespace raftbus {
 namespace {
 
@@ -12,16 +14,72 @@ class Line {
 public:
     std::string text;
 
-    void value(bool v) { text += v ? "yes" : "no"; }
-    template <class T>
-    requires std::is_arithmetic_v<T>
-    void value(T v) { text += std::to_string(v); }
-    template <class T>
-    requires requires(const T& t) {
-        typename T::rep;
-        t.value;
+    // Appends "name=value name=value", in the order of a record's fields.
+    void fields(const TypeTable& type, const void* object) {
+        const TypeTable::Fields fields = type.fields_of(object);
+        std::string_view names = type.field_names;
+        const std::size_t begin = text.size();
+        for (std::size_t i = 0; i < type.parts.size(); ++i) {
+            const std::string_view name = take_name(names);
+            if (is_left_out(name, *type.parts[i], fields[i])) continue;
+            if (text.size() > begin) text += ' ';
+            text.append(name) += '=';
+            any_value(*type.parts[i], fields[i]);
+        }
     }
-    void value(const T& v) { text += std::to_string(v.value); }
+
+private:
+    void any_value(const TypeTable& type, const void* object) {
+        if (own_form<NodeId, Duration, EntryId, Address, RequestId, RoleName, Refusal, ReadMode,
+                     SaveStage, BatchKind, ChangeKind, WatchEnd, WatchOnly, KeyEvent, HistoryCut,
+                     LeaseForm, SortBy, Obstacle, Incarnation::Cause, Incident::Reason, BackupFault,
+                     Configuration, Batch>(type, object))
+            return;
+        switch (type.kind) {
+            case TypeKind::boolean:
+                text += *static_cast<const bool*>(object) ? "yes" : "no";
+                return;
+            case TypeKind::unsigned_number:
+                text += std::to_string(type.number_of(object));
+                return;
+            case TypeKind::signed_number:
+                text += std::to_string(static_cast<std::int64_t>(type.number_of(object)));
+                return;
+            case TypeKind::text:
+                return value(*static_cast<const std::string*>(object));
+            case TypeKind::bytes:
+                return value(*static_cast<const SharedBytes*>(object));
+            case TypeKind::optional:
+                if (const auto [held, count] = type.content_of(object); count > 0)
+                    return any_value(*type.parts[0], held);
+                text += "none";
+                return;
+            case TypeKind::list:
+                return list(type, type.content_of(object));
+            case TypeKind::choice: {
+                const auto [held, index] = type.content_of(object);
+                text.append(type.parts[index]->name) += '(';
+                fields(*type.parts[index], held);
+                text += ')';
+                return;
+            }
+            case TypeKind::record:
+                text += '{';
+                fields(type, object);
+                text += '}';
+        }
+    }
+    // Appends the object and returns true if it has one of these types.
+    template <class... T>
+    bool own_form(const TypeTable& type, const void* object) {
+        return (own_form_of<T>(type, object) || ...);
+    }
+    template <class T>
+    bool own_form_of(const TypeTable& type, const void* object) {
+        if (&type == &kTableOf<T>) value(*static_cast<const T*>(object));
+        return &type == &kTableOf<T>;
+    }
+
     void value(NodeId v) { text += v ? "n" + std::to_string(v.value) : "none"; }
     void value(Duration v) { text += std::to_string(v.count()) + "us"; }
     void value(const EntryId& v) { text += to_text(v); }
@@ -45,7 +103,6 @@ public:
     void value(SortBy v) { one_of(v, {"revision", "created", "version"}); }
     void value(Obstacle v) { one_of(v, {"lease_expired", "quota", "not_a_number", "too_large"}); }
     void value(Incarnation::Cause v) { one_of(v, {"formed", "restored", "recovered"}); }
-    void value(ClientFault v) { text += std::to_string(static_cast<int>(v)); }
     void value(Incident::Reason v) { text += v == Incident::Reason::none ? "none" : to_string(v); }
     void value(BackupFault v) {
         one_of(v, {"busy", "gone", "no_room", "damaged", "history_damaged"});
@@ -55,98 +112,59 @@ public:
     void value(const SharedBytes& v) { text += std::to_string(v.size()) + "B"; }
     void value(const Batch& v) {
         const BatchHeader& h = v.header;
-        value(h.first);
-        if (h.count > 1) text += "..", value(h.last());
-        text += "/", value(h.term);
-        text += " ";
+        text += std::to_string(h.first.value);
+        if (h.count > 1) text += ".." + std::to_string(h.last().value);
+        text += "/" + std::to_string(h.term.value) + " ";
         if (h.kind != BatchKind::commands)
             value(h.kind);
         else
             value(v.body);
     }
-    template <class T>
-    void value(const std::optional<T>& v) {
-        if (v)
-            value(*v);
-        else
-            text += "none";
-    }
-    template <class T>
-    void value(const std::vector<T>& v) {
+    void list(const TypeTable& type, const TypeTable::Content& items) {
         constexpr std::size_t kShown = 4;
         text += '[';
-        for (std::size_t i = 0; i < v.size() && i < kShown; ++i) {
+        for (std::size_t i = 0; i < items.count && i < kShown; ++i) {
             if (i > 0) text += ", ";
-            value(v[i]);
+            any_value(*type.parts[0], type.item_of(items, i));
         }
-        if (v.size() > kShown) text += ", and " + std::to_string(v.size() - kShown) + " more";
+        if (items.count > kShown) text += ", and " + std::to_string(items.count - kShown) + " more";
         text += ']';
     }
-    template <class... T>
-    void value(const std::variant<T...>& v) {
-        std::visit(
-            [&]<class M>(const M& m) {
-                text += M::kName;
-                text += '(', fields(m), text += ')';
-            },
-            v);
-    }
-    template <class T>
-    requires requires { T::kFieldNames; }
-    void value(const T& v) { text += '{', fields(v), text += '}'; }
-
-    // "name=value name=value", in the order of the fields. Some that are rarely set are left out
-    // where they are 0.
-    template <class T>
-    void fields(const T& v) {
-        std::string_view names = T::kFieldNames;
-        const std::size_t begin = text.size();
-        v.with_fields([&](const auto&... f) { (field(names, f, begin), ...); });
-    }
-
-private:
     template <class Enum>
     void one_of(Enum v, std::initializer_list<std::string_view> names) {
         text += names.begin()[std::min(static_cast<std::size_t>(v), names.size() - 1)];
     }
     // Removes the first name from "a, b, c".
-    [[gnu::noinline]] static std::string_view take_name(std::string_view& names) {
+    static std::string_view take_name(std::string_view& names) {
         constexpr std::string_view kBetween = ", ";
         const std::string_view name = names.substr(0, names.find(','));
         names.remove_prefix(std::min(name.size() + kBetween.size(), names.size()));
         return name;
     }
-    // Appends the field that has the first of `names`, and removes that name. `begin` is where the
-    // fields of its struct begin in the text. All structs share one copy for each type of field.
-    template <class F>
-    [[gnu::noinline, gnu::cold]] void field(std::string_view& names, const F& f,
-                                            std::size_t begin) {
-        const std::string_view name = take_name(names);
-        if constexpr (std::is_same_v<F, std::uint64_t>)
-            if (name == "disk" && f == 0) return;
-        if constexpr (std::is_same_v<F, LogIndex>)
-            if ((name == "state_wanted" || name == "as_of") && !f) return;
-        if constexpr (std::is_same_v<F, MemberLabels>)
-            if (f.empty()) return;
-        if constexpr (std::is_same_v<F, NodeId>)
-            if (name == "highest_removed" && !f) return;
-        if constexpr (std::is_same_v<F, Duration>)
-            if (name == "promised" && f == Duration()) return;
-        if constexpr (std::is_same_v<F, bool>)
-            if (!f && (name == "overloaded" || name == "nearly_full" || name == "reverse" ||
-                       name == "previous" || name == "room_wanted" || name == "declined" ||
-                       name == "handover" || name == "new_term"))
-                return;
-        if constexpr (std::is_same_v<F, std::optional<std::uint64_t>>)
-            if ((name == "room" || name == "drift") && !f) return;
-        if constexpr (std::is_same_v<F, std::optional<Term>>)
-            if (name == "repeated_in" && !f) return;
-        if constexpr (std::is_same_v<F, std::string> || std::is_same_v<F, SharedBytes>)
-            if ((name == "by" || name == "public_key") && f.empty()) return;
-        if (text.size() > begin) text += ' ';
-        text += name;
-        text += '=';
-        value(f);
+    // Some fields that are rarely set are left out where they have their default.
+    static bool is_left_out(std::string_view name, const TypeTable& type, const void* object) {
+        const auto named = [name](std::initializer_list<std::string_view> names) {
+            return std::ranges::count(names, name) > 0;
+        };
+        return (named({"disk"}) && is_default<std::uint64_t>(type, object)) ||
+               (named({"state_wanted", "as_of"}) && is_default<LogIndex>(type, object)) ||
+               (&type == &kTableOf<MemberLabels> &&
+                static_cast<const MemberLabels*>(object)->empty()) ||
+               (named({"highest_removed"}) && is_default<NodeId>(type, object)) ||
+               (named({"promised"}) && is_default<Duration>(type, object)) ||
+               (named({"overloaded", "nearly_full", "reverse", "previous", "room_wanted",
+                       "declined", "handover", "new_term"}) &&
+                is_default<bool>(type, object)) ||
+               (named({"room", "drift"}) &&
+                is_default<std::optional<std::uint64_t>>(type, object)) ||
+               (named({"repeated_in"}) && is_default<std::optional<Term>>(type, object)) ||
+               (named({"by", "public_key"}) &&
+                (is_default<std::string>(type, object) || is_default<SharedBytes>(type, object))) ||
+               is_default<SharedFields>(type, object);
+    }
+    template <class T>
+    static bool is_default(const TypeTable& type, const void* object) {
+        return &type == &kTableOf<T> && *static_cast<const T*>(object) == T();
     }
 };
 
@@ -156,7 +174,7 @@ std::string to_text(const AnyMessage& message) {
     Line line;
     line.text = name_of(message.type());
     line.text += ' ';
-    message.visit([&](const auto& m) { line.fields(m); });
+    line.fields(table_of(message.type()), message.object());
     if (line.text.size() == name_of(message.type()).size() + 1) line.text.pop_back();
     return std::move(line.text);
 }

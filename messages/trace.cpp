@@ -1,47 +1,30 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "messages/trace.hpp"
 
-#include "messages/msgpack/fields.hpp"
+#include "messages/type_tables.hpp"
 
 namespace raftbus {
 namespace {
 
-// The bytes of all SharedBytes inside a value.
-template <class T>
-std::uint64_t bytes_in(const T&) {
-    return 0;
-}
-std::uint64_t bytes_in(const SharedBytes& v) {
-    return v.size();
-}
-std::uint64_t bytes_in(const Batch& v) {
-    return v.body.size();
-}
-std::uint64_t bytes_in(const ClientFrame& v) {
-    return v.body ? v.body->size() : 0;
-}
-template <class T>
-std::uint64_t bytes_in(const std::vector<T>& v) {
+// Returns the size of a body, or of the bodies in a list.
+std::uint64_t bytes_in(const TypeTable& type, const void* object) {
+    if (type.kind == TypeKind::bytes) return static_cast<const SharedBytes*>(object)->size();
+    if (type.tag == TypeTag::batch) return static_cast<const Batch*>(object)->body.size();
+    if (type.tag == TypeTag::client_frame)
+        return static_cast<const ClientFrame*>(object)->body.value_or(SharedBytes()).size();
+    if (type.kind != TypeKind::list) return 0;
+    const TypeTable::Content items = type.content_of(object);
     std::uint64_t sum = 0;
-    for (const T& item : v) sum += bytes_in(item);
+    for (std::size_t i = 0; i < items.count; ++i)
+        sum += bytes_in(*type.parts[0], type.item_of(items, i));
     return sum;
 }
-
-// Presents TraceEvent::keys to the decoder as the event's last field.
-struct EventWithKeys {
-    static constexpr std::string_view kFieldNames = {};
-    template <class Use>
-    void with_fields(Use use) {
-        event.with_fields([&](auto&... field) { use(field..., event.keys); });
-    }
-    TraceEvent& event;
-};
 
 }  // namespace
 
 std::string query_topic(const TraceQuery& query) {
     EncodedMessage out;
-    wire::Packer(out).put(query);
+    wire::Packer(out).put_described(table_for(query), &query);
     return "?" + out.head;
 }
 
@@ -53,7 +36,9 @@ std::string answer_topic(std::uint64_t query) {
 std::optional<TraceQuery> query_in(std::string_view topic) {
     TraceQuery query;
     if (!topic.starts_with('?') ||
-        wire::unpack(topic.substr(1), {}, {}, [&](auto& in) { in.get(query); }) || !query.id)
+        wire::unpack(topic.substr(1), {}, {},
+                     [&](auto& in) { in.get_described(table_for(query), &query); }) ||
+        !query.id)
         return std::nullopt;
     return query;
 }
@@ -64,20 +49,23 @@ std::string topic_of(const TraceEvent& event) {
 
 std::string encode_trace(const TraceEvent& event) {
     EncodedMessage out;
-    event.with_fields([&](const auto&... field) {
-        wire::Packer packer(out);
-        packer.array(sizeof...(field) + (event.keys.empty() ? 0 : 1));
-        packer.put(field...);
-        if (!event.keys.empty()) packer.put(event.keys);
-    });
+    const TypeTable& type = table_for(event);
+    const TypeTable::Fields fields = type.fields_of(&event);
+    wire::Packer packer(out);
+    packer.array(type.parts.size() + (event.keys.empty() ? 0 : 1));
+    for (std::size_t i = 0; i < type.parts.size(); ++i)
+        packer.put_described(*type.parts[i], fields[i]);
+    if (!event.keys.empty()) packer.put(event.keys);
     return std::move(out.head);
 }
 
 Result<TraceEvent> decode_trace(std::string_view bytes) {
     TraceEvent event;
-    EventWithKeys with_keys{event};
     const auto error = wire::unpack(bytes, {}, {}, [&](wire::Unpacker& unpacker) {
-        unpacker.get(with_keys);
+        if (const auto left = unpacker.get_fields(table_for(event), &event, unpacker.array())) {
+            unpacker.get(event.keys);
+            unpacker.skip(left - 1);
+        }
         for (const ActorName actor :
              {event.actor, event.other.actor, event.message.sender.actor, event.cause.sender.actor})
             if (actor > ActorName::bus) throw wire::Malformed{"no such actor"};
@@ -96,8 +84,10 @@ Term term_of(const AnyMessage& message) {
 
 std::uint64_t body_bytes(const AnyMessage& message) {
     std::uint64_t bytes = 0;
-    const auto add = [&](const auto&... field) { ((bytes += bytes_in(field)), ...); };
-    message.visit([&](const auto& m) { m.with_fields(add); });
+    const TypeTable& type = table_of(message.type());
+    const TypeTable::Fields fields = type.fields_of(message.object());
+    for (std::size_t i = 0; i < type.parts.size(); ++i)
+        bytes += bytes_in(*type.parts[i], fields[i]);
     return bytes;
 }
 

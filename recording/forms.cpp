@@ -88,6 +88,100 @@ bool Reader::is_made_up(const SharedBytes& body) {
     return body.data() == zeros;
 }
 
+// ---- messages, by their tables
+
+void Writer::put_described(const TypeTable& type, const void* object) {
+    switch (type.kind) {
+        case TypeKind::boolean:
+            return put(*static_cast<const bool*>(object));
+        case TypeKind::unsigned_number:
+            return put(type.number_of(object));
+        case TypeKind::signed_number:
+            return put(static_cast<std::int64_t>(type.number_of(object)));
+        case TypeKind::text:
+            return put(*static_cast<const std::string*>(object));
+        case TypeKind::bytes:
+            return put(*static_cast<const SharedBytes*>(object));
+        case TypeKind::optional: {
+            const auto [held, count] = type.content_of(object);
+            return count > 0 ? put_described(*type.parts[0], held) : byte(kNil);
+        }
+        case TypeKind::list:
+            return put_list(type, object);
+        case TypeKind::choice: {
+            const auto [held, index] = type.content_of(object);
+            array(2);
+            number(index);
+            return put_described(*type.parts[index], held);
+        }
+        case TypeKind::record:
+            return put_record(type, object);
+    }
+}
+
+void Writer::put_list(const TypeTable& type, const void* object) {
+    if (type.tag == TypeTag::client_frames)
+        return put(*static_cast<const std::vector<ClientFrame>*>(object));
+    if (type.tag == TypeTag::outcomes)
+        return put(*static_cast<const std::vector<CommandOutcome>*>(object));
+    if (type.tag == TypeTag::queries) return put(*static_cast<const std::vector<Query>*>(object));
+    if (type.tag == TypeTag::answers) return put(*static_cast<const std::vector<Answer>*>(object));
+    const TypeTable::Content items = type.content_of(object);
+    array(items.count);
+    for (std::size_t i = 0; i < items.count; ++i)
+        put_described(*type.parts[0], type.item_of(items, i));
+}
+
+// A configuration is kept even where other bodies are not.
+void Writer::put_record(const TypeTable& type, const void* object) {
+    const bool has_configuration =
+        type.tag == TypeTag::state_installed ||
+        (type.tag == TypeTag::batch &&
+         static_cast<const Batch*>(object)->header.kind == BatchKind::config);
+    if (has_configuration) keeps_bodies_ = true;
+    const TypeTable::Fields fields = type.fields_of(object);
+    std::string_view names = type.field_names;
+    named_ ? open(type.parts.size(), names) : array(type.parts.size());
+    for (std::size_t i = 0; i < type.parts.size(); ++i) {
+        if (named_) name(names);
+        put_described(*type.parts[i], fields[i]);
+    }
+    if (has_configuration) keeps_bodies_ = false;
+}
+
+void Reader::get_described(const TypeTable& type, void* object) {
+    switch (type.kind) {
+        case TypeKind::boolean:
+        case TypeKind::unsigned_number:
+        case TypeKind::signed_number:
+        case TypeKind::text:
+            return in_.get_described(type, object);
+        case TypeKind::bytes:
+            return get(*static_cast<SharedBytes*>(object));
+        case TypeKind::optional:
+            if (in_.next_is(MsgpackKind::nil)) return in_.get_described(type, object);
+            return get_described(*type.parts[0], type.add(object, 0));
+        case TypeKind::list:
+            if (type.tag == TypeTag::client_frames)
+                return get(*static_cast<std::vector<ClientFrame>*>(object));
+            type.clear(object, 0);
+            for (std::uint64_t left = in_.array(); left > 0; --left)
+                get_described(*type.parts[0], type.add(object, 0));
+            return;
+        case TypeKind::choice: {
+            const std::size_t index = choice(type.parts.size());
+            return get_described(*type.parts[index], type.add(object, index));
+        }
+        case TypeKind::record: {
+            expect(type.parts.size());
+            const TypeTable::Fields fields = type.fields_of(object);
+            for (std::size_t i = 0; i < type.parts.size(); ++i)
+                get_described(*type.parts[i], fields[i]);
+            if (type.tag == TypeTag::address) expect_actor(static_cast<Address*>(object)->actor);
+        }
+    }
+}
+
 // ---- clients' frames
 //
 // They are an array of runs. A run has short bodies of one client: [route, key, their sizes as two

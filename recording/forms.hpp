@@ -139,7 +139,7 @@ public:
             std::visit([&](const auto& one) { put(one); }, v);
         } else if constexpr (std::same_as<T, AnyMessage>) {
             array(2), number(v.type());
-            v.visit([&](const auto& one) { put(one); });
+            put_described(table_of(v.type()), v.object());
         } else if constexpr (std::same_as<T, std::vector<ClientFrame>>) {
             frames(v);
         } else if constexpr (std::same_as<T, std::vector<CommandOutcome>> ||
@@ -173,6 +173,10 @@ private:
         if constexpr (std::same_as<T, Batch> || std::same_as<T, StateInstalled>)
             keeps_bodies_ = false;
     }
+    // These methods give the same bytes as put().
+    void put_described(const TypeTable& type, const void* object);
+    void put_list(const TypeTable& type, const void* object);
+    void put_record(const TypeTable& type, const void* object);
     // These have an item for each request, so they have shorter ways.
     void frames(std::span<const ClientFrame> all);
     std::size_t run_of_frames(std::span<const ClientFrame> all);
@@ -293,7 +297,7 @@ public:
             std::visit([&](auto& one) { get(one); }, v);
         } else if constexpr (std::same_as<T, AnyMessage>) {
             v = AnyMessage(choice(kMessageCount));
-            v.visit([&](auto& one) { get(one); });
+            get_described(table_of(v.type()), v.object());
         } else if constexpr (std::same_as<T, std::vector<ClientFrame>>) {
             v = frames();
         } else if constexpr (std::ranges::range<T> && !requires { v.clear(); }) {
@@ -320,6 +324,7 @@ public:
     }
 
 private:
+    void get_described(const TypeTable& type, void* object);
     template <class T>
     static auto blank(const T&) {
         if constexpr (requires { typename T::mapped_type; })

@@ -69,19 +69,21 @@ void open_turn(Writer& out, ActorName actor, Moment now) {
               Writer::Array<2>(), kGiven);
 }
 
-template <class T>
-void gather_bodies(const T& v, std::vector<SharedBytes>& bodies) {
-    const auto gather = [&](const auto&... part) { (gather_bodies(part, bodies), ...); };
-    if constexpr (std::same_as<T, SharedBytes>) {
-        if (!v.empty() && !Reader::is_made_up(v)) bodies.push_back(v);
-    } else if constexpr (kIsA<T, std::optional>) {
-        if (v) gather(*v);
-    } else if constexpr (kIsA<T, std::variant>) {
-        std::visit(gather, v);
-    } else if constexpr (kIsA<T, std::vector>) {
-        for (const auto& item : v) gather(item);
-    } else if constexpr (wire::Fielded<T>) {
-        v.with_fields(gather);
+void gather_bodies(const TypeTable& type, const void* object, std::vector<SharedBytes>& bodies) {
+    if (type.kind == TypeKind::bytes) {
+        const auto& body = *static_cast<const SharedBytes*>(object);
+        if (!body.empty() && !Reader::is_made_up(body)) bodies.push_back(body);
+    } else if (type.kind == TypeKind::optional || type.kind == TypeKind::list) {
+        const TypeTable::Content items = type.content_of(object);
+        for (std::size_t i = 0; i < items.count; ++i)
+            gather_bodies(*type.parts[0], type.item_of(items, i), bodies);
+    } else if (type.kind == TypeKind::choice) {
+        const auto [held, index] = type.content_of(object);
+        gather_bodies(*type.parts[index], held, bodies);
+    } else if (type.kind == TypeKind::record) {
+        const TypeTable::Fields fields = type.fields_of(object);
+        for (std::size_t i = 0; i < type.parts.size(); ++i)
+            gather_bodies(*type.parts[i], fields[i], bodies);
     }
 }
 
@@ -170,11 +172,12 @@ std::string to_text(const Step& step) {
 std::vector<SharedBytes> bodies_in(const Step& step) {
     if (const auto* asked = std::get_if<Asked>(&step)) return {asked->answer};
     std::vector<SharedBytes> bodies;
-    const auto gather = [&](const auto& message) { gather_bodies(message, bodies); };
-    if (const auto* sent = std::get_if<Sent>(&step)) sent->message.visit(gather);
+    const auto gather = [&](const AnyMessage& message) {
+        gather_bodies(table_of(message.type()), message.object(), bodies);
+    };
+    if (const auto* sent = std::get_if<Sent>(&step)) gather(sent->message);
     if (const auto* turn = std::get_if<Turn>(&step))
-        if (const auto* delivery = std::get_if<Delivery>(&turn->given))
-            delivery->message.visit(gather);
+        if (const auto* delivery = std::get_if<Delivery>(&turn->given)) gather(delivery->message);
     return bodies;
 }
 

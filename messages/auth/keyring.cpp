@@ -7,7 +7,7 @@
 #include <ctime>
 #include <set>
 
-#include "messages/msgpack/fields.hpp"
+#include "messages/type_tables.hpp"
 
 namespace raftbus::auth {
 namespace {
@@ -20,7 +20,7 @@ constexpr std::uint64_t kLifeMsMax = std::uint64_t{100} * 366 * 24 * 3600 * 1000
 template <class T>
 std::string packed(const T& value) {
     EncodedMessage out;
-    wire::Packer(out).put(value);
+    wire::Packer(out).put_described(table_for(value), &value);
     return std::move(out.head);
 }
 
@@ -113,7 +113,9 @@ std::string encode_change(const KeyChange& change) {
 
 Result<KeyChange> decode_change(std::string_view bytes) {
     KeyChange change;
-    if (auto wrong = wire::unpack(bytes, {}, {}, [&](auto& in) { in.get(change); })) return *wrong;
+    if (auto wrong = wire::unpack(bytes, {}, {},
+                                  [&](auto& in) { in.get_described(table_for(change), &change); }))
+        return *wrong;
     if (std::string fault = fault_in(change); !fault.empty()) return Error{std::move(fault)};
     return change;
 }
@@ -143,7 +145,9 @@ std::string describe(const KeyChange& change) {
 
 Result<Keyring> Keyring::decode(std::string_view bytes) {
     Content content;
-    if (auto wrong = wire::unpack(bytes, {}, {}, [&](auto& in) { in.get(content); })) return *wrong;
+    if (auto wrong = wire::unpack(
+            bytes, {}, {}, [&](auto& in) { in.get_described(table_for(content), &content); }))
+        return *wrong;
     for (const Holder& holder : content.holders)
         if (holder.grant.role > Role::admin || holder.standing > Standing::revoked)
             return Error{"unknown role or user status"};

@@ -5,6 +5,9 @@
 // Forms: a struct is an array of its fields; a strong number, an enum and a duration are integers;
 // an optional is nil or the value; a variant is [index, value]; SharedBytes are bin, or the number
 // of the frame that carries them.
+//
+// The methods that take a TypeTable serve any type. The templates give the same bytes faster, but
+// are compiled for each type, so they are only for what every request passes through.
 #pragma once
 
 #include <concepts>
@@ -19,6 +22,7 @@
 #include "messages/codec.hpp"
 #include "messages/msgpack/reader.hpp"
 #include "messages/msgpack/sink.hpp"
+#include "messages/type_table.hpp"
 
 namespace raftbus::wire {
 
@@ -44,15 +48,15 @@ concept Composite = Fielded<T> || Is<T, EntryId> || Is<T, Address> || Is<T, Requ
 
 // Calls use(part, part, …).
 template <Composite T, class Use>
-void with_parts(T& v, Use use) {
+auto with_parts(T& v, Use use) {
     if constexpr (Is<T, EntryId>)
-        use(v.index, v.term);
+        return use(v.index, v.term);
     else if constexpr (Is<T, Address>)
-        use(v.node, v.actor);
+        return use(v.node, v.actor);
     else if constexpr (Is<T, RequestId>)
-        use(v.node, v.number);
+        return use(v.node, v.number);
     else
-        v.with_fields(use);
+        return v.with_fields(use);
 }
 
 // Packs values into `head`; long SharedBytes go to `bodies`.
@@ -70,8 +74,14 @@ public:
         (pack(values), ...);
         sink_.flushed();
     }
+    void put_described(const TypeTable& type, const void* object) {
+        pack_described(type, object);
+        sink_.flushed();
+    }
 
 private:
+    void pack_described(const TypeTable& type, const void* object);
+    void pack_list(const TypeTable& type, const void* object);
     void pack_array(std::size_t size) { packer_.pack_array(static_cast<std::uint32_t>(size)); }
     template <Number T>
     void pack(T v) {
@@ -159,6 +169,11 @@ public:
              const std::vector<SharedBytes>& bodies)
         : reader_(bytes), head_(head), bodies_(bodies) {}
 
+    void get_described(const TypeTable& type, void* object);
+    // Reads the fields of a record, of whose array `count` values are left. Returns the number of
+    // values that are left then.
+    std::uint64_t get_fields(const TypeTable& type, void* object, std::uint64_t count);
+
     template <Number T>
     void get(T& v) {
         if constexpr (!std::is_same_v<T, bool>)
@@ -210,11 +225,9 @@ public:
     }
     template <class T>
     void get(std::vector<T>& v) {
-        const std::uint64_t count = array();
-        if (count > reader_.left()) throw Malformed{"an array is longer than the message"};
+        const std::uint64_t count = list();
         v.clear();
-        // The claimed count may be false, so no more is reserved than a burst of requests needs.
-        v.reserve(std::min<std::uint64_t>(count, 512));
+        v.reserve(std::min(count, kReservedMax));
         for (std::uint64_t i = 0; i < count; ++i) get(v.emplace_back());
     }
     template <class... T>
@@ -260,6 +273,17 @@ public:
     bool done() const { return reader_.done(); }
 
 private:
+    // The claimed count may be false, so no more is reserved than a burst of requests needs.
+    static constexpr std::uint64_t kReservedMax = 512;
+
+    std::uint64_t list() {
+        const std::uint64_t count = array();
+        if (count > reader_.left()) throw Malformed{"an array is longer than the message"};
+        return count;
+    }
+    void get_list(const TypeTable& type, void* object);
+    template <Number Signed>
+    void get_number(bool is_signed, void* object);
     template <Number T>
     [[gnu::noinline]] void get_wide(T& v) {
         const MsgpackValue value = next("a number");

@@ -5,8 +5,8 @@
 
 #include "messages/check.hpp"
 #include "messages/endpoint.hpp"
-#include "messages/msgpack/fields.hpp"
 #include "messages/text.hpp"
+#include "messages/type_tables.hpp"
 
 namespace raftbus {
 namespace {
@@ -285,14 +285,16 @@ std::string told(const Incarnation& incarnation) {
 
 std::string encode_configuration(const Configuration& configuration) {
     EncodedMessage out;
-    wire::Packer(out).put(configuration);
+    wire::Packer(out).put_described(table_for(configuration), &configuration);
     CHECK(out.bodies.empty());
     return std::move(out.head);
 }
 
 Result<Configuration> decode_configuration(std::string_view body) {
     Configuration configuration;
-    if (auto wrong = wire::unpack(body, {}, {}, [&](auto& in) { in.get(configuration); }))
+    if (auto wrong = wire::unpack(body, {}, {}, [&](auto& in) {
+            in.get_described(table_for(configuration), &configuration);
+        }))
         return *wrong;
     if (!ascending(configuration.members) || !ascending(configuration.before))
         return Error{"members out of order"};
@@ -317,7 +319,8 @@ struct ConfigurationHead {
 
 Status check_cluster_version(const std::string& what, std::string_view body, Versions own) {
     ConfigurationHead head;
-    if (wire::unpack(body, {}, {}, [&](auto& in) { in.get(head); }) || head.version <= own.newest)
+    if (wire::unpack(body, {}, {}, [&](auto& in) { in.get_described(table_for(head), &head); }) ||
+        head.version <= own.newest)
         return Done{};
     return Error{what + " belongs to a cluster at version " + std::to_string(head.version) +
                      ", but this release supports " + to_text(own) +
