@@ -14,10 +14,10 @@
 
 #include "actors/context.hpp"
 #include "actors/gateway/auth/access.hpp"
-#include "actors/gateway/auth/version_gate.hpp"
 #include "actors/gateway/options.hpp"
 #include "actors/gateway/requests/in_flight.hpp"
 #include "actors/gateway/requests/replies.hpp"
+#include "actors/gateway/version_gate.hpp"
 
 namespace raftbus {
 

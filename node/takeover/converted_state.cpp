@@ -12,7 +12,7 @@
 #include "messages/settings.hpp"
 #include "os/clock.hpp"
 #include "storage/kv/numbers.hpp"
-#include "storage/kv/rocksdb/loading/state_loader.hpp"
+#include "storage/kv/rocksdb/state_loader.hpp"
 #include "toolkit/failure.hpp"
 #include "toolkit/progress.hpp"
 

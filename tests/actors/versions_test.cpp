@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include "actors/gateway/auth/version_gate.hpp"
+#include "actors/gateway/version_gate.hpp"
 #include "actors/replicator/replicator.hpp"
 #include "messages/text.hpp"
 #include "storage/kv/commands/command_body.hpp"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-#include "storage/kv/rocksdb/loading/state_loader.hpp"
+#include "storage/kv/rocksdb/state_loader.hpp"
 
 #include <rocksdb/db.h>
 #include <rocksdb/sst_file_writer.h>
