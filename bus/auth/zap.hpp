@@ -3,7 +3,7 @@
 //
 // Owns: the one socket on which libzmq asks, and that every message names the key which its
 // connection has proved, and a routing id that no other connection ever gets
-// (bus/design.txt). Must not know: which keys are good; each port has a judge for
+// (bus/design.md). Must not know: which keys are good; each port has a judge for
 // that.
 #pragma once
 

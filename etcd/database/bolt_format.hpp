@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// bolt_format: the constants of a bbolt file, which its reader and its writer share (format.txt).
+// bolt_format: the constants of a bbolt file, which its reader and its writer share (format.md).
 #pragma once
 
 #include <cstddef>

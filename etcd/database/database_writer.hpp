@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 // database_writer: writes etcd's database as a stream: the keys, then the leases, then the rest.
 //
-// The database holds the keys of one revision, and is compacted at the next one. format.txt
+// The database holds the keys of one revision, and is compacted at the next one. format.md
 // explains why the keys need not arrive in the order of their revisions. As with BoltWriter, the
 // start of the file is known only at its end. Must not know: where the data comes from.
 #pragma once

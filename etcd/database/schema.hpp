@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// schema: the buckets of etcd's database, and the records in them (format.txt).
+// schema: the buckets of etcd's database, and the records in them (format.md).
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// backup_file: a backup as a file (node/backup/format.txt).
+// backup_file: a backup as a file (node/backup/format.md).
 //
 // Owns: the header, the checksums, and the rule that a file under its final name is complete. Must
 // not know: how the bytes are requested.

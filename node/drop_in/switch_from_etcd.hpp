@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 // switch_from_etcd: the first start on etcd's data. The member converts the data, and asks the
-// other members until it knows the state with which the cluster begins (node/takeover/design.txt).
+// other members until it knows the state with which the cluster begins (node/takeover/design.md).
 #pragma once
 
 #include <spdlog/logger.h>

@@ -77,7 +77,7 @@ bool may_have_applied_write_after(const StateReport& member, const StateReport& 
     return member.last_applicable > (member.closed ? newest.settled : newest.applied);
 }
 
-// Applies the two rules of design.txt to the reports that one member has.
+// Applies the two rules of design.md to the reports that one member has.
 class StateChooser {
 public:
     StateChooser(const StateReport& own, const std::vector<StateReport>& others) : own_(own) {

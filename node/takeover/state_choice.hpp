@@ -2,7 +2,7 @@
 // state_choice: selects the state with which the cluster begins, from the reports of its members.
 //
 // A selected state has every write that etcd has acknowledged, so all members select the same data,
-// whichever reports they have. design.txt has the proof. The functions are pure.
+// whichever reports they have. design.md has the proof. The functions are pure.
 #pragma once
 
 #include <optional>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// takeover: converts the data directory of a stopped etcd into that of a node (design.txt).
+// takeover: converts the data directory of a stopped etcd into that of a node (design.md).
 //
 // The conversion works in a directory beside the node's. Only install() changes anything else, and
 // etcd cannot start while a TakeOver exists. Errors throw Failure{refused}. Must not know: etcd's

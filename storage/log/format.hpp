@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// format: the bytes of a log segment. storage/log/layout.txt describes them, and a test compares
+// format: the bytes of a log segment. storage/log/layout.md describes them, and a test compares
 // the two.
 //
 // Owns: the segment header and the record, their checksums and payloads. All integers are little

@@ -3,7 +3,7 @@
 //
 // Owns: the files named seg-*; which batches are in the log; the last saved term and vote.
 // Must not know: actors, roles, what a term means, when to sync.
-// Format and recovery: storage/log/format.txt.
+// Format and recovery: storage/log/format.md.
 #pragma once
 
 #include <cstdint>

@@ -2,7 +2,7 @@
 // recovery: reads the log's segments when a node starts.
 //
 // Owns: the replay of all records, and the distinction between an unfinished write, which is cut
-// off, and damage, which is refused (storage/log/format.txt gives the reasoning). Creates the
+// off, and damage, which is refused (storage/log/format.md gives the reasoning). Creates the
 // first segment of a new log. Must not know: how records are written.
 #pragma once
 

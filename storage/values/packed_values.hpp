@@ -6,7 +6,7 @@
 // the size, the checksum and the revision. A reader can therefore find a value without knowing
 // which keys and which segments of the history refer to it.
 //
-// Owns: that format, which storage/values/format.txt describes. It takes 40 bytes of memory for
+// Owns: that format, which storage/values/format.md describes. It takes 40 bytes of memory for
 // each value. Must not know: how keys and segments refer to a value, and how attachments are sent.
 #pragma once
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 // reference: where on this node's disk a large value is, and the note in the state that says so.
 //
-// Owns: that note's bytes, and the names of value files (storage/values/format.txt). A reference
+// Owns: that note's bytes, and the names of value files (storage/values/format.md). A reference
 // means nothing on another node. Must not know: who reads or moves values.
 #pragma once
 

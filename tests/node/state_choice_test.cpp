@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// The rules by which members choose etcd's newest state (node/takeover/design.txt).
+// The rules by which members choose etcd's newest state (node/takeover/design.md).
 #include "node/takeover/state_choice.hpp"
 
 #include <gtest/gtest.h>

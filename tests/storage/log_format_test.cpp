@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// storage/log/layout.txt against the code: its tables, its sizes and its example are read and
+// storage/log/layout.md against the code: its tables, its sizes and its example are read and
 // compared.
 #include <gtest/gtest.h>
 
@@ -17,7 +17,7 @@ namespace raftbus::testing {
 namespace log_format_test {
 
 std::string the_page() {
-    std::ifstream file(raftbus::testing::in_checkout("storage/log/layout.txt"));
+    std::ifstream file(raftbus::testing::in_checkout("storage/log/layout.md"));
     std::ostringstream text;
     text << file.rdbuf();
     return text.str();

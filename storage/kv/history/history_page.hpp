@@ -4,7 +4,7 @@
 // A page omits the bytes of large values and lists their places instead. Offsets count as if no
 // value were omitted, so a segment's index stays valid when values are copied into its pages.
 //
-// Owns: the encoding of records and pages, which format.txt in this folder describes. Must not
+// Owns: the encoding of records and pages, which format.md in this folder describes. Must not
 // know: which value files are kept.
 #pragma once
 

@@ -4,7 +4,7 @@
 // The index is a B-tree that is built once. An entry of an inner node repeats the last entry of its
 // child, so one descent finds both neighbours of a key.
 //
-// Owns: the blocks of a segment, which format.txt in this folder describes. Must not know: which
+// Owns: the blocks of a segment, which format.md in this folder describes. Must not know: which
 // segments exist, and how blocks are stored.
 #pragma once
 

@@ -3,7 +3,7 @@
 //
 // Owns: the directory that is sent and the one that is being received; each is removed with its
 // object. The bytes are a list of files, then their contents, one after the other;
-// node/backup/format.txt has the table.
+// node/backup/format.md has the table.
 // Must not know: what the files hold.
 #pragma once
 

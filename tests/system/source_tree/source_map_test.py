@@ -30,7 +30,7 @@ class SourceMap(unittest.TestCase):
         for folder in FOLDERS:
             links = re.findall(r"\]\((?!https?:)([^)#]+)", (folder / "README.md").read_text())
             self.assertEqual([link for link in links if not (folder / link).exists()], [], folder.name)
-            notes = {str(path.relative_to(folder)) for name in ("design.txt", "format.txt")
+            notes = {str(path.relative_to(folder)) for name in ("design.md", "format.md")
                      for path in folder.rglob(name)}
             self.assertLessEqual(notes, set(links), folder.name)
 
