@@ -340,6 +340,27 @@ TEST(GatewayWatches, BeyondALimitOfWaitingEventsTheyReturnToThePast) {
     EXPECT_EQ(scene.count<Unwatch>(), 2U) << "once for each watch: then nothing is told to it";
 }
 
+TEST(GatewayWatches, TheWatchesOfOneEventShareOneCopyOfIt) {
+    WatchScene scene;
+    scene.ask_all({watch(1, "k"), watch(2, "k")});
+    for (const std::uint64_t number : {1, 2}) {
+        scene.begin(number, 4);
+        scene.streamed();
+        scene.taken();
+    }
+    const WatchEvent change = event(5, "shared");
+    scene.state(WatchEvents{
+        {change}, {{WatchNumber(1), {0}, LogIndex(5)}, {WatchNumber(2), {0}, LogIndex(5)}}});
+    const std::vector<Json> told = scene.streamed();
+    ASSERT_EQ(told.size(), 2U);
+    EXPECT_EQ(told[1]["id"], 2);
+    EXPECT_EQ(told[1]["revision"], 5);
+    const std::vector<StreamFrame>& frames = scene.last_burst.frames;
+    EXPECT_EQ(frames[0].shared.pairs, change.pairs);
+    EXPECT_EQ(frames[0].shared.pairs.data(), frames[1].shared.pairs.data());
+    EXPECT_NE(frames[0].shared.pairs.data(), change.pairs.data()) << "it would pin other events";
+}
+
 TEST(GatewayWatches, AllClientsHaveTheirTurnAtTheBus) {
     WatchScene scene;
     std::vector<std::uint64_t> all;

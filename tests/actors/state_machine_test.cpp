@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "messages/protocol/value_codec.hpp"
 #include "sim/sim_base.hpp"
 #include "storage/kv/commands/transaction.hpp"
 #include "storage/kv/rocksdb/rocksdb_state.hpp"
@@ -264,6 +265,17 @@ TEST_F(StateMachineTest, ReadsWaitUntilTheirIndexIsApplied) {
     EXPECT_EQ(reads(), std::vector<std::string>{"read 1 at 4: 4@4"});
     EXPECT_EQ(node.actor.waiting(), 0U);
     EXPECT_EQ(node.answered, (std::vector<std::uint64_t>{at_two, at_two_again, at_three}));
+}
+
+TEST_F(StateMachineTest, PacksTheItemsOfALongScan) {
+    for (std::uint64_t index = 1; index <= 40; ++index)
+        node.apply(
+            {testing::batch_of(LogIndex(index), Term(1), {set(std::to_string(index), "v")})});
+    node.give(ReadState{ReadNumber(5), LogIndex(40), {ScanQuery{.limit = 39, .bytes_max = 1'000}}},
+              kGateway);
+    const auto page = std::get<PackedScan>(node.take<StateRead>().at(0).answers.at(0));
+    EXPECT_EQ(unpack(page.items.view()).value().list().size(), 39U);
+    EXPECT_TRUE(page.more);
 }
 
 TEST_F(StateMachineTest, AnswersAllQueriesOfAReadInOrder) {

@@ -91,6 +91,20 @@ TEST_F(Thrift, ItRestsUnderLongBodiesAndResumesWithAPicture) {
     EXPECT_FALSE(played()) << "also the timeouts of requests that came while it rested";
 }
 
+TEST_F(Thrift, APictureWaitsUntilTheRepliesHaveLeft) {
+    const std::string body = pack(Value::Map{{"op", "?"}, {"id", std::string(100'000, 'i')}});
+    gateway->receive({.from = {NodeId(1), ActorName::bus}, .to = world.self()},
+                     ClientRequests{{{SharedBytes::copy("client"), SharedBytes::copy(body)}}});
+    const std::size_t before = recorded<DataPicture>().size();
+    tape.due = true;
+    gateway->on_drained();
+    EXPECT_EQ(recorded<DataPicture>().size(), before);
+    tape.due = true;
+    ask("?", 1);
+    ASSERT_EQ(recorded<DataPicture>().size(), before + 1);
+    EXPECT_LT(recorded<DataPicture>().back().members.size(), body.size());
+}
+
 TEST_F(Thrift, ItRestsAsLongAsAPictureWouldBeTooLarge) {
     for (int i = 0; i < 12; ++i) ask("SET", 1, 100'000), world.pass(1s);
     tape.due = true;
