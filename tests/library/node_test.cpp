@@ -245,7 +245,7 @@ TEST_F(Embedded, EachResultStatesWhetherTheCommandWasExecuted) {
     const Node::Result large = node.apply(std::string(17U << 20U, 'x'), kPatience);
     EXPECT_EQ(large.error, "TOO_LARGE");
     EXPECT_EQ(large.status, Node::Status::not_executed);
-    EXPECT_EQ(node.apply("sleep 600", 200ms).status, Node::Status::unknown);
+    EXPECT_EQ(node.apply("sleep 3000", 1500ms).status, Node::Status::unknown);
 
     node.stop();
     node.apply("add 1", results.callback());
