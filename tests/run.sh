@@ -15,17 +15,18 @@ usage: tests/run.sh [SUITE...]
 
 Without arguments, runs these suites on the launcher's build:
   unit        the unit tests
-  sim         the tests in virtual time; 200 simulated minutes under all faults
+  sim         the tests in virtual time; 20 simulated minutes under all faults
   bats        launch/cluster.sh and the commands, as typed
   system      real clusters: the protocols, failures, random faults, garbage
 
-"extra" runs the other suites, which need more packages and two more builds:
+"extra" runs the other suites, which need more time, more packages and two more builds:
+  seeds       180 further simulated minutes, and 50 that are replayed and checked against Raft
   sanitizers  the unit tests and whole nodes under ASan and UBSan, and the bus under TSan
   interop     the clients in other languages, and other programs that read our formats
   lint        the syntax of the benchmarks and planted bugs; clang-tidy on changed C++ sources;
               linters and type checkers on new scripts
 
-"all" runs all seven. "quick" checks a small change: it runs the unit tests, the source rules,
+"all" runs all eight. "quick" checks a small change: it runs the unit tests, the source rules,
 16 seeds and a new user's path.
 
 Ends with the time of each suite and the line "N passed, N failed". The exit code is 1 if anything
@@ -106,7 +107,7 @@ build() {
 # optimized build, which must have raftbus-sim and the programs named raftbus-test… beside it.
 build_programs() {
     title "building the programs"
-    if [[ -z ${RAFTBUS_BIN:-} && $* =~ sim|bats|system|interop|quick ]]; then
+    if [[ -z ${RAFTBUS_BIN:-} && $* =~ sim|seeds|bats|system|interop|quick ]]; then
         build quick raftbus raftbus_sim_program raftbus_test_{program,machine,bugs} || return
     fi
     [[ $* != *sanitizers* ]] || build dev raftbus raftbus_sim_program
@@ -204,7 +205,7 @@ suite_sim() {
     local log=$scratch/sim.log programs
     mapfile -t programs < <(test_programs tests/sim/CMakeLists.txt)
     unit_tests quick "${programs[@]}"
-    title "simulator: seeds 1 to 200, 60 virtual seconds each"
+    title "simulator: seeds 1 to 20, 60 virtual seconds each"
     # In 10000023 snapshots outlast 30 s, in 10018502 a watch at a former member does. In 10016871 a
     # recovered node sends a snapshot right after its start. In 11013365 a second node claims a term.
     # In 11066604 sideloaded bodies leave the log of an idle node. In 13000353, 13000391 and 13004319
@@ -216,7 +217,7 @@ suite_sim() {
     local seed short_seeds=(10016871 10018502 11013365 11066604 13000353 13000391 13001811 13004319
         15005977 23005893 31001939)
     local program=${RAFTBUS_BIN:-build/raftbus} failed=0
-    run "$log" "$program" sim --seeds 1..200 -j "$jobs" || failed=1
+    run "$log" "$program" sim --seeds 1..20 -j "$jobs" || failed=1
     for seed in 10000023 56000181; do
         run "$log" "$program" sim --seed "$seed" || failed=1
     done
@@ -224,6 +225,11 @@ suite_sim() {
         run "$log" "$program" sim --seed "$seed" --duration 10s || failed=1
     done
     count sim $((1 - failed)) "$failed" 0
+}
+
+suite_seeds() {
+    local program=${RAFTBUS_BIN:-build/raftbus}
+    check "simulator: seeds 21 to 200" "$program" sim --seeds 21..200 -j "$jobs"
     check "simulator: seeds 401 to 450, replayed and beside the one-piece node" \
         "$program" sim --seeds 401..450 --refine -j "$jobs"
 }
@@ -337,7 +343,7 @@ run_suites() {
     local suite computing=() first=() second=()
     for suite in "$@"; do
         case $suite in
-        unit | sim | lint) computing+=("$suite") ;;
+        unit | sim | seeds | lint) computing+=("$suite") ;;
         system | interop) first+=("$suite") ;;
         bats) second+=("$suite") ;;
         sanitizers) computing+=("$suite") second+=(sanitized_nodes) ;;
@@ -373,11 +379,11 @@ report() {
 }
 
 main() {
-    local suite suites=() basic=(unit sim bats system) extra=(sanitizers interop lint)
+    local suite suites=() basic=(unit sim bats system) extra=(seeds sanitizers interop lint)
     (($#)) || set -- "${basic[@]}"
     for suite in "$@"; do
         case $suite in
-        unit | sim | bats | system | sanitizers | interop | lint | quick) suites+=("$suite") ;;
+        unit | sim | seeds | bats | system | sanitizers | interop | lint | quick) suites+=("$suite") ;;
         extra) suites+=("${extra[@]}") ;;
         all) suites+=("${basic[@]}" "${extra[@]}") ;;
         -h | --help | help)
