@@ -245,7 +245,8 @@ bool ReadQueue::answer(const ReadState& read, const Envelope& envelope,
         });
         if (!answer && search && search->pending) needs = ReadWait::history;
         if (std::exchange(misses, lookups_.misses()) != lookups_.misses()) needs = ReadWait::keys;
-        if (needs && damage_.empty()) {
+        const bool deferred = needs && damage_.empty();
+        if (deferred) {
             takes_large_values = false;
             if (missed.read.queries.empty()) awaited = *needs;
             const bool waits = later.answers.empty() && awaited == *needs;
@@ -267,7 +268,8 @@ bool ReadQueue::answer(const ReadState& read, const Envelope& envelope,
         }
         if (!answer) break;
         bytes += bytes_of(*answer);
-        if (values_.wanted() > wanted) {
+        // A deferred query is evaluated again, so it does not wait for the values that it wanted.
+        if (!deferred && values_.wanted() > wanted) {
             if (missed.read.queries.empty())
                 later.answers.push_back(std::exchange(*answer, LaterAnswer{}));
             else

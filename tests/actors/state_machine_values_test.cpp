@@ -45,6 +45,20 @@ protected:
     ReadNumber number;
 };
 
+TEST_F(StateMachineValues, AQueryThatLacksAKeyAndAValueAnnouncesEachLaterReply) {
+    store.write(set("cold", "c"));
+    store.flush();
+    const KeysQuery both{{SharedBytes::copy("large"), SharedBytes::copy("cold")}, 1 << 20};
+    give(ReadState{ReadNumber(1), {}, {both}});
+    run_a_second();
+    std::vector<StateRead> replies = node.take<StateRead>();
+    EXPECT_EQ(std::get<ScanAnswer>(replies.back().answers.at(0)).items.at(1).value.view(), "c");
+    replies.pop_back();
+    ASSERT_FALSE(replies.empty());
+    for (const StateRead& earlier : replies)
+        EXPECT_EQ(earlier.answers, std::vector<Answer>{LaterAnswer{}});
+}
+
 TEST_F(StateMachineValues, NeitherSmallReadsNorWritesWaitForTheDisk) {
     read({"large", "small"});
     EXPECT_EQ(answers(), (std::vector<Answer>{LaterAnswer{}, found("s", 3)}));
