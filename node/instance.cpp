@@ -37,7 +37,7 @@
 #include "recording/recorder.hpp"
 #include "storage/disk/posix_disk.hpp"
 #include "storage/kv/rocksdb/archive.hpp"
-#include "storage/kv/rocksdb/rocksdb_state.hpp"
+#include "storage/kv/rocksdb/open_state.hpp"
 #include "storage/log/identity.hpp"
 #include "storage/log/log.hpp"
 #include "storage/log/own_address.hpp"
@@ -221,7 +221,7 @@ struct InstanceParts {
     std::unique_ptr<Log> log;
     std::unique_ptr<HostedMachine> machine;  // It is null if the program has no user's machine.
     std::unique_ptr<KvState> state;
-    const KvRocksdb* rocksdb = nullptr;  // This is `state`. Only its meters may be read.
+    StateMeters meters;
     RaftOptions raft;
     GatewayOptions gateway;
     std::optional<KeyOptions> keys;
@@ -393,9 +393,9 @@ void open_state(Parts& parts, const NodeSettings& settings, std::shared_ptr<Valu
     };
     state_options.wrap_base = [&](auto base) { return parts.recorder->witnessed(base); };
     parts.recorder->open_state([&] {
-        auto state = or_refuse(KvRocksdb::open(settings.data + "/state", state_options));
-        parts.rocksdb = state.get();
-        parts.state = std::move(state);
+        OpenedState opened = or_refuse(open_rocksdb_state(settings.data + "/state", state_options));
+        parts.meters = opened.meters;
+        parts.state = std::move(opened.state);
     });
 }
 
@@ -565,8 +565,8 @@ struct NodeInstance::Assembly {
                        of.inspector.syncs(),
                        of.settings.data,
                        of.settings,
-                       of.parts.rocksdb->memory(),
-                       of.parts.rocksdb->record_cache().meter(),
+                       *of.parts.meters.memory,
+                       *of.parts.meters.record_cache,
                        of.parts.state->values(),
                        of.backups.get(),
                        of.logger,

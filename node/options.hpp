@@ -18,7 +18,7 @@
 #include "os/thread_options.hpp"
 #include "storage/audit/changes.hpp"
 #include "storage/disk/posix_disk.hpp"
-#include "storage/kv/layers.hpp"
+#include "storage/kv/layers_options.hpp"
 #include "storage/log/log.hpp"
 #include "toolkit/options.hpp"
 

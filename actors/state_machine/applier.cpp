@@ -170,4 +170,8 @@ void Applier::abandon() {
     for (ChangeTrail* trail : trails()) trail->abandon();
 }
 
+bool Applier::deleting() const {
+    return !abandoned_ && state_.parts().deletion;
+}
+
 }  // namespace raftbus

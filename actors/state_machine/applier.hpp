@@ -54,7 +54,7 @@ public:
 
     bool idle() const { return queue_.empty() && !deleting(); }
     // Returns true while a range deletion runs beside the batches.
-    bool deleting() const { return !abandoned_ && state_.parts().deletion; }
+    bool deleting() const;
     // While a batch is half done the state is between two indexes, and must not be shown.
     bool mid_batch() const { return stage_ == Stage::mid_batch || stage_ == Stage::awaits_skip; }
     // Returns true if anything was applied, even in part, since the last take_outcomes().

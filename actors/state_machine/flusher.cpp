@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "messages/text.hpp"
+#include "storage/machine/machine_state.hpp"
 
 namespace raftbus {
 namespace {

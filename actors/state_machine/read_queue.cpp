@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "actors/state_machine/packed_scans.hpp"
+#include "storage/kv/metadata/parts.hpp"
 
 namespace raftbus {
 namespace {

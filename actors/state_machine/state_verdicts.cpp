@@ -5,6 +5,7 @@
 
 #include "messages/raft/versions.hpp"
 #include "messages/text.hpp"
+#include "storage/kv/metadata/parts.hpp"
 #include "storage/kv/numbers.hpp"
 
 namespace raftbus {

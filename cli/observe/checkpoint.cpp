@@ -8,7 +8,7 @@
 #include "messages/peers/machine_cluster.hpp"
 #include "storage/disk/posix_disk.hpp"
 #include "storage/inspection.hpp"
-#include "storage/kv/rocksdb/rocksdb_state.hpp"
+#include "storage/kv/rocksdb/open_state.hpp"
 #include "storage/startup.hpp"
 #include "toolkit/failure.hpp"
 
@@ -101,9 +101,9 @@ Status Checkpoint::open(const MachineType* machine) {
     auto log = open_log(*disk_, **identity, of_log);
     if (!log) return log.error();
     log_ = std::move(*log);
-    auto state = KvRocksdb::open(state_path(scratch_.path), of_state);
-    if (!state) return state.error();
-    state_ = std::move(*state);
+    auto opened = open_rocksdb_state(state_path(scratch_.path), of_state);
+    if (!opened) return opened.error();
+    state_ = std::move(opened->state);
     if (!state_->damage().empty()) return Error{state_->damage()};
     return bring_together(*log_, *state_);
 }

@@ -13,6 +13,7 @@
 #include "node/options.hpp"
 #include "observe/page/server.hpp"
 #include "storage/kv/rocksdb/state_memory.hpp"
+#include "storage/values/large_values.hpp"
 
 namespace raftbus::cli::http {
 

@@ -11,6 +11,7 @@
 #include "messages/protocol/protocol.hpp"
 #include "messages/settings.hpp"
 #include "os/clock.hpp"
+#include "storage/kv/metadata/command_limits.hpp"
 #include "storage/kv/numbers.hpp"
 #include "storage/kv/rocksdb/state_loader.hpp"
 #include "toolkit/failure.hpp"
@@ -125,7 +126,7 @@ private:
 
     const etcd::database::Summary& summary_;
     StateLoader loader_;
-    KvParts parts_;
+    InitialParts parts_;
     etcd::database::Sha256 hash_;
     std::string hashed_;  // It is kept to reuse its memory.
     ConvertedState result_;

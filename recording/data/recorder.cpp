@@ -155,8 +155,8 @@ std::unique_ptr<Actor> DataRecorder::make_again(Context& world, const Made& made
             options.state.machine = machine;
         }
         Tape& from = *tape(part);
-        replayed_state_ = std::make_unique<KvLayers>(witnessed_base(from, nullptr), options.state,
-                                                     witnessed_files(from, nullptr));
+        replayed_state_ = open_state_over(witnessed_base(from, nullptr), options.state,
+                                          witnessed_files(from, nullptr));
         return new_state_machine(context, *replayed_state_, options, nullptr, nullptr);
     });
 }

@@ -12,11 +12,13 @@
 #include "actors/state_machine/limits.hpp"
 #include "recording/data/pictures.hpp"
 #include "storage/audit/files.hpp"
-#include "storage/kv/layers.hpp"
+#include "storage/kv/layers_options.hpp"
 #include "storage/log/log.hpp"
 
 namespace raftbus {
 class Gateway;
+class KvBase;
+class KvState;
 class StateMachine;
 class StorageActor;
 }  // namespace raftbus

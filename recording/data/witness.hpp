@@ -7,6 +7,7 @@
 
 #include "messages/crc32c.hpp"
 #include "recording/data/forms.hpp"
+#include "storage/kv/base.hpp"
 
 namespace raftbus::recording {
 

@@ -3,6 +3,7 @@
 // above see it while the state machine is recorded or replayed. So a recording has those parts of
 // the checkpoint that were read, and no others.
 #include "recording/data/witness.hpp"
+#include "storage/kv/history/segment.hpp"
 
 namespace raftbus::recording {
 namespace {

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "messages/raft/versions.hpp"
+#include "storage/kv/metadata/parts.hpp"
 
 namespace raftbus {
 namespace {
@@ -16,17 +17,20 @@ constexpr std::size_t kAmendedMemoryBytes = 16 << 20;
 // Going back, the first later change of a key has its value. Going forward, the last one has it.
 StateView::StateView(KvArchive& stored, WallTime made, std::string scratch, bool goes_back)
     : stored_(stored),
+      parts_(std::make_unique<KvParts>()),
       goes_back_(goes_back),
       amended_(std::move(scratch), kAmendedMemoryBytes,
                goes_back ? RunSorter::Keep::first : RunSorter::Keep::last),
       time_(made) {}
+
+StateView::~StateView() = default;
 
 Result<std::unique_ptr<StateView>> StateView::open(KvArchive& stored, WallTime made,
                                                    std::optional<LogIndex> back_to,
                                                    std::string scratch) {
     std::unique_ptr<StateView> view(
         new StateView(stored, made, std::move(scratch), back_to.has_value()));
-    if (const Status loaded = stored.load_parts(view->parts_, back_to.has_value()); !loaded)
+    if (const Status loaded = stored.load_parts(*view->parts_, back_to.has_value()); !loaded)
         return loaded.error();
     view->take_parts();
     if (back_to)
@@ -52,27 +56,27 @@ StateView::Amended StateView::Amended::decode(std::string_view bytes) {
 }
 
 void StateView::take_parts() {
-    clock_ = parts_.progress.clock;
-    for (const std::uint64_t id : parts_.leases.ids()) {
-        const Leases::Lease& lease = *parts_.leases.find(id);
+    clock_ = parts_->progress.clock;
+    for (const std::uint64_t id : parts_->leases.ids()) {
+        const Leases::Lease& lease = *parts_->leases.find(id);
         leases_[id] = {lease.ttl_ms, lease.expires_at, name_of(lease.owner),
-                       parts_.sessions.owner(id).has_value()};
+                       parts_->sessions.owner(id).has_value()};
     }
-    for (const Quota& quota : parts_.quotas.all())
+    for (const Quota& quota : parts_->quotas.all())
         quotas_[std::string(quota.prefix.view())] = {quota.keys_max, quota.bytes_max};
-    for (const SettingValue& setting : parts_.settings) settings_[setting.name] = setting.value;
+    for (const SettingValue& setting : parts_->settings) settings_[setting.name] = setting.value;
 }
 
 std::string StateView::name_of(std::uint64_t owner) const {
-    const auto& holders = parts_.keyring.holders();
+    const auto& holders = parts_->keyring.holders();
     return owner > 0 && owner <= holders.size() ? holders[owner - 1].name : std::string();
 }
 
 // ---- going back
 
 Status StateView::go_back_to(LogIndex revision) {
-    const LogIndex applied = parts_.progress.applied.index;
-    if (const LogIndex first = parts_.history.first(applied); revision < first)
+    const LogIndex applied = parts_->progress.applied.index;
+    if (const LogIndex first = parts_->history.first(applied); revision < first)
         return Error{first == applied
                          ? "it has no history"
                          : "its history begins with revision " + std::to_string(first.value)};
@@ -95,7 +99,7 @@ Status StateView::go_back_to(LogIndex revision) {
 
 void StateView::each_change(LogIndex revision,
                             const std::function<bool(const ChangeRecord&)>& use) const {
-    const HistoryView view = parts_.history.view({}, parts_.progress.applied.index);
+    const HistoryView view = parts_->history.view({}, parts_->progress.applied.index);
     // Only the replaced values of later revisions are read from the value files.
     const std::vector<WantedChanges> wanted{
         {.keys = {}, .from = {revision.next()}, .values = false}};
@@ -121,8 +125,8 @@ void StateView::each_change(LogIndex revision,
 WallTime StateView::clock_at(LogIndex revision) const {
     constexpr std::int64_t kEntryEveryUs = 1'000'000;
     constexpr std::uint64_t kEntriesMax = 1'000'000'000;
-    WallTime earlier, later = parts_.progress.clock;
-    LogIndex earlier_revision, later_revision = parts_.progress.applied.index;
+    WallTime earlier, later = parts_->progress.clock;
+    LogIndex earlier_revision, later_revision = parts_->progress.applied.index;
     each_change(revision, [&](const ChangeRecord& change) {
         const bool after = change.revision > revision.value;
         (after ? later : earlier) = change.clock;
@@ -138,16 +142,16 @@ WallTime StateView::clock_at(LogIndex revision) const {
 
 // True unless the cluster had reached kKnowsBounds at that revision for certain.
 bool StateView::may_be_old(LogIndex revision) const {
-    return parts_.version < kKnowsBounds || revision < parts_.progress.configuration.index;
+    return parts_->version < kKnowsBounds || revision < parts_->progress.configuration.index;
 }
 
 // The id of a lease follows from the revision that granted it. A lease that is missed here has no
 // keys, and expires.
 void StateView::drop_leases_granted_after(LogIndex revision) {
     constexpr std::uint64_t kRevisionsMax = 10'000'000;
-    const LogIndex end = std::min(parts_.progress.applied.index, revision + kRevisionsMax);
+    const LogIndex end = std::min(parts_->progress.applied.index, revision + kRevisionsMax);
     for (LogIndex index = revision.next(); index <= end && !leases_.empty(); index = index.next())
-        leases_.erase(parts_.sessions.fresh_id(parts_.incarnation.id, index.value));
+        leases_.erase(parts_->sessions.fresh_id(parts_->incarnation.id, index.value));
 }
 
 void StateView::undo(const ChangeRecord& undo) {
@@ -280,11 +284,11 @@ Result<std::uint64_t> StateView::each(std::string_view prefix,
     };
     const Status read = stored_.each(prefix, [&](std::string_view key, const KvFound& found) {
         if (visit_amended(key) || !wanted) return wanted;
-        const std::uint64_t lease = parts_.leases.of(key);
+        const std::uint64_t lease = parts_->leases.of(key);
         const WallTime expires_at =
-            lease ? parts_.leases.find(lease)->expires_at : found.expires_at;
+            lease ? parts_->leases.find(lease)->expires_at : found.expires_at;
         visit(
-            {key, found.value, found.revision, ms_until(expires_at, parts_.progress.clock), lease},
+            {key, found.value, found.revision, ms_until(expires_at, parts_->progress.clock), lease},
             expires_at);
         return wanted;
     });
@@ -299,10 +303,10 @@ std::vector<StateView::Lease> StateView::leases() const {
     std::map<std::uint64_t, std::size_t> changed_keys;  // By the lease that they had as stored.
     for (RunSorter::Cursor next(amended_); approximate_ && next.valid(); next.next()) {
         if (!next.value().empty()) bound.insert(Amended::decode(next.value()).lease);
-        ++changed_keys[parts_.leases.of(next.key())];
+        ++changed_keys[parts_->leases.of(next.key())];
     }
     const auto may_have_ended = [&](std::uint64_t id, const Held& lease) {
-        const Leases::Lease* stored = parts_.leases.find(id);
+        const Leases::Lease* stored = parts_->leases.find(id);
         if (bound.contains(id)) return false;
         if (!stored || stored->keys.empty()) return lease.expires_at <= clock_;
         return changed_keys[id] == stored->keys.size();

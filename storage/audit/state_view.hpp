@@ -39,6 +39,7 @@ public:
     static Result<std::unique_ptr<StateView>> open(KvArchive& stored, WallTime made,
                                                    std::optional<LogIndex> back_to,
                                                    std::string scratch);
+    ~StateView();
 
     // These move the view forward. It must not have gone back.
     void on_time(WallTime time, std::optional<WallTime> clock) override;
@@ -96,7 +97,7 @@ private:
     std::optional<Key> alive(Key key, WallTime expires_at) const;
 
     KvArchive& stored_;
-    KvParts parts_;  // as stored
+    const std::unique_ptr<KvParts> parts_;  // as stored
     const bool goes_back_;
     // An encoded Amended for each changed key; no bytes if the key is absent. Reading sorts it.
     mutable RunSorter amended_;

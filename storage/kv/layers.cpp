@@ -409,4 +409,10 @@ void KvLayers::erase(std::string_view key, std::optional<std::string_view> range
     records_.erase(key);
 }
 
+std::unique_ptr<KvState> open_state_over(std::shared_ptr<KvBase> base,
+                                         const KvLayersOptions& options,
+                                         std::shared_ptr<ValueFiles> files) {
+    return std::make_unique<KvLayers>(std::move(base), options, std::move(files));
+}
+
 }  // namespace raftbus

@@ -13,93 +13,20 @@
 #include <memory>
 
 #include "messages/short_copies.hpp"
+#include "storage/kv/base.hpp"
 #include "storage/kv/commands/execute.hpp"
 #include "storage/kv/key_count/key_counter.hpp"
 #include "storage/kv/layer_scanner.hpp"
+#include "storage/kv/layers_options.hpp"
 #include "storage/kv/lookups/flushed_tables.hpp"
 #include "storage/kv/lookups/key_lookups.hpp"
 #include "storage/kv/lookups/record_cache.hpp"
+#include "storage/kv/metadata/parts.hpp"
 #include "storage/kv/state.hpp"
 #include "storage/kv/table.hpp"
 #include "storage/values/large_values.hpp"
 
 namespace raftbus {
-
-// The durable layer. Errors: throws StateDamaged if something cannot be read as it was written,
-// otherwise DiskFailed.
-class KvBase : public SegmentStore {
-public:
-    // Nullopt if the key is not there. The view is valid until the next call.
-    virtual std::optional<KvFound> find(std::string_view key) = 0;
-    // The defaults of the next two methods suit a base that is in memory and has one thread.
-    // Sets `found` as find() would, or returns false if the answer requires a read from the disk.
-    virtual bool find_cached(std::string_view key, std::optional<KvFound>& found) {
-        found = find(key);
-        return true;
-    }
-    // Returns a copy of what find() would return. Several threads may call it at once, beside all
-    // other methods except install().
-    virtual MaybeRecord load(std::string_view key) { return record_of(find(key)); }
-    // Units of work that one look-up may take besides Work::kFind.
-    virtual std::uint64_t find_cost() const { return 0; }
-    // Over the query's range, in its direction. The range may be empty but does not end before it
-    // starts. `query` and the base must outlive the cursor. The cursor is lost once a single step
-    // would have to pass over more than `hidden_max` entries; 0: any number, and then it may be
-    // used on another thread, like write().
-    virtual std::unique_ptr<KvCursor> cursor(const ScanQuery& query, std::uint64_t hidden_max) = 0;
-    // Returns a cursor like cursor(), which is also lost instead of waiting for the disk. No other
-    // method may be called on this thread while that cursor exists.
-    virtual std::unique_ptr<KvCursor> cached_cursor(const ScanQuery& query,
-                                                    std::uint64_t hidden_max) {
-        return cursor(query, hidden_max);
-    }
-
-    // About how many keys there are. `references`: how many of its notes are those, or on leases.
-    virtual std::uint64_t keys(std::uint64_t references) = 0;
-    // Calls `use` for each note whose name begins with `space`.
-    using UseNote = KvParts::UseNote;
-    virtual void each_note(char space, const UseNote& use) = 0;
-
-    // Writes the table's keys, erased ranges and notes and the progress in one atomic step: a crash
-    // leaves all of it or nothing. Durable when it returns. May run on another thread while other
-    // members are called; nobody changes the table meanwhile. False: the disk has no room, and
-    // nothing has changed.
-    virtual bool write(const KvTable& table, const KvProgress& progress) = 0;
-
-    // See KvSnapshots. `attachments` may be null.
-    virtual std::shared_ptr<Snapshot> snapshot(std::shared_ptr<Attachments> attachments,
-                                               const SnapshotOptions& options) = 0;
-    virtual std::unique_ptr<IncomingSnapshot> receive() = 0;
-    // The error says why what was received is not a sound state up to `last`, or not the one with
-    // that digest. If it refers to large values, `adopt` sees it before it takes this one's place.
-    using Adopt = std::function<Status(KvBase& incoming, ReceivedAttachments& attachments)>;
-    virtual Status install(IncomingSnapshot& snapshot, EntryId last,
-                           std::optional<std::uint64_t> digest, const Adopt& adopt) = 0;
-    virtual bool installed() const = 0;
-    // What was written or installed last.
-    virtual KvProgress progress() = 0;
-};
-
-struct KvLayersOptions {
-    // A flush is wanted as soon as one of these is reached.
-    std::uint64_t flush_bytes = 48 << 20;       // of the table, and of new large values
-    std::uint64_t replay_bytes = 256 << 20;     // batches that a restart would have to apply again
-    std::uint64_t replay_entries = 10'000'000;  // entries in them
-    OutcomeNoteLimits outcome_notes;
-    SessionLimits sessions;  // the same on all nodes
-    LargeValueOptions values;
-    HistoryLimits history;
-    CommandLimits commands;                               // the same on all nodes
-    std::size_t sampled_keys_max = KeySample::kCapacity;  // The count is exact up to this number.
-    // The size of a segment of the history, unless a third of `flush_bytes` is less.
-    std::uint64_t segment_bytes = KvHistory::kSegmentBytesMax;
-    DeletionLimits deletions;
-    // The caches of records and of large values share what the parts in memory and the base's
-    // filters leave of these bytes.
-    std::uint64_t record_cache_bytes = 0;
-    // The user's machine, which must outlive the state and its jobs; null if the program has none.
-    const MachineType* machine = nullptr;
-};
 
 class KvLayers : public KvState, private CommandTarget {
 public:

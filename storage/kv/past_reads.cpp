@@ -5,6 +5,7 @@
 #include <array>
 
 #include "storage/kv/key_hash.hpp"
+#include "storage/kv/metadata/parts.hpp"
 #include "storage/kv/scan.hpp"
 
 namespace raftbus {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "storage/kv/state.hpp"
 
+#include "storage/kv/metadata/parts.hpp"
 #include "storage/values/large_values.hpp"
 
 namespace raftbus {
@@ -14,6 +15,34 @@ void skip_tombstones_now(KvSkipping& state) {
 }
 
 }  // namespace
+
+EntryId KvView::applied() const {
+    return parts().progress.applied;
+}
+
+std::uint64_t KvView::digest() const {
+    return parts().progress.digest;
+}
+
+WallTime KvView::clock() const {
+    return parts().progress.clock;
+}
+
+const StoredConfiguration& KvView::configuration() const {
+    return parts().progress.configuration;
+}
+
+const auth::Keyring& KvView::keyring() const {
+    return parts().keyring;
+}
+
+const OutcomeNotes& KvView::outcome_notes() const {
+    return parts().outcome_notes;
+}
+
+std::optional<WallTime> KvView::due() const {
+    return parts().due();
+}
 
 void KvState::apply(const Batch& batch, std::vector<CommandOutcome>* outcomes) {
     for (Work unlimited; !apply_some(batch, outcomes, unlimited); skip_tombstones_now(*this))

@@ -17,16 +17,24 @@
 #include <string_view>
 #include <vector>
 
+#include "messages/auth/keyring.hpp"
+#include "messages/local/local.hpp"
 #include "messages/result.hpp"
 #include "storage/kv/commands/changes.hpp"
-#include "storage/kv/metadata/parts.hpp"
+#include "storage/kv/progress.hpp"
 #include "storage/kv/snapshot.hpp"
 #include "storage/kv/work.hpp"
 
 namespace raftbus {
 
 class KeyLookups;
+class KeyRuns;
+class KvHistory;
 class LargeValues;
+class MachineState;
+class OutcomeNotes;
+class SegmentStore;
+struct KvParts;
 
 // The facts about the state that every caller may use.
 class KvView {
@@ -55,13 +63,13 @@ public:
     virtual std::shared_ptr<SegmentStore> segments() = 0;
 
     // KvProgress and KvParts describe these fields.
-    EntryId applied() const { return parts().progress.applied; }
-    std::uint64_t digest() const { return parts().progress.digest; }
-    WallTime clock() const { return parts().progress.clock; }
-    const StoredConfiguration& configuration() const { return parts().progress.configuration; }
-    const auth::Keyring& keyring() const { return parts().keyring; }
-    const OutcomeNotes& outcome_notes() const { return parts().outcome_notes; }
-    std::optional<WallTime> due() const { return parts().due(); }
+    EntryId applied() const;
+    std::uint64_t digest() const;
+    WallTime clock() const;
+    const StoredConfiguration& configuration() const;
+    const auth::Keyring& keyring() const;
+    const OutcomeNotes& outcome_notes() const;
+    std::optional<WallTime> due() const;
 };
 
 // Reads keys. No method waits for a large value: the value is filled in by the next fetch.

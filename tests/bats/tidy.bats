@@ -70,6 +70,13 @@ includes() {
     grep -E '^(storage/kv|actors/gateway|actors/state_machine)/' "$BATS_TEST_TMPDIR/included" | none
 }
 
+@test "the commands, the server and the recorder use the store through its interfaces" {
+    # The commands in cli/sim/ belong to the simulator, which assembles its own store.
+    includes cli/{auth,bench,cluster,data,help,maintenance,migrate,observe,running,shell}/ node/ observe/ recording/ >"$BATS_TEST_TMPDIR/included"
+    grep -qx storage/kv/state.hpp "$BATS_TEST_TMPDIR/included"
+    grep -E '^storage/kv/(layers|metadata/parts|commands/(execute|key_writer))\.hpp' "$BATS_TEST_TMPDIR/included" | none
+}
+
 @test "no actor includes another actor" {
     local actor
     for actor in election replicator storage state_machine gateway; do

@@ -4,6 +4,7 @@
 
 #include <functional>
 
+#include "storage/kv/history/history.hpp"
 #include "storage/kv/past_reads.hpp"
 
 namespace raftbus::testing {

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "actors/context.hpp"
+#include "storage/kv/history/history.hpp"
 #include "storage/kv/state.hpp"
 
 namespace raftbus {

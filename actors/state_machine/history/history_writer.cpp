@@ -3,6 +3,8 @@
 
 #include <utility>
 
+#include "storage/kv/history/history.hpp"
+
 namespace raftbus {
 namespace {
 

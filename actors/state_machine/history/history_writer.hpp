@@ -5,6 +5,7 @@
 #pragma once
 
 #include "actors/state_machine/ids.hpp"
+#include "storage/kv/history/history_write.hpp"
 #include "storage/kv/state.hpp"
 
 namespace raftbus {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "messages/raft/versions.hpp"
+#include "storage/kv/metadata/parts.hpp"
 #include "storage/machine/machine_host.hpp"
 
 namespace raftbus {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "actors/state_machine/flusher.hpp"
+#include "storage/machine/machine_state.hpp"
 
 namespace raftbus {
 

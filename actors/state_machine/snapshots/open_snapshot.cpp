@@ -4,6 +4,7 @@
 #include "messages/check.hpp"
 #include "messages/crc32c.hpp"
 #include "storage/disk/disk.hpp"
+#include "storage/kv/history/history.hpp"
 
 namespace raftbus {
 

@@ -12,6 +12,7 @@
 
 #include "actors/state_machine/ids.hpp"
 #include "actors/timer.hpp"
+#include "storage/kv/history/history_damage.hpp"
 #include "storage/kv/state.hpp"
 
 namespace raftbus {

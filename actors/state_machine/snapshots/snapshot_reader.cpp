@@ -2,6 +2,7 @@
 #include "actors/state_machine/snapshots/snapshot_reader.hpp"
 
 #include "messages/check.hpp"
+#include "storage/kv/metadata/parts.hpp"
 
 namespace raftbus {
 

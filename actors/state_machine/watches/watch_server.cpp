@@ -3,6 +3,8 @@
 
 #include <utility>
 
+#include "storage/kv/metadata/parts.hpp"
+
 namespace raftbus {
 
 void WatchServer::add(const Watch& watch, bool at_one_index) {
@@ -113,6 +115,10 @@ void WatchServer::send(WatchRegistry::News updates) {
     if (!updates.events.shares.empty())
         context_.tell(ActorName::gateway, std::move(updates.events));
     for (const WatchEnded& ended : updates.ended) context_.tell(ActorName::gateway, ended);
+}
+
+bool WatchServer::deleting() const {
+    return state_.parts().deletion != nullptr;
 }
 
 }  // namespace raftbus

@@ -67,7 +67,7 @@ public:
 
 private:
     // The outcome notes are incomplete while a long deletion runs.
-    bool deleting() const { return state_.parts().deletion != nullptr; }
+    bool deleting() const;
     void begin(const Watch& watch);
     void serve(const LogRead& read);
     void send(WatchRegistry::News updates);

@@ -17,6 +17,7 @@
 #include "storage/kv/history/history_log.hpp"
 #include "storage/kv/history/pinned_keys.hpp"
 #include "storage/kv/history/revision_holds.hpp"
+#include "storage/kv/history/segment_store.hpp"
 
 namespace raftbus {
 
@@ -24,7 +25,6 @@ class KvTable;
 
 class KvHistory {
 public:
-    static constexpr std::uint64_t kSegmentBytesMax = 16 << 20;
     // This bounds the memory of the segments' headers, and RocksDB's list of files.
     static constexpr std::size_t kSegmentsMax = 8'192;
     // While a reader holds a revision, the history may exceed its limit of bytes by this much, and
@@ -35,7 +35,7 @@ public:
 
     // The history keeps about three segments in memory, and half a segment for its log of
     // creations. Without `files` it copies every value.
-    explicit KvHistory(std::uint64_t segment_bytes = kSegmentBytesMax,
+    explicit KvHistory(std::uint64_t segment_bytes = kHistorySegmentBytesMax,
                        const ValueFiles* files = nullptr)
         : log_(segment_bytes, files), creations_(segment_bytes / 2) {}
 

@@ -16,6 +16,8 @@
 
 namespace raftbus {
 
+inline constexpr std::uint64_t kHistorySegmentBytesMax = 16 << 20;
+
 // Thrown if a segment was removed while a reader still needed it.
 struct SegmentMissing {
     std::uint64_t segment = 0;

@@ -52,7 +52,7 @@ std::optional<WallTime> KvParts::due() const {
     return std::min(lease->first, key.value_or(lease->first));
 }
 
-void KvParts::load(const std::function<void(char space, const UseNote& use)>& each_note,
+void KvParts::load(const std::function<void(char space, const UseStoredNote& use)>& each_note,
                    SegmentSource& segments) {
     using Bytes = std::string_view;
     const auto load = [&](char space, const std::string& what, auto load_one) {

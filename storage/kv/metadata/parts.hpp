@@ -22,29 +22,13 @@
 #include "storage/kv/metadata/leases.hpp"
 #include "storage/kv/metadata/quotas.hpp"
 #include "storage/kv/metadata/sessions.hpp"
+#include "storage/kv/progress.hpp"
 #include "storage/machine/machine_state.hpp"
 
 namespace raftbus {
 
 class LongDeletion;
 
-// How far a state has come. Every flush includes it.
-struct KvProgress {
-    EntryId applied;
-    // Of everything applied, in order. Each command makes it
-    //   mix(mix(mix(digest, index), kind | failed << 8 | found << 9 | revision << 10), contents)
-    // where mix(d, w) is splitmix64's finaliser of (d ^ w) plus 0x9e3779b97f4a7c15; found and
-    // revision are the outcome's; contents is CRC32C(key) << 32 | CRC32C(value), with the value
-    // only of a set that was carried out. An entry without commands counts as a no-op command.
-    // What only some commands have is mixed in after that (see execute.cpp); keys and sessions that
-    // expire are mixed in before the batch that brings the time.
-    std::uint64_t digest = 0;
-    // The latest time that a batch carried. Nothing else tells the state what time it is.
-    WallTime clock;
-    StoredConfiguration configuration;  // the last one that was applied
-    bool references = false;            // of a flush: it refers to large values (storage/values/)
-    bool operator==(const KvProgress&) const = default;
-};
 static_assert(
     std::is_same_v<CommandOutcome, std::variant<Written, ConditionFailed, Transacted,
                                                 AnswerTooLarge, SessionExpired, OutcomeForgotten,
@@ -95,8 +79,7 @@ struct KvParts {
     std::optional<WallTime> due() const;
 
     // Calls `each_note(space, use)` for the notes of all parts. Throws StateDamaged.
-    using UseNote = std::function<void(std::string_view name, std::string_view content)>;
-    void load(const std::function<void(char space, const UseNote& use)>& each_note,
+    void load(const std::function<void(char space, const UseStoredNote& use)>& each_note,
               SegmentSource& segments);
     // Notes the parts that are small enough to be written whole by every flush.
     void note_whole(KvTable& table) const;

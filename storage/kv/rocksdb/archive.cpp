@@ -181,7 +181,7 @@ public:
     Status load_parts(KvParts& parts, bool with_history) override {
         parts.progress = progress_;
         parts.read_configuration();
-        const auto each_wanted_note = [&](char space, const KvParts::UseNote& use) {
+        const auto each_wanted_note = [&](char space, const UseStoredNote& use) {
             if (space == Expiries::kSpace || space == OutcomeNotes::kSpace) return;
             const bool history = space == KvHistory::kSpace || space == KvHistory::kOldSpace;
             if (history && !with_history) return;
@@ -195,7 +195,7 @@ public:
         return Done{};
     }
 
-    Status each_note(char space, const KvParts::UseNote& use) override {
+    Status each_note(char space, const UseStoredNote& use) override {
         const std::unique_ptr<rocksdb::Iterator> at(db_->NewIterator(iterator_options()));
         const std::string begin(1, space);
         for (at->Seek(begin); at->Valid() && at->key().starts_with(begin); at->Next())

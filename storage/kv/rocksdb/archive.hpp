@@ -12,11 +12,16 @@
 #include <string_view>
 #include <vector>
 
+#include "messages/auth/keyring.hpp"
 #include "messages/result.hpp"
-#include "storage/kv/commands/execute.hpp"
+#include "storage/kv/commands/changes.hpp"
+#include "storage/kv/history/segment_store.hpp"
+#include "storage/kv/progress.hpp"
 #include "storage/log/damage.hpp"
 
 namespace raftbus {
+
+struct KvParts;
 
 struct ArchiveCounts {
     std::uint64_t keys = 0;
@@ -48,7 +53,7 @@ public:
     virtual Status load_parts(KvParts& parts, bool with_history) = 0;
 
     // Calls `use` for each note whose name begins with `space`, in the order of their names.
-    virtual Status each_note(char space, const KvParts::UseNote& use) = 0;
+    virtual Status each_note(char space, const UseStoredNote& use) = 0;
     // Visits the keys with that prefix, in order, until `use` returns false. The views are valid
     // until it returns.
     using Use = std::function<bool(std::string_view key, const KvFound& found)>;

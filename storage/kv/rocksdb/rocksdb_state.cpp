@@ -568,4 +568,12 @@ void KvRocksdb::resize_cache() {
                      .changes = unflushed_bytes()});
 }
 
+Result<OpenedState> open_rocksdb_state(const std::string& directory,
+                                       const KvRocksdbOptions& options) {
+    auto state = KvRocksdb::open(directory, options);
+    if (!state) return state.error();
+    const StateMeters meters{&(*state)->memory(), &(*state)->record_cache().meter()};
+    return OpenedState{std::move(*state), meters};
+}
+
 }  // namespace raftbus

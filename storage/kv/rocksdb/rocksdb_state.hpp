@@ -10,26 +10,10 @@
 
 #include "messages/result.hpp"
 #include "storage/kv/layers.hpp"
+#include "storage/kv/rocksdb/open_state.hpp"
 #include "storage/kv/rocksdb/state_memory.hpp"
 
 namespace raftbus {
-
-struct KvRocksdbOptions {
-    Versions versions = kVersions;  // A state of a newer cluster version is refused.
-    KvLayersOptions layers;
-    std::shared_ptr<ValueFiles> values;     // see KvLayers
-    std::uint64_t memory_bytes = 32 << 20;  // see StateMemory
-    int open_files_max = 256;
-    // Called when the disk is full, from any thread: frees the reserve of room, for a start all of
-    // it. True if there was some to free.
-    std::function<bool(bool start)> make_room = [](bool) { return false; };
-    // Called from any thread when a file of the state could not be written although the disk has
-    // room; `what` is the cause and the next step. A node should end the process here. If this
-    // returns, the error passes through RocksDB, whose own assertions may end the process.
-    std::function<void(const std::string& what)> failed;
-    // Returns the base that the layers use in place of RocksDB's; for a recording. May be empty.
-    std::function<std::shared_ptr<KvBase>(std::shared_ptr<KvBase>)> wrap_base;
-};
 
 class KvRocksdb final : public KvLayers {
 public:

@@ -100,7 +100,13 @@ void StateLoader::add(std::string_view key, const KvFound& record) {
     leased_keys_->put(name_, content_);
 }
 
-void StateLoader::finish(KvParts parts) {
+void StateLoader::finish(InitialParts initial) {
+    KvParts parts;
+    parts.progress = std::move(initial.progress);
+    parts.settings = std::move(initial.settings);
+    parts.floor = initial.floor;
+    parts.keyring = std::move(initial.keyring);
+    parts.leases = std::move(initial.leases);
     keys_->end_file();
     leased_keys_->end_file();
     KvTable notes;

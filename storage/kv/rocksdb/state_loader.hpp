@@ -10,16 +10,29 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
+#include "messages/auth/keyring.hpp"
+#include "messages/settings.hpp"
 #include "storage/kv/commands/changes.hpp"
 #include "storage/kv/key_count/key_sample.hpp"
-#include "storage/kv/metadata/parts.hpp"
+#include "storage/kv/metadata/leases.hpp"
+#include "storage/kv/progress.hpp"
 
 namespace rocksdb {
 class DB;
 }
 
 namespace raftbus {
+
+// What a new state contains besides its keys. KvParts describes the fields.
+struct InitialParts {
+    KvProgress progress;
+    std::vector<SettingValue> settings;
+    LogIndex floor;
+    auth::Keyring keyring;
+    Leases leases;  // They have no keys, because the records name their leases.
+};
 
 class StateLoader {
 public:
@@ -29,8 +42,7 @@ public:
 
     // The keys ascend. The record's lease is 0, or one of the leases that finish() receives.
     void add(std::string_view key, const KvFound& record);
-    // Stores the progress, settings, floor, keyring and leases. The leases have no keys in `parts`.
-    void finish(KvParts parts);
+    void finish(InitialParts initial);
 
 private:
     class SortedFiles;
