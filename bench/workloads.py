@@ -38,6 +38,7 @@ def output_of(*command: str) -> list[str]:
 
 
 def measure(options: argparse.Namespace) -> Results:
+    """Also prints each figure on stderr, so that a later failure loses none."""
     scenarios = [line for line in output_of(options.generator, "-list") if re.search(options.scenarios, line)]
     if not scenarios:
         raise SystemExit(f"No scenario matches '{options.scenarios}'. '{options.generator} -list' prints their names.")
@@ -50,6 +51,7 @@ def measure(options: argparse.Namespace) -> Results:
                 print(f"round {number}, {store}: {scenario}", file=sys.stderr)
                 for line in output_of(options.generator, "-server", servers[store], "-scenario", name, "-size", size,
                                       "-port", str(options.port), "-dir", options.directory):
+                    print(f"  {line}", file=sys.stderr)
                     work, value, unit, latency = line.split("\t")
                     samples = results[scenario, work, unit][store]
                     samples.values.append(float(value))

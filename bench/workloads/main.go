@@ -84,7 +84,9 @@ var running *cluster
 func run(s scenario, size int) {
 	running = newCluster(strings.Fields(*server))
 	signals := make(chan os.Signal, 1)
-	signal.Notify(signals, syscall.SIGINT, syscall.SIGTERM, syscall.SIGPIPE)
+	signal.Notify(signals, syscall.SIGINT, syscall.SIGTERM)
+	// Both a killed member and a closed stdout raise SIGPIPE. The failed write reports the latter.
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
 	go func() { <-signals; exit(2, "interrupted") }()
 	running.start()
 	s.run(running, size)

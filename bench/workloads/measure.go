@@ -94,7 +94,7 @@ func report(row string, value float64, unit string, latencies ...time.Duration) 
 	if len(latencies) > 0 {
 		median = fmt.Sprintf("%.2f", quantile(latencies, 0.5).Seconds()*1e3)
 	}
-	fmt.Printf("%s\t%.4g\t%s\t%s\n", row, value, unit, median)
+	must(fmt.Printf("%s\t%.4g\t%s\t%s\n", row, value, unit, median))
 }
 
 func quantile(times []time.Duration, share float64) time.Duration {
