@@ -32,6 +32,7 @@ machine idle otherwise.
   --seconds N       how long each load is measured, after a second of warm-up (default 3)
   --connections N   connections over which requests in flight are spread, at most (default 4)
   --trials N        kills of a leader, and restarts of a node; the median counts (default 5)
+  --overwrites N    how often each of 16,384 values of 64 KiB is overwritten (default 20)
   --no-figures      only loads: no failover, memory, disk, restart, idle cluster, connections,
                     overwriting (which sends 110 GB to the disk, and needs 7 GB of it)
   --no-loads        only those figures
@@ -169,7 +170,7 @@ read_options() {
         --workloads) workloads=true contestants=(etcd) ;;
         --no-figures) with_figures=false ;;
         --no-loads) with_loads=false ;;
-        --only | --large | --scenarios | --rounds | --seconds | --connections | --trials | --out)
+        --only | --large | --scenarios | --rounds | --seconds | --connections | --trials | --overwrites | --out)
             [[ -n ${1:-} ]] || fail_usage "$option takes a value"
             case $option in
             --only) only=$1 ;;

@@ -201,13 +201,13 @@ def sizes(results):
 def work_rows(results):
     rows = [
         compared(results, "durable SET, 256 in flight", throughput, "set", "ops", 256, 64),
-        compared(results, "the same, spread over more connections", throughput, "set-spread",
+        compared(results, "durable SET, 256 in flight on 16 connections", throughput, "set-spread",
                  "ops", 256, 64),
         compared(results, "durable SET, 1,024 in flight", throughput, "set", "ops", 1024, 64),
         compared(results, "durable SET, one at a time: median", latency, "set", "p50", 1, 64),
         compared(results, "linearizable GET, 256 in flight", throughput, "get", "ops", 256, 64),
-        compared(results, "the same, spread over more connections", throughput, "get-spread",
-                 "ops", 256, 64),
+        compared(results, "linearizable GET, 256 in flight on 16 connections", throughput,
+                 "get-spread", "ops", 256, 64),
         compared(results, "linearizable GET, 1,024 in flight", throughput, "get", "ops", 1024, 64),
         compared(results, "linearizable GET, one at a time: median", latency, "get", "p50", 1, 64),
         *elsewhere(results),

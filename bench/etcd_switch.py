@@ -20,6 +20,8 @@ import tempfile
 import time
 from collections.abc import Callable, Iterator
 
+from optimized import PROGRAM
+
 TXN_BYTES = 1_000_000
 TXN_KEYS = 5_000
 EMPTY_STARTS = 11
@@ -150,8 +152,7 @@ def report_peak(server: subprocess.Popen[bytes]) -> None:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.ArgumentDefaultsHelpFormatter)
-    parser.add_argument("--program", help="the raftbus to measure",
-                        default=str(pathlib.Path(__file__).resolve().parents[1] / "build/release/raftbus"))
+    parser.add_argument("--program", help="the raftbus to measure", default=PROGRAM)
     parser.add_argument("--megabytes", type=int, default=2_000, help="the size of etcd's database")
     parser.add_argument("--value-bytes", type=int, default=1_800, help="the size of each value")
     parser.add_argument("--memory", default="512MiB", help="the memory budget of raftbus")

@@ -86,7 +86,7 @@ def measure(looker):
 def main(rounds="9"):
     results = [{name: measure(LOOKERS[name]) for name in random.sample(list(LOOKERS), len(LOOKERS))}
                for _ in range(int(rounds))]
-    print("| while | processor time | throughput |\n| --- | --- | --- |")
+    print("| Observer | Relative CPU time | Relative throughput |\n| --- | --- | --- |")
     for name in list(LOOKERS)[1:]:
         columns = [[one[name][i] / one["alone"][i] for one in results] for i in (0, 1)]
         print(f"| {name} |", *(f"{statistics.median(c):.2f} ({min(c):.2f} to {max(c):.2f}) |" for c in columns))
