@@ -101,12 +101,12 @@ def readme_regions(page: str) -> dict[str, str]:
     count, mean, behind = find(r"of the (\d+) ratios of CPU time is ([\d.]+)\. .* in (\d+) of them", page).groups()
     return {
         "advantages":
-            f"- **Throughput:** {writes:,.0f} durable writes or {reads:,.0f} linearizable reads a second, where etcd "
-            f"serves {etcd_writes:,.0f} or {etcd_reads:,.0f}.\n"
-            f"- **Failover:** writes continue {failover:,.0f} ms after the leader is killed, where etcd needs "
-            f"{etcd_failover:,.0f} ms.\n"
-            f"- **CPU time:** under Kubernetes' updates at full load, `raftbus etcd` needs {lowest} to {highest} of "
-            "etcd's CPU time.",
+            f"- **Throughput:** with its own protocol, raftbus serves {writes:,.0f} durable writes or {reads:,.0f} "
+            f"linearizable reads a second. etcd serves {etcd_writes:,.0f} or {etcd_reads:,.0f}.\n"
+            f"- **Failover:** with that protocol, writes continue {failover:,.0f} ms after the leader is killed. "
+            f"etcd needs {etcd_failover:,.0f} ms.\n"
+            f"- **CPU time:** in place of etcd, raftbus needs {lowest} to {highest} of etcd's CPU time for "
+            "Kubernetes' updates at full load.",
         "workloads":
             f"- At 500 Kubernetes updates a second, `raftbus etcd` needs {cpu_ratio('steady')} of etcd's CPU time.\n"
             f"- In {count} measurements of lists, watches, leases and other calls, that ratio has a geometric mean of "
