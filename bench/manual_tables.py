@@ -81,12 +81,6 @@ def workloads(output: str) -> str:
         markdown([head, rule, *(row for row in rows if row[0] in largest and not is_behind(row))])])
 
 
-def steps(output: str) -> str:
-    """Turns lines that end with a number and its unit into a table."""
-    rows = [list(find(r"^ *(.*?) +([\d.]+ \w+)$", line).groups()) for line in output.splitlines()]
-    return markdown([["Step", "Result"], ["---", "---:"], *rows])
-
-
 def readme_regions(page: str) -> dict[str, str]:
     def cells(region: str, label: str) -> Row:
         return find(rf"^\| {label}[^|]* \| (.*) \|$", find_region(page, region)[1])[1].split(" | ")
