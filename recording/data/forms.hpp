@@ -10,6 +10,7 @@
 #include "messages/protocol/replies.hpp"
 #include "recording/data/recorder.hpp"
 #include "recording/forms.hpp"
+#include "storage/kv/progress.hpp"
 
 namespace raftbus::recording {
 
