@@ -104,7 +104,8 @@ build_program() {
     fi
     load_unit_costs
     find_pending_units
-    build=(cmake --build build --target raftbus -j "$(build_jobs)")
+    # `raftbus sim` takes the same lock while it builds the simulator.
+    build=(flock --close build cmake --build build --target raftbus -j "$(build_jobs)")
     if ((pending_cost > 0)); then
         echo "building build/raftbus; on this machine that takes $(duration_text "$(estimate_seconds)")" >&2
     fi

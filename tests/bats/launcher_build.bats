@@ -70,3 +70,11 @@ on_terminal() { TERM=xterm script --quiet --return --command 'bash build.bash' /
     diff <(ninja -C "$build" -t commands raftbus | grep -oP '[^/ ]+_unit\w*\.cpp\.o(?= -c)' | sort -u) \
         <(grep -oP '^\w+_unit\w*\.cpp\.o' "$top/launch/unit_costs.tsv" | sort)
 }
+
+@test "the build holds the lock on its directory that the simulator's build takes" {
+    cat >>CMakeLists.txt <<'END'
+add_custom_command(TARGET raftbus POST_BUILD COMMAND flock --nonblock . true || touch ../was_locked)
+END
+    run -0 bash build.bash
+    [ -e was_locked ]
+}
