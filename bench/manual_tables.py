@@ -91,7 +91,6 @@ def readme_regions(page: str) -> dict[str, str]:
     writes, etcd_writes = map(number_in, cells("native", "durable SET, 256 in flight(?= \\|)"))
     reads, etcd_reads = map(number_in, cells("native", "linearizable GET, 256 in flight(?= \\|)"))
     failover, etcd_failover = map(number_in, cells("native", "failover after kill -9"))
-    lowest, highest = sorted(map(cpu_ratio, ("leases", "pods")))
     count, mean, behind = find(r"of the (\d+) ratios of CPU time is ([\d.]+)\. .* in (\d+) of them", page).groups()
     return {
         "advantages":
@@ -99,8 +98,8 @@ def readme_regions(page: str) -> dict[str, str]:
             f"linearizable reads a second. etcd serves {etcd_writes:,.0f} or {etcd_reads:,.0f}.\n"
             f"- **Failover:** with that protocol, writes continue {failover:,.0f} ms after the leader is killed. "
             f"etcd needs {etcd_failover:,.0f} ms.\n"
-            f"- **CPU time:** in place of etcd, raftbus needs {lowest} to {highest} of etcd's CPU time for "
-            "Kubernetes' updates at full load.",
+            "- **CPU time:** in place of etcd, Kubernetes' updates at full load take "
+            f"{cpu_ratio('leases')} of etcd's CPU time for small objects, and {cpu_ratio('pods')} for large ones.",
         "workloads":
             f"- At 500 Kubernetes updates a second, `raftbus etcd` needs {cpu_ratio('steady')} of etcd's CPU time.\n"
             f"- In {count} measurements of lists, watches, leases and other calls, that ratio has a geometric mean of "
