@@ -125,9 +125,10 @@ const Clue* request_in(const Evidence& evidence, NodeId node, const RequestName&
     if (!clue && node && !evidence.witnesses.contains(node))
         chain.add({}, to_text(node) + " did not return its journal");
     else if (!clue && request)
-        chain.add(
-            {}, fmt::format("no journal records that {} {}: a journal keeps only recent incidents",
-                            request.text(), what));
+        chain.add({}, fmt::format("no journal records that {} {}: a node notes only one of several "
+                                  "such requests at a time, and keeps only recent ones; omit the "
+                                  "ID to ask about the last one",
+                                  request.text(), what));
     else if (!clue)
         chain.end("none", {},
                   fmt::format("no request {} since {} started", what,

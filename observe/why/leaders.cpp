@@ -82,37 +82,36 @@ void explain_cut(const Evidence& evidence, const Clue& loss, Chain& chain) {
             : evidence.last({}, {Incident::leader_silent}, Moment::max(), in_term(loss.term));
     const bool heard_on = stepped_down && silent && silent->took > 0s &&
                           silent->began() > stepped_down->at - stepped_down->took / 2;
-    if (stepped_down && (heard_on || !silent)) {
-        if (stepped_down != &loss)
-            chain.add(stepped_down->at,
-                      fmt::format("{} had stepped down: no quorum responded for {}", name,
-                                  lasting_text(stepped_down->took)));
-        const std::vector<NodeId> voters = evidence.voters();
-        Chain causes;
-        const auto absent = std::ranges::count_if(voters, [&](NodeId voter) {
-            return voter != leader &&
-                   explain_absence(evidence, voter, stepped_down->at, causes, stepped_down->took);
-        });
-        const bool all_seen =
-            std::ranges::count_if(
-                voters, [&](NodeId voter) { return evidence.witnessed(voter, stepped_down->at); }) +
-                absent >=
-            std::ssize(voters);
-        if (2 * absent < std::ssize(voters) && !all_seen) {
-            causes.end(Chain::kUnknown, {},
-                       "the state of the other voters is unknown, because some have no journal for "
-                       "that time");
-        } else if (2 * absent < std::ssize(voters)) {
-            causes.end(heard_on ? "cut-one-way" : "cut", stepped_down->began(),
-                       fmt::format("the other voters were running{}, but a network fault kept "
-                                   "their replies from {}",
-                                   heard_on ? " and heard it" : "", name));
-        }
-        chain.end_with_all(causes);
-    } else {
+    const std::vector<NodeId> voters = evidence.voters();
+    Chain causes;
+    const auto absent = std::ranges::count_if(voters, [&](NodeId voter) {
+        return stepped_down && voter != leader &&
+               explain_absence(evidence, voter, stepped_down->at, causes,
+                               stepped_down->took * 3 / 4);
+    });
+    // A follower that resumes after a pause also notes that its leader was silent.
+    const bool quorum_absent = 2 * absent >= std::ssize(voters);
+    if (!stepped_down || (silent && !heard_on && !quorum_absent)) {
         chain.end("cut", {},
                   fmt::format("{} kept running, but a network fault blocked its messages", name));
+        return;
     }
+    if (stepped_down != &loss)
+        chain.add(stepped_down->at, fmt::format("{} had stepped down: no quorum responded for {}",
+                                                name, lasting_text(stepped_down->took)));
+    const auto witnesses = std::ranges::count_if(
+        voters, [&](NodeId voter) { return evidence.witnessed(voter, stepped_down->at); });
+    if (!quorum_absent && witnesses + absent < std::ssize(voters)) {
+        causes.end(Chain::kUnknown, {},
+                   "the state of the other voters is unknown, because some have no journal for "
+                   "that time");
+    } else if (!quorum_absent) {
+        causes.end(heard_on ? "cut-one-way" : "cut", stepped_down->began(),
+                   fmt::format("the other voters were running{}, but a network fault kept "
+                               "their replies from {}",
+                               heard_on ? " and heard it" : "", name));
+    }
+    chain.end_with_all(causes);
 }
 
 const Clue* campaign_of(const Evidence& evidence, NodeId node, Term term) {

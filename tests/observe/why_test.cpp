@@ -101,6 +101,27 @@ TEST_F(Elections, ALaterElectionOfSeveralTermsLeadsBackToTheLostLeader) {
     EXPECT_EQ(why_leads(3, 3).cause, "cut");
 }
 
+TEST_F(Elections, FollowersThatNoteASilenceAfterTheirOwnPauseDoNotShowACut) {
+    wins(100, 1, 1);
+    note(5300, 1, Incident::quorum_lost, 1, 1);
+    evidence.clues.back().took = std::chrono::milliseconds(300);
+    for (const std::uint32_t follower : {2, 3}) {
+        for (const Incident::Kind kind : {Incident::stalled, Incident::leader_silent}) {
+            note(5700, follower, kind, 1, 1);
+            evidence.clues.back().took = std::chrono::milliseconds(700);
+        }
+    }
+    wins(5800, 1, 2);
+    for (const std::uint64_t node : {1, 2, 3}) {
+        NodeLook& voter = evidence.now.nodes.emplace_back();
+        voter.node = node;
+        voter.kind = "voter";
+        voter.status =
+            Value::Map{{"role", node == 1 ? "leader" : "follower"}, {"term", std::uint64_t{2}}};
+    }
+    EXPECT_EQ(why_leader(evidence, {}).cause, "stalled");
+}
+
 TEST_F(Elections, ARequestedElectionThatFailedIsTheCauseOfTheNext) {
     wins(100, 1, 1);
     note(5000, 2, Incident::asked_to_lead, 1);

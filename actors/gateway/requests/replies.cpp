@@ -69,7 +69,7 @@ void Replies::note_slow(const InFlightRequest& request, const KeySummary& keys) 
                    .request = request.request,
                    .code = op,
                    .keys = keys.text()},
-                  op + ", with " + std::to_string(in_flight_.size()) + " other requests in flight");
+                  op + "; other requests in flight: " + std::to_string(in_flight_.size()));
 }
 
 void Replies::flush() {
