@@ -89,17 +89,18 @@ std::string temporary_parent(const Options& options) {
     return parent;
 }
 
-// "2026-12-25 14:02:11.048", in local time or, with a Z, in UTC; the T of ISO 8601 may stand for
-// the blank.
+// "2026-12-25 14:02:11.048", in local time or, with a Z or " UTC", in UTC; the T of ISO 8601 may
+// stand for the blank.
 std::optional<WallTime> moment_from(const Options& options, std::string_view name) {
     if (!options.given(name)) return std::nullopt;
     const std::string text = options.text(name);
+    const std::string_view zone = text.ends_with(" UTC") ? " UTC" : text.ends_with('Z') ? "Z" : "";
+    const bool utc = !zone.empty();
+    const std::string time = text.substr(0, text.size() - zone.size());
     std::tm date{.tm_isdst = -1};
     const char* end =
-        ::strptime(text.c_str(), text.find('T') != std::string::npos ? "%FT%T" : "%F %T", &date);
-    std::string_view rest = end ? end : "?";
-    const bool utc = rest.ends_with('Z');
-    rest.remove_suffix(utc);
+        ::strptime(time.c_str(), time.find('T') != std::string::npos ? "%FT%T" : "%F %T", &date);
+    const std::string_view rest = end ? end : "?";
     const auto us =
         rest.empty() ? 0 : number_from((std::string(rest.substr(1)) + "000000").substr(0, 6));
     // strptime accepts February 30, which mktime would turn into a day of March.

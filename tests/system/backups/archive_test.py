@@ -182,7 +182,8 @@ class Archives(WithClusters):
         for _ in range(5):  # it applies these without delay
             self.done(old, "NO-OP", at=late)
         self.stop(old, late)
-        self.restore(new, "--until", until)
+        as_audit_prints_it = until.replace("T", " ").replace("Z", " UTC")
+        self.restore(new, "--until", as_audit_prints_it)
         self.assertEqual(set(self.contents(new)), {b"before"})
 
     def test_an_archive_of_an_older_release_is_read_and_its_limits_are_named(self) -> None:
