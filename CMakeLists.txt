@@ -11,7 +11,7 @@ if(NOT CMAKE_BUILD_TYPE)
 endif()
 set(CMAKE_CXX_FLAGS_RELEASE "-O2 -g1 -fno-plt")
 # The launcher and the tests use the build type Quick, which trades some speed for a shorter build.
-set(CMAKE_CXX_FLAGS_QUICK "-O1 -g1 -fno-plt")
+set(CMAKE_CXX_FLAGS_QUICK "-O1 -fno-plt")
 set(RAFTBUS_OPTIMIZED "$<CONFIG:Release,Quick>")
 
 option(RAFTBUS_TESTS "build the tests" ${PROJECT_IS_TOP_LEVEL})
@@ -25,9 +25,10 @@ option(RAFTBUS_SANITIZE_TESTS "also instrument the simulator and the large test 
 
 find_program(CCACHE ccache)
 if(CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
-    # Without absolute paths in its keys, all checkouts on a machine share the cache.
+    # Without absolute paths in its keys, all checkouts on a machine share the cache. In its depend
+    # mode, ccache does not run the preprocessor a second time.
     set(CMAKE_CXX_COMPILER_LAUNCHER
-        env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1 ${CCACHE})
+        env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1 CCACHE_DEPEND=1 ${CCACHE})
 endif()
 add_compile_options(-ffile-prefix-map=${PROJECT_SOURCE_DIR}=.)
 
@@ -90,6 +91,8 @@ if(RAFTBUS_LIBRARY)
 endif()
 raftbus_hot(messages storage actors recording bus)
 raftbus_hottest(messages actors)
+raftbus_all_passes(messages storage)
+target_compile_options(raftbus_actors PRIVATE $<$<CONFIG:Quick>:-g1>)  # `raftbus replay --gdb` shows their lines.
 raftbus_cold(-O1 toolkit replay)
 raftbus_cold(-Og observe node cli)
 raftbus_logs(bus translator etcd toolkit observe node cli)

@@ -1,2 +1,2 @@
-raftbus_library(actors SECOND_UNIT "^(state_machine|storage)/")
+raftbus_library(actors COLD "^(election/|replicator/|storage/|body_transfer.cpp|options.cpp)")
 target_link_libraries(raftbus_actors PUBLIC raftbus_storage absl::btree)

@@ -1,6 +1,9 @@
 # The commands, and the programs.
 add_subdirectory(bench/load)
-raftbus_library(cli EXCEPT "^(main.cpp|bench/load/|machine_program/|sim/)")
+if(RAFTBUS_SIM)
+    set(sim_verb sim/verb.cpp)
+endif()
+raftbus_library(cli EXCEPT "^(main.cpp|bench/load/|machine_program/|sim/)" PLUS ${sim_verb})
 target_link_libraries(raftbus_cli PUBLIC raftbus_node raftbus_load PRIVATE PkgConfig::LIBEDIT)
 # A source that a build step generates would make this layer wait for all the others.
 include(help/message_texts.cmake)
@@ -17,7 +20,6 @@ set_target_properties(raftbus PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINA
 
 # `raftbus sim` runs a second program, which has the same commands and the simulator (sim/verb.hpp).
 if(RAFTBUS_SIM)
-    target_sources(raftbus_cli PRIVATE sim/verb.cpp)
     target_compile_definitions(raftbus_cli PUBLIC RAFTBUS_SIM)
     target_link_libraries(raftbus_cli PUBLIC raftbus_fault_names)
     target_sources(raftbus PRIVATE sim/forward.cpp)

@@ -12,25 +12,28 @@ function(raftbus_sources variable)
     set(${variable} ${sources} PARENT_SCOPE)
 endfunction()
 
-# raftbus_library(name [ONLY regex] [EXCEPT regex] [SECOND_UNIT regex]): builds those sources as the
-# static library raftbus_<name>. They form one unit (cmake/unity.cmake). The sources that match
-# SECOND_UNIT form another, which pays if they need few of the first unit's headers.
+# raftbus_library(name [ONLY regex] [EXCEPT regex] [COLD regex] [PLUS source...]): builds those sources
+# as the static library raftbus_<name>. They form one unit (cmake/unity.cmake). The sources that match
+# COLD do not run for each request. They form a second unit, which the build type Quick optimizes less.
 function(raftbus_library name)
-    cmake_parse_arguments(PARSE_ARGV 1 ARG "" "ONLY;EXCEPT;SECOND_UNIT" "")
+    cmake_parse_arguments(PARSE_ARGV 1 ARG "" "ONLY;EXCEPT;COLD" "PLUS")
     raftbus_sources(sources ONLY "${ARG_ONLY}" EXCEPT "${ARG_EXCEPT}")
+    list(APPEND sources ${ARG_PLUS})
     add_library(raftbus_${name} STATIC)
     set_target_properties(raftbus_${name} PROPERTIES UNITY_BUILD OFF RAFTBUS_SOURCES "${sources}")
     if(NOT RAFTBUS_UNITY)
         target_sources(raftbus_${name} PRIVATE ${sources})
         return()
     endif()
-    set(second ${sources})
-    if(ARG_SECOND_UNIT)
-        list(FILTER sources EXCLUDE REGEX "${ARG_SECOND_UNIT}")
+    set(cold ${sources})
+    if(ARG_COLD)
+        list(FILTER sources EXCLUDE REGEX "${ARG_COLD}")
     endif()
-    list(REMOVE_ITEM second ${sources})
+    list(REMOVE_ITEM cold ${sources})
     raftbus_unit(raftbus_${name} ${name}_unit ${sources})
-    if(second)
-        raftbus_unit(raftbus_${name} ${name}_unit_2 ${second})
+    if(cold)
+        raftbus_unit(raftbus_${name} ${name}_cold_unit ${cold})
+        set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/${name}_cold_unit.cpp
+            PROPERTIES COMPILE_OPTIONS $<$<CONFIG:Quick>:-Og>)
     endif()
 endfunction()

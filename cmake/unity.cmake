@@ -11,6 +11,12 @@ set(CMAKE_UNITY_BUILD_BATCH_SIZE 48)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     # GCC collects its garbage for the first time at twice this size, in KiB.
     add_compile_options(--param=ggc-min-heapsize=524288)
+    # These passes of -O1 take a seventh of the compiler's time, so the build type Quick omits them.
+    set(costly_passes tree-pta ipa-modref thread-jumps lifetime-dse dse move-loop-invariants ivopts
+        cprop-registers if-conversion if-conversion2)
+    list(TRANSFORM costly_passes PREPEND -fno- OUTPUT_VARIABLE omitted_passes)
+    # The option -w also skips the analyses behind the default warnings, which the other builds show.
+    add_compile_options("$<$<CONFIG:Quick>:${omitted_passes};-fira-region=one;-fstack-reuse=none;-w>")
 endif()
 
 # raftbus_unit(target name source...): compiles these sources of the current folder as the unit
@@ -43,6 +49,18 @@ function(raftbus_hottest)
     endforeach()
 endfunction()
 
+# raftbus_all_passes(layer...): the costly passes pay in the main units of these layers, which parse and
+# execute each request. -foptimize-strlen also turns short comparisons into single instructions.
+function(raftbus_all_passes)
+    list(TRANSFORM costly_passes PREPEND -f OUTPUT_VARIABLE passes)
+    list(APPEND passes -fira-region=mixed -fstack-reuse=all -foptimize-strlen)
+    foreach(layer ${ARGN})
+        get_target_property(folder raftbus_${layer} BINARY_DIR)
+        set_source_files_properties(${folder}/${layer}_unit.cpp TARGET_DIRECTORY raftbus_${layer}
+            PROPERTIES COMPILE_OPTIONS "$<$<AND:$<CONFIG:Quick>,$<CXX_COMPILER_ID:GNU>>:${passes}>")
+    endforeach()
+endfunction()
+
 # raftbus_cold(level layer...): no request passes through these layers inside a node, so they are
 # compiled for a short build, with the optimization option `level` in a Release build.
 function(raftbus_cold level)
@@ -54,10 +72,10 @@ function(raftbus_cold level)
 endfunction()
 
 # raftbus_link_hot_first(program): the linker keeps the first copy of each inline function. Without
-# this order, requests would run the less optimized copies of the cold layers.
+# this order, requests would run the less optimized copies of the cold layers and units.
 function(raftbus_link_hot_first program)
     foreach(layer actors storage messages bus recording net translator etcd)
-        target_sources(${program} PRIVATE $<TARGET_OBJECTS:raftbus_${layer}>)
+        target_sources(${program} PRIVATE $<FILTER:$<TARGET_OBJECTS:raftbus_${layer}>,EXCLUDE,_cold_unit>)
     endforeach()
 endfunction()
 
