@@ -84,6 +84,6 @@ broken_links() {
     done
     run -0 readelf --sections --wide "$installed"
     [[ $output == *.symtab* && $output != *.debug_info* ]]
-    run -0 gdb -batch -ex 'break main' -ex run -ex frame --args "$installed" version
-    says "main.cpp:"
+    run -0 gdb -batch -ex 'break raftbus::Leader::advance_commit' "$installed"
+    says "leader.cpp, line"
 }
