@@ -7,7 +7,7 @@ import os
 import subprocess
 import unittest
 
-from harness.cluster import PROGRAM, Cluster, eventually
+from harness.cluster import PATIENCE, PROGRAM, Cluster, eventually
 from observability.diagnosis_test import ask_node
 from raft.digest_test import diverged, spoil
 from durability.full_disk_test import FullDisks, may_mount
@@ -167,14 +167,15 @@ class Why(unittest.TestCase):
         self.why("refused", "disk-full", "NO_SPACE.* < the disk of n1 had no space")
 
     def test_a_priority(self):
-        cluster = Cluster(options=["--election-timeout", "700ms-800ms"])
+        # n3 must answer within two heartbeats, each time for ten election timeouts, also on a busy machine.
+        cluster = Cluster(options=["--election-timeout", "700ms-800ms", "--heartbeat", "300ms"])
         cluster.node(3).options = ["--priority", "5"]
         self.cluster = cluster
         self.addCleanup(cluster.close)
         cluster.start(1, 2)
         cluster.wait_for_leader()
         cluster.start(3)
-        eventually(lambda: cluster.leader() == 3, "n3 leads")
+        eventually(lambda: cluster.leader() == 3, "n3 leads", 4 * PATIENCE)
         self.why("leader", "priority", "handed over to n3 < n3 has a higher --priority")
 
     def test_a_lease(self):
