@@ -102,16 +102,16 @@ fail_usage() {
 
 say() { printf '%s\n' "$*" >&2; }
 
-# shellcheck source=bench/processes.sh
-source "$here/processes.sh"
-# shellcheck source=bench/install.sh
-source "$here/install.sh"
-# shellcheck source=bench/figures.sh
-source "$here/figures.sh"
-# shellcheck source=bench/large.sh
-source "$here/large.sh"
-# shellcheck source=bench/etcd_api.sh
-source "$here/etcd_api.sh"
+# shellcheck source=bench/compare/processes.sh
+source "$here/compare/processes.sh"
+# shellcheck source=bench/compare/install.sh
+source "$here/compare/install.sh"
+# shellcheck source=bench/compare/figures.sh
+source "$here/compare/figures.sh"
+# shellcheck source=bench/compare/large.sh
+source "$here/compare/large.sh"
+# shellcheck source=bench/compare/etcd_api.sh
+source "$here/compare/etcd_api.sh"
 # shellcheck source=bench/contestants/rocksdb.sh
 source "$here/contestants/rocksdb.sh"
 # shellcheck source=bench/contestants/raftbus.sh
@@ -293,17 +293,17 @@ measure_all() {
 
 measure_control_plane() {
     install_for etcdctl etcd-client openssl
-    build_go_program contestants/control_plane_load.go
+    build_go_program etcd/control_plane_load.go
     isolate
-    env RAFTBUS_BIN="$bin" ${kube_bin:+RAFTBUS_KUBE_BIN="$kube_bin"} "$python" "$here/control_plane.py" \
+    env RAFTBUS_BIN="$bin" ${kube_bin:+RAFTBUS_KUBE_BIN="$kube_bin"} "$python" "$here/etcd/control_plane.py" \
         "$build/bench/control_plane_load" --rounds "$rounds" --seconds $((seconds < 5 ? 5 : seconds)) \
         --divisor "$object_divisor" 9>&- | tee "$out/table.md"
 }
 
 measure_workloads() {
-    build_go_program workloads
+    build_go_program etcd/workloads
     isolate
-    "$python" "$here/workloads.py" "$build/bench/workloads" "$bin" --rounds "$rounds" --scenarios "$scenarios" \
+    "$python" "$here/etcd/workloads.py" "$build/bench/workloads" "$bin" --rounds "$rounds" --scenarios "$scenarios" \
         --port "$port" --directory "$work" 9>&- | tee "$out/table.md"
 }
 
@@ -328,7 +328,7 @@ clean_up() {
     [[ -z $work ]] || rm -rf "$work"
     ! $locked || rmdir "$top/.compare" 2>/dev/null
     ((status == 0)) || ! $begun ||
-        say "for the results so far: python3 $here/compare_table.py $out"
+        say "for the results so far: python3 $here/compare/compare_table.py $out"
     exit "$status"
 }
 
@@ -364,14 +364,14 @@ main() {
     write_settings
     if ((${#sizes[@]})); then
         measure_large
-        "$python" "$here/large_table.py" "$out"
+        "$python" "$here/compare/large_table.py" "$out"
     elif $etcd_api; then
         measure_etcd_api
-        "$python" "$here/etcd_api_table.py" "$out"
+        "$python" "$here/compare/etcd_api_table.py" "$out"
     else
         $with_loads && measure_all
         $with_figures && figures_all
-        "$python" "$here/compare_table.py" "$out" --gnuplot "$work/plot.gp"
+        "$python" "$here/compare/compare_table.py" "$out" --gnuplot "$work/plot.gp"
         gnuplot "$work/plot.gp" || fail "gnuplot failed (see above)"
     fi
     say "the results are in $out"

@@ -33,7 +33,7 @@ if(RAFTBUS_MACHINE)
     target_link_libraries(raftbus_test_machine PRIVATE raftbus::machine)
     set_target_properties(raftbus_test_machine PROPERTIES
         OUTPUT_NAME raftbus-test-machine RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
-    target_compile_options(raftbus_test_machine PRIVATE -O2)  # bench/machine.py measures it.
+    target_compile_options(raftbus_test_machine PRIVATE -O2)  # bench/features/machine.py measures it.
 
     find_package(SQLite3 QUIET)
     if(SQLite3_FOUND)

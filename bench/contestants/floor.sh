@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MPL-2.0
 # shellcheck shell=bash
-# floor: bench/floor.cpp, the smallest program that replicates durably over ZeroMQ, loaded by
+# floor: bench/contestants/floor.cpp, the smallest program that replicates durably over ZeroMQ, loaded by
 # `raftbus bench`.
 #
 # Owns: its three processes. Must not know: the other contestants.

@@ -30,5 +30,5 @@ raftbus_keys_failover() { raftbus_failover; }
 raftbus_keys_reconnect() { raftbus_reconnect; }
 
 raftbus_keys_connections() {
-    need "$python" "$here/probe.py" half-open "$(raftbus_client_of 1)" "$(raftbus_pid 1)" "$many_connections"
+    need "$python" "$here/compare/probe.py" half-open "$(raftbus_client_of 1)" "$(raftbus_pid 1)" "$many_connections"
 }

@@ -178,7 +178,7 @@ raftbus_kill_leader() {
     for i in 1 2 3; do
         ((i == leader)) || survivors+=("$(raftbus_client_of "$i")")
     done
-    need "$python" "$here/probe.py" "$1" "$(raftbus_pid "$leader")" "${survivors[@]}"
+    need "$python" "$here/compare/probe.py" "$1" "$(raftbus_pid "$leader")" "${survivors[@]}"
     raftbus_cluster start "$leader" || fail "raftbus' node $leader does not come back"
     figure=$(<"$work/answer")
 }
@@ -191,7 +191,7 @@ raftbus_restart() {
     raftbus_cluster kill "$node"
     sleep 1
     write_timed_program "$raftbus_program"
-    begin_probe "$python" "$here/probe.py" serving "$(raftbus_client_of "$node")"
+    begin_probe "$python" "$here/compare/probe.py" serving "$(raftbus_client_of "$node")"
     raftbus_cluster start "$node" || fail "raftbus' node $node does not come back"
     end_probe "$(<"$work/raftbus-started")"
 }
@@ -212,6 +212,6 @@ raftbus_connections() {
     local node
     raftbus_settle
     node=$(raftbus_node follower)
-    need "$python" "$here/probe.py" connections "$(raftbus_client_of "$node")" \
+    need "$python" "$here/compare/probe.py" connections "$(raftbus_client_of "$node")" \
         "$(raftbus_pid "$node")" "$many_connections" "$many_watches"
 }

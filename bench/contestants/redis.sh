@@ -78,7 +78,7 @@ redis_restart() {
     local begun
     crash redis
     sleep 1
-    begin_probe "$python" "$here/probe.py" redis-serving "$port"
+    begin_probe "$python" "$here/compare/probe.py" redis-serving "$port"
     begun=$(now_us)
     redis_launch redis "$port"
     end_probe "$begun"

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MPL-2.0
 # shellcheck shell=bash
-# three-logs: bench/three_logs.cpp, the disk's throughput for three writers that do nothing else.
+# three-logs: bench/contestants/three_logs.cpp, the disk's throughput for three writers that do nothing else.
 #
 # Owns: its files. Must not know: the other contestants.
 

@@ -10,7 +10,7 @@ setup() {
 }
 
 compare() { "$top/bench/compare.sh" "$@"; }
-table() { PYTHONDONTWRITEBYTECODE=1 python3 "$top/bench/compare_table.py" "$@"; }
+table() { PYTHONDONTWRITEBYTECODE=1 python3 "$top/bench/compare/compare_table.py" "$@"; }
 
 # row LABEL: prints that row of the table.
 row() { grep -F "| $1 |" "$out/table.md"; }
@@ -114,7 +114,7 @@ results() {
     results '1 raftbus get 1000 100 ops 200000' '1 raftbus get 9000 100 ops 10000' \
         '2 raftbus get 9000 100 ops 50000' '3 raftbus get 9000 100 ops 60000' \
         '1 rocksdb count 9000 100 p50 2500000' '1 rocksdb count 9000 100 errors 1'
-    PYTHONDONTWRITEBYTECODE=1 python3 "$top/bench/large_table.py" "$out"
+    PYTHONDONTWRITEBYTECODE=1 python3 "$top/bench/compare/large_table.py" "$out"
     [ "$(row 'GET, uniform')" = '| GET, uniform | raftbus | 200.0k/s | 50.0k/s (0.25) |' ]
     [ "$(row 'COUNT of all keys')" = '| COUNT of all keys | rocksdb | - | 2.50 s, with errors |' ]
 }

@@ -11,15 +11,18 @@ import argparse
 import contextlib
 import json
 import os
+import pathlib
 import random
 import statistics
 import subprocess
+import sys
 import time
 from collections.abc import Callable, Iterator
 from typing import Any
 
-import optimized  # noqa: F401
-from harness.cluster import PROGRAM, Cluster, cpu_seconds  # type: ignore
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1]))
+import optimized  # noqa: E402, F401
+from harness.cluster import PROGRAM, Cluster, cpu_seconds  # type: ignore  # noqa: E402
 
 MANY = "--clients 4 --in-flight 64"
 RANDOM_VALUES = "--values random --value-bytes 100"

@@ -16,11 +16,13 @@ import re
 import shutil
 import statistics
 import subprocess
+import sys
 import tempfile
 import time
 from collections.abc import Callable, Iterator
 
-from optimized import PROGRAM
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1]))
+from optimized import PROGRAM  # noqa: E402
 
 TXN_BYTES = 1_000_000
 TXN_KEYS = 5_000

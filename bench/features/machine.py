@@ -5,16 +5,18 @@
 Both clusters have three nodes, and take turns under `raftbus bench` with 256 requests in flight. Build the
 targets raftbus and raftbus_test_machine first.
 
-usage: bench/machine.py [ROUNDS]
+usage: bench/features/machine.py [ROUNDS]
 """
 
 import json
+import pathlib
 import statistics
 import sys
 
-import optimized  # noqa: F401
-from harness.cluster import PROGRAM, Cluster  # type: ignore
-from user_machine.machines import run, with_machine  # type: ignore
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1]))
+import optimized  # noqa: E402, F401
+from harness.cluster import PROGRAM, Cluster  # type: ignore  # noqa: E402
+from user_machine.machines import run, with_machine  # type: ignore  # noqa: E402
 
 
 def rate(cluster: Cluster, *load: str) -> float:

@@ -23,7 +23,7 @@ import tempfile
 import time
 from typing import Any
 
-ROOT = pathlib.Path(__file__).resolve().parents[1]
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "clients/python"))
 import raftbus  # noqa: E402
 
@@ -170,7 +170,8 @@ def main() -> None:
         os.execvp("unshare", ["unshare", "--net", sys.executable, __file__, "--isolated", *sys.argv[1:]])
     with tempfile.TemporaryDirectory(prefix="raftbus-round-trips.", dir="/var/tmp") as directory:
         work = pathlib.Path(directory)
-        subprocess.run(["g++", "-std=c++20", "-O2", ROOT / "bench/delay.cpp", "-o", work / "delay"], check=True)
+        subprocess.run(["g++", "-std=c++20", "-O2", ROOT / "bench/features/delay.cpp", "-o", work / "delay"],
+                       check=True)
         subprocess.run([PROGRAM, "keys", "init", work / "keys"], check=True, capture_output=True)
         os.environ["RAFTBUS_KEY"] = str(work / "keys/admin.key")
         print(HEADER)

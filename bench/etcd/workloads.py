@@ -84,7 +84,7 @@ def format_table(results: Results) -> str:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.ArgumentDefaultsHelpFormatter)
-    parser.add_argument("generator", help="the program that is built from bench/workloads/")
+    parser.add_argument("generator", help="the program that is built from bench/etcd/workloads/")
     parser.add_argument("raftbus", help="the program to measure")
     parser.add_argument("--rounds", type=int, default=3, help="how often each store runs each scenario")
     parser.add_argument("--scenarios", default="", help="a regular expression that selects scenarios, such as 'lists'")

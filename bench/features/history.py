@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MPL-2.0
 """Fills the history of three nodes with a budget of 512 MiB, and measures what its size costs.
 
-usage: bench/history.py [GIGABYTES]    (default 10; each node needs that much disk space)
+usage: bench/features/history.py [GIGABYTES]    (default 10; each node needs that much disk space)
 """
 
 import json
@@ -13,9 +13,10 @@ import sys
 import time
 from collections.abc import Callable
 
-import optimized  # noqa: F401
-from harness.client import Client  # type: ignore
-from harness.cluster import PROGRAM, Cluster  # type: ignore
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1]))
+import optimized  # noqa: E402, F401
+from harness.client import Client  # type: ignore  # noqa: E402
+from harness.cluster import PROGRAM, Cluster  # type: ignore  # noqa: E402
 
 ROUNDS = 3
 # Values of this size fill the history quickly, and are not yet stored as large values.

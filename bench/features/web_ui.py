@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MPL-2.0
 """Compares the time that the web UI's Keys view waits for a node with a small and with a large store.
 
-usage: bench/web_ui.py [KEYS]     (default 10000000; the small store has a tenth of that)
+usage: bench/features/web_ui.py [KEYS]     (default 10000000; the small store has a tenth of that)
 
 Half of the keys are in one folder, and the other half are spread over 100 folders. Each figure is the
 median of seven requests for different keys. RAFTBUS_BIN names the program (default: build/release/raftbus).
@@ -22,7 +22,7 @@ import urllib.request
 from collections.abc import Callable, Iterator
 from typing import Any
 
-ROOT = pathlib.Path(__file__).resolve().parents[1]
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 PROGRAM = os.environ.get("RAFTBUS_BIN") or str(ROOT / "build/release/raftbus")
 ROUNDS = 7
 FOLDERS = 100

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MPL-2.0
 """Counts the leader's instructions for one request, with its recorders and without.
 
-usage: bench/instructions.py [ROUNDS] [set|get|update]     (default 3, set; needs valgrind)
+usage: bench/builds/instructions.py [ROUNDS] [set|get|update]     (default 3, set; needs valgrind)
 
 `update` is the guarded update that Kubernetes sends to `raftbus etcd`, with TLS and a watcher. It needs Go and etcdctl.
 If RAFTBUS_OLD_BIN names another program, this one is compared with that one instead, both with their recorders.
@@ -13,13 +13,15 @@ the counts depend on the sizes of the batches.
 """
 
 import os
+import pathlib
 import re
 import shutil
 import statistics
 import subprocess
 import sys
 
-import optimized
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1]))
+import optimized  # noqa: E402
 os.environ["RAFTBUS_KEY"] = "none"
 from etcd_takeover.etcd_switch import Members  # noqa: E402
 from harness.cluster import PROGRAM, Cluster, eventually  # noqa: E402
@@ -75,7 +77,7 @@ def update_instructions(options, program):
         certificate, key = members.use_one_certificate()
         leader, *followers = members.all
         generator = members.directory / "generator"
-        subprocess.run(["go", "build", "-o", generator, optimized.ROOT / "bench/contestants/control_plane_load.go"],
+        subprocess.run(["go", "build", "-o", generator, optimized.ROOT / "bench/etcd/control_plane_load.go"],
                        env=os.environ | {"GO111MODULE": "off", "GOPATH": "/usr/share/gocode"}, check=True)
         flags = ["--election-timeout", "3000", *options]
         members.launch([program, "etcd"], *followers, flags=flags)

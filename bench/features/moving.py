@@ -3,7 +3,7 @@
 """`raftbus import` and `raftbus mirror` against the top SET rate of `raftbus bench`: keys a second, and
 the processor time for each key. Each row has three new nodes; keys have 16 bytes, values 64.
 
-usage: bench/moving.py [KEYS]
+usage: bench/features/moving.py [KEYS]
 """
 
 import os
@@ -13,8 +13,9 @@ import subprocess
 import sys
 import time
 
-import optimized  # noqa: F401
-from harness.cluster import PROGRAM, Cluster
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1]))
+import optimized  # noqa: E402, F401
+from harness.cluster import PROGRAM, Cluster  # noqa: E402
 
 KEYS = int(sys.argv[1]) if len(sys.argv) > 1 else 1_000_000
 

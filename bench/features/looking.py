@@ -3,7 +3,7 @@
 """What looking costs: the processor time of three nodes for each SET, 64 in flight, and their throughput,
 while they are scraped, traced or shown, over those of the same nodes alone. Medians of rounds that take turns.
 
-usage: bench/looking.py [ROUNDS]
+usage: bench/features/looking.py [ROUNDS]
 """
 
 import os
@@ -16,8 +16,9 @@ import subprocess
 import sys
 import time
 
-import optimized  # noqa: F401
-from harness.cluster import PROGRAM, Cluster
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1]))
+import optimized  # noqa: E402, F401
+from harness.cluster import PROGRAM, Cluster  # noqa: E402
 
 REQUESTS = 150_000
 

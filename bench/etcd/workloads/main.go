@@ -3,7 +3,7 @@
 // This program measures what one server of etcd's API spends on the work that its users send, and checks the answers.
 //
 // It starts three members with etcd's flags and with TLS, runs one scenario at one size, and prints a line for each
-// figure: the row's name, the value, its unit, and the median latency in ms, separated by tabs. bench/workloads.py runs
+// figure: the row's name, the value, its unit, and the median latency in ms, separated by tabs. bench/etcd/workloads.py runs
 // it on two stores. The exit code is 1 after a wrong answer or a failed call.
 package main
 

@@ -20,9 +20,10 @@ import sys
 import time
 from collections.abc import Iterator
 
-import optimized  # noqa: F401
-from k8s.api_server import MAPS, ApiServer  # type: ignore
-from etcd_takeover.etcd_switch import RAFTBUS, Members, run_tool  # type: ignore
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1]))
+import optimized  # noqa: E402, F401
+from k8s.api_server import MAPS, ApiServer  # type: ignore  # noqa: E402
+from etcd_takeover.etcd_switch import RAFTBUS, Members, run_tool  # type: ignore  # noqa: E402
 
 STORES = {"raftbus": RAFTBUS, "etcd": ["etcd", "--quota-backend-bytes", str(8 << 30)]}
 API_OBJECTS = 20_000
@@ -130,7 +131,7 @@ def format_table(measured: dict[str, list[Figures]]) -> str:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.ArgumentDefaultsHelpFormatter)
-    parser.add_argument("generator", help="the program that is built from contestants/control_plane_load.go")
+    parser.add_argument("generator", help="the program that is built from etcd/control_plane_load.go")
     parser.add_argument("--rounds", type=int, default=3, help="how often each store runs each load")
     parser.add_argument("--seconds", type=int, default=5, help="the length of each measurement")
     parser.add_argument("--divisor", type=int, default=1, help="divides the number of objects, for a smoke test")

@@ -4,7 +4,7 @@
 
 The node has an audit log, an archive, a quota on all keys and a history.
 
-usage: bench/past.py [KEYS]    (the size of the large deletion; default 10000000)
+usage: bench/features/past.py [KEYS]    (the size of the large deletion; default 10000000)
 """
 
 import contextlib
@@ -16,9 +16,10 @@ import sys
 import time
 from collections.abc import Iterator
 
-import optimized  # noqa: F401
-from harness.client import Client  # type: ignore
-from harness.cluster import PROGRAM, Cluster, cpu_seconds  # type: ignore
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1]))
+import optimized  # noqa: E402, F401
+from harness.client import Client  # type: ignore  # noqa: E402
+from harness.cluster import PROGRAM, Cluster, cpu_seconds  # type: ignore  # noqa: E402
 
 STEPS = 1_000  # The number of writes in one transaction.
 PATIENT = {"timeout_ms": 60_000}
