@@ -99,14 +99,14 @@ std::string_view to_string(Ending ending) {
     return "?";
 }
 
-Simulation::Simulation(const RunOptions& options)
-    : plan_(make_plan(options)),
+Simulation::Simulation(Plan plan)
+    : plan_(std::move(plan)),
       cluster_(cluster_options(plan_)),
       begin_(cluster_.now()),
       nemesis_(cluster_, plan_),
       workload_(cluster_, plan_.workload),
-      phase_end_(begin_ + options.duration),
-      machine_alone_is_due_(options.machine != nullptr) {
+      phase_end_(begin_ + plan_.asked.duration),
+      machine_alone_is_due_(plan_.asked.machine != nullptr) {
     cluster_.start();
     workload_.start();
 }

@@ -43,7 +43,8 @@ struct RunResult {
 
 class Simulation {
 public:
-    explicit Simulation(const RunOptions& options);
+    explicit Simulation(const RunOptions& options) : Simulation(make_plan(options)) {}
+    explicit Simulation(Plan plan);
 
     // Continues for `time`, which is virtual, or to the end.
     void advance(Duration time);

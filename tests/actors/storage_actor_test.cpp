@@ -181,6 +181,17 @@ TEST_F(StorageActorTest, a_request_that_begins_before_a_refused_one_ends_the_ref
     EXPECT_EQ(scene.crash_and_open().last(), (EntryId{LogIndex(end), Term(2)}));
 }
 
+TEST_F(StorageActorTest, an_essential_append_uses_the_reserve_that_others_cannot) {
+    scene.disk.fill_with_state(32 << 10);
+    const auto next = [&] { return make_batch(last() + 1, 1, std::string(100, 'f')); };
+    while (scene.log->stage(LogIndex(0), {next()})) scene.log->sync();
+    append(1, {next()});
+    tell(Append{StorageNumber(2), LogIndex(0), {next()}, /*essential=*/true});
+    storage.on_drained();
+    EXPECT_EQ(requests_of<AppendRefused>(), Requests{1});
+    EXPECT_EQ(requests_of<Appended>(), Requests{2});
+}
+
 TEST_F(StorageActorTest, a_hard_state_is_answered_once_there_is_room) {
     fill_up();
     std::uint64_t term = 2;

@@ -6,8 +6,10 @@ raftbus_test(sim_test
         lock_clients_test.cpp
         machine_sim_test.cpp
         network_test.cpp
+        old_disk_fault_test.cpp
         one_piece_node_test.cpp
         timed_keys_test.cpp
+        recovery_phase_test.cpp
         replay_test.cpp
         revision_order_test.cpp
         shrink_test.cpp

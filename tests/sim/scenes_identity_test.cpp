@@ -218,6 +218,57 @@ TEST_P(Identity, OneSurvivorContinuesAlone) {
     scene.wait_for_members("[n2, n4]", 10s);
 }
 
+// Until its first sync after a restart, the survivor does not know that the recovery is committed.
+TEST_P(Identity, ARestartedSurvivorSendsNothingOfTheOldClusterToANewNode) {
+    options_.spares = 1;
+    options_.node.segment_bytes = 1 << 10;
+    options_.node.keep_entries = 1;
+    options_.node.state.replay_entries = 10;
+    Scene scene(options_);
+    scene.wait_for_leader();
+    wait_until_bound(scene);
+    for (int i = 0; i < 30; ++i) scene.client.set("k", std::string(100, 'v'));
+    scene.seconds_pass(1);
+    // The survivor's stored state remains that of the old cluster.
+    scene.cluster.options_of(2).state.replay_entries = UINT64_MAX;
+    const std::uint64_t old_cluster = known(scene, 2).cluster;
+    for (const std::uint32_t n : {1, 2, 3}) scene.cluster.kill(n);
+    for (const std::uint32_t n : {1, 3}) scene.cluster.retire(n);
+    scene.cluster.recover(2);
+    scene.cluster.start(2);
+    scene.client.change(AskToAdd{NodeId(4)});
+    scene.cluster.join(4);
+    scene.cluster.kill(2);
+    scene.sync_takes(2, 200ms);
+    scene.cluster.start(2);
+    ASSERT_LT(scene.cluster.node(2).kv().flushed().index, known(scene, 2).incarnation.since);
+    ASSERT_TRUE(scene.cluster.run_until([&] { return known(scene, 4).cluster != 0; }, 10s));
+    EXPECT_NE(known(scene, 4).cluster, old_cluster);
+    scene.wait_until_equal(10s);
+}
+
+// The other directory has no record of the promise. The simulator's rule for leases must accept
+// that, because votes from that directory do not count.
+TEST_P(Identity, ALeaseSurvivesAVotersRestartOnAnotherDirectory) {
+    options_.node.raft.lease = 200ms;
+    options_.node.raft.fast_failover = false;
+    Scene scene(options_);
+    const std::uint32_t leader = scene.wait_for_leader();
+    wait_until_bound(scene);
+    const std::uint32_t voter = leader % 3 + 1, third = voter % 3 + 1;
+    scene.cluster.cut(leader, third);
+    scene.seconds_pass(2);
+    scene.cluster.kill(voter);
+    scene.cluster.lose_disk(voter);
+    scene.cluster.options_of(voter).raft.lease.reset();
+    scene.cluster.start(voter);
+    ASSERT_TRUE(scene.cluster.run_until([&] { return scene.cluster.node(voter).runs(); }, 1s));
+    const Leader* leading = scene.cluster.node(leader).replicator().leading();
+    ASSERT_TRUE(leading && leading->lease_holds());
+    scene.seconds_pass(3);
+    EXPECT_FALSE(scene.cluster.leader());
+}
+
 TEST_P(Identity, FirstStartsMinutesApartNeedNothingByHand) {
     ClusterOptions options = options_;
     Scene scene(options);

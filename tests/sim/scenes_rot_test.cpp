@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 // A key that a node cannot read: it answers with an error, is repaired, and never dies of it.
+#include "sim/progress/full_disks.hpp"
 #include "tests/sim/rotten.hpp"
 #include "tests/sim/scene.hpp"
 
@@ -180,6 +181,22 @@ TEST_P(RotTest, AloneItSaysSoAndLives) {
     EXPECT_EQ(read_at(scene, 1), "DAMAGED");
     scene.seconds_pass(5);
     EXPECT_EQ(read_at(scene, 1, "key 1"), "DAMAGED");
+}
+
+// A damaged node cannot compact its log. The simulator must free space on its disk, as an operator
+// would, before it demands progress from a quorum that needs the node.
+TEST_P(RotTest, DamageThatIsFoundOnFullDisksDoesNotCountAsAStall) {
+    Rot rot;
+    ClusterOptions two = options(2, rot);
+    two.versions_told = true;
+    Scene scene(two);
+    const std::uint32_t bad = scene.others(scene.wait_for_leader()).front();
+    write(scene, 25);
+    scene.wait_until_equal();
+    rot.rot_at(bad);
+    scene.client.send(NodeId(bad), Get{}, "key 0", 2s, Reading::local);
+    EXPECT_EQ(check_progress_on_full_disks(scene.cluster, seed()), std::nullopt);
+    EXPECT_TRUE(heals(scene, rot, bad));
 }
 
 }  // namespace scenes_rot_test

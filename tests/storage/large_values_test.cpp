@@ -347,6 +347,18 @@ TEST(Sideloaded, AFileLivesWhileTheLogOrTheStateNeedsIt) {
     EXPECT_EQ(store.get("k"), large('b'));
 }
 
+// The collector's timer runs only while large values are in use. An idle state machine does not
+// notice when a body leaves the log, so the timer must already be running then.
+TEST(Sideloaded, ABodyThatOnlyTheLogNeedsKeepsTheCollectorRunning) {
+    ValueStore store;
+    write_sideloaded(store, "small");
+    ASSERT_EQ(store.values().index().size(), 0U);
+    EXPECT_TRUE(store.values().in_use());
+    store.flush();
+    EXPECT_EQ(store.file_bytes(), 0U);
+    EXPECT_FALSE(store.values().in_use());
+}
+
 TEST(Sideloaded, OneWhoseEntryNeverComesIsRemoved) {
     ValueStore store;
     const Batch other = testing::batch_of(LogIndex(2), Term(1), {set("k", large('x'))});
