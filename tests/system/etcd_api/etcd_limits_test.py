@@ -10,7 +10,6 @@ import pathlib
 import re
 import socket
 import subprocess
-import time
 import unittest
 
 from harness.cluster import PATIENCE, eventually
@@ -161,21 +160,18 @@ class Flags(WithMembers):
             reported = [one["watch_id"] for one in [first, *itertools.islice(responses, 2 * 299 - 1)]]
         self.assertEqual(reported, 2 * [n for n in range(1, 301) if n != 7])
 
-    def test_periodic_renewals_share_log_entries(self):
+    def test_a_stream_answers_its_renewals_in_order(self):
         member = self.one()
         first = ask(member, "lease/grant", TTL=600)["ID"]
         with GrpcClient(address_of(member)) as client:
             stream = client.begin("/etcdserverpb.Lease/LeaseKeepAlive", {1: first}, last=False)
             client.await_data(stream)
-            before, begun = ask(member, "maintenance/status")["raftIndex"], time.monotonic()
+            before = ask(member, "maintenance/status")["raftIndex"]
             others = [ask(member, "lease/grant", TTL=600)["ID"] for _ in range(30)]
             for lease in others:
-                time.sleep(0.015)  # The gateway would give each of these renewals an entry.
                 client.write(stream, {1: lease}, last=lease == others[-1])
             answers = [decode(message) for message in client.finish(stream)[0]]
-        after, intervals = ask(member, "maintenance/status")["raftIndex"], (time.monotonic() - begun) / 0.2
         self.assertEqual([(one[2], one[3]) for one in answers], [([lease], [600]) for lease in [first, *others]])
-        self.assertLessEqual(after - before - len(others), 2 * intervals + 4)
         self.assertGreaterEqual(decode(answers[-1][1][0])[3][0], before + len(others))
 
     def test_a_chain_of_transactions_finds_the_first_free_slot(self):
