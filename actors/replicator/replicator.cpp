@@ -499,8 +499,7 @@ void Replicator::on(const AskReport& ask, const Envelope& envelope) {
     if (const auto* leader = std::get_if<Leader>(&role_)) {
         heard = leader->quorum_heard();
         for (const auto& [node, peer] : leader->peers())
-            followers.push_back({node, peer.match(), peer.credit(options_.in_flight_bytes_max),
-                                 leader->could_serve(node)});
+            followers.push_back({node, peer.match(), peer.credit(options_.in_flight_bytes_max)});
     }
     context_.send(
         envelope.from,

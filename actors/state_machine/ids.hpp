@@ -52,7 +52,6 @@ enum Id : TimerId {
     kPausedTurn,
     kConfirmArchive,
     kFlushDeletions,
-    kHealHistory,
     kSaveTurn,
     kWatchSurge
 };

@@ -67,7 +67,6 @@ void StateMachine::on_timer(TimerId timer) {
     confirmer_.on_timer(timer);
     collector_.on_timer(timer);
     flusher_.on_timer(timer);
-    healer_.on_timer(timer);
     watches_.on_timer(timer);
     if (machine_) machine_->saver().on_timer(timer);
     if (!queries_.release_due(timer)) return;
@@ -475,7 +474,6 @@ void StateMachine::adopt_installed_state(const SnapshotName& snapshot) {
     flusher_.state_replaced();
     applier_.state_replaced();
     reader_.state_replaced();
-    healer_.stop();
     // Before that index, this node's log may hold entries that were never committed.
     state_.log_begins_at(applied.index.next());
     const bool was_wrong = verdicts_.diverged() || damage_;
@@ -564,14 +562,6 @@ void StateMachine::report_lost_history() {
                      ", because a part of it is damaged (" + history_damage_->what() +
                      "). The node continues to serve the current keys, and reports earlier "
                      "revisions as compacted; check its disk");
-    if (history.enabled()) healer_.begin();
-}
-
-void StateMachine::on(const ReplicatorReport& report, const Envelope&) {
-    if (!healer_.should_heal(report) || !usable()) return;
-    on_damage(
-        "the history of this node is damaged, and a healthy peer can replace it (if that peer "
-        "fails, restart this node to serve the current keys)");
 }
 
 void StateMachine::report_health() {

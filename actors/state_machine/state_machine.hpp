@@ -2,8 +2,8 @@
 // state_machine: the actor that applies committed entries, and answers reads from the state (Raft
 // §5.3, §8).
 //
-// Takes: Apply, ReadSnapshot, WriteSnapshot, InstallState, LogCompacted, ReplicatorReport
-//   (replicator); FlushState (gateway, replicator); ReadState, DropRead, AskReport, ReadBackup,
+// Takes: Apply, ReadSnapshot, WriteSnapshot, InstallState, LogCompacted (replicator);
+//   FlushState (gateway, replicator); ReadState, DropRead, AskReport, ReadBackup,
 //   ReadAudit, Watch, Unwatch, WatchCredit (gateway); LogRead, DivergenceLoaded (storage);
 //   CompareDigest, DigestVerdict (the leader's replicator); ElectionReport (election);
 //   ReadIndexReply, ReadRefused (the leader's replicator); AskToSaveReply (the leader's
@@ -11,7 +11,7 @@
 // Sends: Applied, Flushed, SnapshotRead, SnapshotWritten, StateInstalled (replicator);
 //   OutcomesReady, StateRead, StateReport, BackupRead, AuditRead, KeyringChanged, SettingsChanged,
 //   Watching, WatchEvents, WatchEnded (gateway); ReadLog (storage); ReadIndex (the leader's
-//   replicator); StateJudged (replicator, gateway); AskReport (election, replicator).
+//   replicator); StateJudged (replicator, gateway); AskReport (election).
 // Owns: whether the state may be used (it may be half applied, damaged, being replaced, or behind
 //   after a restart), and the order in which Applier, ReadQueue, WatchServer and Flusher act.
 // Must not know: why an entry is committed, what a client asked.
@@ -27,7 +27,6 @@
 #include "actors/state_machine/applier.hpp"
 #include "actors/state_machine/archive_confirmer.hpp"
 #include "actors/state_machine/flusher.hpp"
-#include "actors/state_machine/history/history_healer.hpp"
 #include "actors/state_machine/history/history_writer.hpp"
 #include "actors/state_machine/limits.hpp"
 #include "actors/state_machine/machine/machine_keeper.hpp"
@@ -42,8 +41,7 @@ using StateMachineInbox =
     Messages<Apply, ReadState, AskReport, FlushState, ReadSnapshot, WriteSnapshot, InstallState,
              ReadBackup, CompareDigest, DigestVerdict, LogCompacted, Watch, Unwatch, WatchCredit,
              LogRead, ReadAudit, DropRead, ElectionReport, ReadIndexReply, ReadRefused,
-             ReplicatorReport, FindDivergence, DivergenceFound, AskToSaveReply, Stop,
-             DivergenceLoaded>;
+             FindDivergence, DivergenceFound, AskToSaveReply, Stop, DivergenceLoaded>;
 
 class StateMachine : public ActorOf<StateMachine, StateMachineInbox> {
 public:
@@ -100,7 +98,6 @@ public:
     void on(const ReadAudit& query, const Envelope& envelope);
 
     void on(const ElectionReport& report, const Envelope&) { confirmer_.on(report); }
-    void on(const ReplicatorReport& report, const Envelope& envelope);
     void on(const ReadIndexReply& reply, const Envelope& envelope);
     void on(const ReadRefused&, const Envelope&) {}  // The confirmer's timer repeats the question.
 
@@ -190,7 +187,6 @@ private:
     SnapshotReceiver incoming_{context_, [this] { return state_.receive_snapshot(); }};
     Flusher flusher_{context_, state_, pacer_, backups_, collector_};
     HistoryWriter history_writer_{context_, state_};
-    HistoryHealer healer_{context_};
     std::optional<MachineKeeper> machine_;  // It is empty if the program has no user's machine.
 
     // An InstallState waits here until the old state is no longer in use.

@@ -136,8 +136,7 @@ void print_inspection(const Output& output, const std::string& directory, const 
     }
     if (found.keys_intact()) {
         output.out << "The current keys are intact. Next: check the disk, and start the node. It "
-                      "gives up its history up to the damage, unless a healthy peer can replace "
-                      "it\n";
+                      "gives up its history up to the damage\n";
         return;
     }
     if (drop_in::is_member_directory(directory + "/..")) {

@@ -40,7 +40,7 @@ struct ClusterChanged {
 
 // gateway, bus, state machine -> election, replicator, state machine, gateway: Asks an actor for
 // its status. The gateway asks the other three actors for a STATUS request, and the bus asks the
-// gateway for metrics. The state machine asks for the leader and for healthy peers.
+// gateway for metrics. The state machine asks for the leader.
 struct AskReport {
     std::uint64_t ask = 0;  // A number that the reply repeats.
     RAFTBUS_FIELDS(AskReport, ask);
@@ -71,8 +71,7 @@ struct FollowerReport {
     NodeId node;
     LogIndex match;
     std::uint64_t credit_bytes = 0;  // that it may be sent before it acknowledges more
-    bool healthy = false;  // The follower is a voter that responds, and its state is intact.
-    RAFTBUS_FIELDS(FollowerReport, node, match, credit_bytes, healthy);
+    RAFTBUS_FIELDS(FollowerReport, node, match, credit_bytes);
 };
 // The newest entries of a log.
 struct LogEndReport {
@@ -81,7 +80,7 @@ struct LogEndReport {
     std::vector<Term> terms;  // of the last entry, the one before it, …
     RAFTBUS_FIELDS(LogEndReport, durable, terms);
 };
-// replicator -> gateway, state machine: Answers AskReport with the status of the log.
+// replicator -> gateway: Answers AskReport with the status of the log.
 struct ReplicatorReport {
     std::uint64_t ask = 0;          // The number of the request.
     LogIndex first;                 // The oldest index in the log.

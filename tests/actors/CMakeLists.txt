@@ -17,7 +17,6 @@ raftbus_test(actors_test
         gateway_watch_ends_test.cpp
         gateway_watches_test.cpp
         gateway_writes_test.cpp
-        history_healer_test.cpp
         identity_test.cpp
         read_waits_test.cpp
         snapshot_test.cpp

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MPL-2.0
-"""Damage in the history costs only the history, and only if no healthy peer can replace it."""
+"""Damage in the history costs only the history."""
 
 import json
 import os
@@ -182,44 +182,37 @@ class DamagedHistory(unittest.TestCase):
         self.assertEqual(cluster.status(1)["history_cut"], "damage")
         self.assertEqual(self.read(present), present.values)
 
-    def test_a_healthy_peer_replaces_the_history(self):
-        self.start(nodes=3)
-        for role in ("follower", "leader"):
-            with self.subTest(role):
-                leader = self.restart()
-                number = leader if role == "leader" else self.cluster.others(leader)[0]
-                self.damage(self.old, number)
-                self.assertEqual(self.read(self.old, number), "COMPACTED")
-                eventually(lambda: self.read(self.old, number) == self.old.values, "the history is back")
-                self.assertNotIn("history_cut", self.cluster.status(number))
-                self.cluster.kill_all()
-
-    def test_nodes_that_all_have_the_damage_keep_their_keys(self):
+    def test_followers_with_damage_remain_a_quorum(self):
         self.start(nodes=3)
         for number in self.cluster.numbers():
             self.damage(self.old, number)
         leader = self.restart()
-        for number in self.cluster.numbers():
+        followers = self.cluster.others(leader)
+        for number in followers:
             self.assertEqual(self.read(self.old, number), "COMPACTED")
-        for number in self.cluster.others(leader):
-            log = self.cluster.node(number).log
-            eventually(lambda: "is intact again" in log.read_text(), "it has asked its leader")
-        for number in self.cluster.numbers():
-            eventually(lambda: self.read(self.present, number) == self.present.values, "it serves the keys")
+        self.assertTrue(self.cluster.ask(leader, "SET", key="brief", value="v", ttl_ms=3_000)["ok"])
+        eventually(lambda: self.cluster.ask(leader, "GET", key="brief").get("found") is False,
+                   "the followers have had a healthy leader for a while")
+        self.cluster.node(leader).kill()
+        self.cluster.wait_for_leader(followers)
+        for number in followers:
+            self.assertNotIn("serves no data", self.cluster.node(number).log.read_text())
+            self.assert_only_the_old_part_is_lost(number)
 
 
 class MembersWithPasswords(WithMembers):
     LOGIN = ("--user", "root:top")
 
     def damaged_cluster(self):
-        """Returns three members, and a revision whose value is damaged in the history of the first one."""
+        """Returns three members. On the first one, the current value of large/0 is damaged."""
         members = [self.member("--bcrypt-cost", "4", "--election-timeout", "1000") for _ in range(3)]
         for member in members:
             member.environment = {"RAFTBUS_SEGMENT_BYTES": "256KiB", "RAFTBUS_LOG_KEEP_BYTES": "0"}
         first = self.start(*members)[0]
         values = [os.urandom(100_000).hex() for _ in range(5)]
         with JsonClient(first.url.removeprefix("http://")) as client:
-            revisions = [client.put("old", value) for value in values]
+            for number, value in enumerate(values):
+                client.put(f"large/{number}", value)
         for command in "user add root:top", "user grant-role root root", "auth enable":
             first.ctl(*command.split())
         first.tool("snapshot")
@@ -227,10 +220,10 @@ class MembersWithPasswords(WithMembers):
         marker = values[0][100:132].encode()
         [path] = [path for path in first.data.glob("raftbus/val-*") if marker in path.read_bytes()]
         flip_a_bit(path, marker)
-        return self.start(*members), revisions[0]
+        return self.start(*members)
 
-    def test_a_watch_of_etcdctl_outlives_the_replacement_of_the_history(self):
-        (damaged, healthy, _), revision = self.damaged_cluster()
+    def test_a_watch_of_etcdctl_outlives_the_replacement_of_the_state(self):
+        damaged, healthy, _ = self.damaged_cluster()
         events = self.directory / "events"
         with events.open("w") as file:
             watch = subprocess.Popen(["etcdctl", "--endpoints", damaged.url, "--dial-timeout", "60s", *self.LOGIN,
@@ -246,7 +239,7 @@ class MembersWithPasswords(WithMembers):
         eventually(lambda: is_delivered("before the damage"), "the watch has begun")
         with JsonClient(damaged.url.removeprefix("http://")) as client:
             token = client.raw("/v3/auth/authenticate", json.dumps({"name": "root", "password": "top"}))[1]["token"]
-            request = json.dumps(encoded({"key": "old", "revision": revision}))
+            request = json.dumps(encoded({"key": "large/0"}))
             self.assertIn("error", client.raw("/v3/kv/range", request, {"Authorization": token})[1])
         damaged.logs("is intact again")
         eventually(lambda: is_delivered("after the snapshot"), "the watch has resumed")
