@@ -30,12 +30,13 @@ public:
 
 private:
     void refuse() {
-        exchange_.finish(own_error(Code::resource_exhausted,
-                                   "the range has more than 2 GiB: read it in pages with a limit"));
+        exchange_.finish(
+            own_error(Code::resource_exhausted,
+                      "the range has more than 2 GiB: read it in pages with a lower limit"));
     }
 
     void send(const RangeResponse& measured) {
-        std::string head = encode_head(), tail = encode_tail(measured.count);
+        std::string head = encode_head(), tail = encode_tail(measured);
         bytes_ += head.size() + tail.size();
         if (bytes_ > kGrpcMessageBytesMax) return refuse();
         has_keys_ = false;
@@ -70,9 +71,10 @@ private:
         }
         return text;
     }
-    std::string encode_tail(std::int64_t count) const {
-        if (!is_json()) return protobuf::encode(RangeResponse{.count = count});
-        return fmt::format(R"(],"count":"{}"}})", count);
+    std::string encode_tail(const RangeResponse& read) const {
+        if (!is_json())
+            return protobuf::encode(RangeResponse{.more = read.more, .count = read.count});
+        return fmt::format(R"(],{}"count":"{}"}})", read.more ? R"("more":true,)" : "", read.count);
     }
 
     Exchange& exchange_;

@@ -7,7 +7,7 @@
 
 namespace raftbus::etcd {
 
-// The request has a revision and no limit, and its keys arrive in the order of the response.
+// The request has a revision, and its keys arrive in the order of the response.
 void send_long_range(Exchange& exchange, RangeRequest request, const ResponseHeader& header);
 
 }  // namespace raftbus::etcd

@@ -71,10 +71,9 @@ private:
         if (take_keys(std::move(keys), /*complete=*/true)) finish(0);
     }
 
-    // The response has every key that passes the filters, in the order of its arrival.
+    // The response has the keys in the order of their arrival.
     bool encodes_pages() const {
-        return hooks_.on_encoded && !request_.range_end.empty() && selection_.arrives_in_order() &&
-               (request_.limit <= 0 || !selection_.has_filters());
+        return hooks_.on_encoded && !request_.range_end.empty() && selection_.arrives_in_order();
     }
 
     bool stops_at_limit() const { return request_.limit > 0 && selection_.follows_keys(); }
@@ -104,7 +103,7 @@ private:
         else
             rest_.key = last + '\0';
         if (stops_at_limit() && selection_.count() >= request_.limit) return count_rest();
-        if (memory_.bytes() > exchange_.translator().budget().share()) return end_early();
+        if (memory_.bytes() > exchange_.translator().budget().share()) return on_too_large();
         if (!hooks_.on_keys) return ask_page();
         if (is_streamed()) return ask_page_with_room();
         exchange_.await_reader([self = shared_from_this()] { self->ask_page(); });
@@ -155,8 +154,7 @@ private:
         return fits && exchange_.open();
     }
 
-    void end_early() {
-        if (selection_.arrives_in_order() && request_.limit > 0) return count_rest();
+    void on_too_large() {
         if (selection_.arrives_in_order() && hooks_.on_too_large) {
             RangeRequest again = request_;
             again.revision = rest_.revision;
@@ -166,7 +164,7 @@ private:
         exchange_.finish(own_error(
             Code::resource_exhausted,
             "the range has more than " + std::to_string(exchange_.translator().budget().share()) +
-                " bytes: read it in pages with a limit, or raise the node option memory"));
+                " bytes: read it in pages with a lower limit, or raise the node option memory"));
     }
 
     void ask_count() { ask({{Field::op, "COUNT"}}, rest_, &RangeRead::on_count); }

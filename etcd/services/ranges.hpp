@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 // ranges: the method Range. It joins the pages of a native SCAN at one revision. The count is
-// always exact. A response with a limit may end early and report more keys; one without is
-// complete.
+// always exact. A response has all keys up to its limit, or the call fails.
 #pragma once
 
 #include "etcd/services/encoded_keys.hpp"
@@ -16,8 +15,7 @@ using OnRange = std::function<void(RangeResponse response)>;
 // Each function that is set replaces what a read does otherwise.
 struct RangeHooks {
     // Takes the keys page by page, as fast as the client reads, and leaves none for the response.
-    // The views end with the function's call. The keys must arrive in the order of the response,
-    // and a request with a limit must have no filter.
+    // The views end with the function's call. The keys must arrive in the order of the response.
     std::function<void(std::vector<KeyView> keys)> on_keys = {};
     // Takes the response of a list whose keys need no sorting. Those keys are in `keys` instead of
     // the response.

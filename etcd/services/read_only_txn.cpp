@@ -167,7 +167,7 @@ private:
         for (const KeyValue& key : response.kvs) memory_.add(bytes_of(key));
         memory_.move_to(exchange_.pool_for(memory_.bytes()));
         result.response_range = std::make_unique<RangeResponse>(std::move(response));
-        // One page with a limit may exceed the share.
+        // The last page of a Range may exceed the share.
         if (memory_.bytes() > 2 * exchange_.translator().budget().share())
             exchange_.finish(
                 own_error(Code::resource_exhausted,

@@ -57,7 +57,10 @@ bool Selection::precedes(const KeyValue& a, const KeyValue& b) const {
 }
 
 bool Selection::pass(const KeyView& key) {
-    return admit(key.create_revision, key.mod_revision);
+    if (!admit(key.create_revision, key.mod_revision)) return false;
+    ++passed_;
+    more_ = request_.limit > 0 && passed_ > request_.limit;
+    return !more_;
 }
 
 void Selection::add(KeyValue key) {

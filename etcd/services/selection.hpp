@@ -44,6 +44,7 @@ private:
     const RangeRequest& request_;
     std::vector<KeyValue> keys_;
     std::int64_t count_ = 0;   // This counts all keys, also those that a filter has dropped.
+    std::int64_t passed_ = 0;  // The keys of pass() that no filter has dropped.
     std::uint64_t bytes_ = 0;  // The memory of keys_.
     bool more_ = false;        // The limit has dropped a key.
 };

@@ -42,11 +42,20 @@ class LittleMemory(unittest.TestCase):
         body = json.dumps(encoded(request))
         connection.sendall(f"POST /v3/{path} HTTP/1.1\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
 
-    def test_a_page_that_is_too_large_ends_early_with_the_exact_count(self):
-        first = self.client.done("kv/range", **ALL, limit=10_000)
-        rest = self.client.done("kv/range", **ALL | {"key": first["kvs"][-1]["key"] + "\0"}, limit=10_000)
-        self.assertEqual([one["key"] for one in first["kvs"] + rest["kvs"]], KEYS)
-        self.assertEqual((first["count"], first["more"], "more" in rest), (len(KEYS), True, False))
+    def test_a_page_beyond_the_share_has_as_many_keys_as_its_limit(self):
+        page = self.client.done("kv/range", **ALL, limit=240)
+        self.assertEqual(([one["key"] for one in page["kvs"]], page["count"], page["more"]), (KEYS[:240], 250, True))
+        second = page["kvs"][1]["mod_revision"]
+        grpc = self.enterContext(GrpcClient(self.node.etcd))
+        for fields, keys, more in (({LIMIT: 250}, KEYS, False), ({LIMIT: 240, SORT_ORDER: 2}, KEYS[:9:-1], True),
+                                   ({LIMIT: 200, MIN_MOD: second}, KEYS[1:201], True),
+                                   ({LIMIT: 249, MIN_MOD: second}, KEYS[1:], False)):
+            page = decode(grpc.call(RANGE, ALL_FIELDS | fields)[0][0])
+            self.assertEqual([decode(key)[1][0].decode() for key in page[KVS]], keys, fields)
+            self.assertEqual((page[COUNT], MORE in page), ([250], more), fields)
+
+    def test_a_page_that_does_not_fit_into_a_txn_fails(self):
+        self.assertEqual(self.client.ask("kv/txn", success=[{"request_range": {**ALL, "limit": 240}}]).get("code"), 8)
 
     def test_a_range_without_a_limit_is_complete(self):
         response = self.client.done("kv/range", **ALL, sort_order="DESCEND")
