@@ -295,10 +295,10 @@ inline char* Writer::quickly(char* at, const Written& written) {
 }
 
 inline char* Writer::quickly(char* at, const GetQuery& query) {
-    const auto& [key, as_of, with_version] = query;
+    const auto& [key, as_of, with_version, pin] = query;
     if (key.size() > UINT8_MAX) return nullptr;
-    at = with(at, kHead<kFixArray | 2, 0, kFixArray | 3, kBin8>);
-    return flat(flat(with_short(at, key.view()), as_of), with_version);
+    at = with(at, kHead<kFixArray | 2, 0, kFixArray | 4, kBin8>);
+    return flat(flat(flat(with_short(at, key.view()), as_of), with_version), pin);
 }
 
 inline char* Writer::quickly(char* at, const GetAnswer& answer) {

@@ -188,6 +188,7 @@ RangeQuery range_query_of(const client::Scan& scan, const GatewayOptions& option
     query.scan.keys_only = scan.keys_only;
     query.scan.reverse = scan.reverse;
     query.scan.with_version = scan.with_version;
+    query.pin = scan.pin;
     return query;
 }
 
@@ -198,10 +199,10 @@ struct QueryMaker {
     Query operator()(const client::Get& get) {
         if (get.with_ttl) return TtlQuery{SharedBytes::copy(get.key)};
         if (!get.list.empty()) return query_of_list(get);
-        return GetQuery{keys.copy(get.key), get.as_of, get.with_version};
+        return GetQuery{keys.copy(get.key), get.as_of, get.with_version, get.pin};
     }
     [[gnu::noinline]] Query query_of_list(const client::Get& get) const {
-        KeysQuery query{{}, options.scan_bytes_max, get.as_of, get.with_version};
+        KeysQuery query{{}, options.scan_bytes_max, get.as_of, get.with_version, get.pin};
         const SharedBytes list = SharedBytes::copy(get.list);
         const std::vector<std::string_view> listed = client::read_keys({.list = list.view()});
         query.keys.reserve(listed.size());
@@ -215,7 +216,7 @@ struct QueryMaker {
             query.sorted = {*scan.sort, std::exchange(query.scan.reverse, false)};
             query.counted = 0;
         }
-        if (scan.as_of || scan.filters() || scan.sort) return query;
+        if (scan.as_of || scan.filters() || scan.sort || scan.pin) return query;
         return std::move(query.scan);
     }
     Query operator()(const client::Count& count) {

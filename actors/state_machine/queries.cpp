@@ -68,6 +68,7 @@ bool Queries::awaits_deletion(const Query& query) const {
 std::optional<Answer> Queries::answer(const Query& query, std::optional<Query>& rest,
                                       SharedSearch& search, Work& work) {
     if (const auto* get = std::get_if<GetQuery>(&query)) {
+        if (get->pin) pin_revision(get->as_of);
         if (get->as_of) return get_as_of(state_, *get, search, work);
         GetAnswer answer{state_.get_some(get->key.view(), work), {}, get->with_version};
         work.spend_find(answer.item ? answer.item->value.size() : 0);
@@ -77,8 +78,10 @@ std::optional<Answer> Queries::answer(const Query& query, std::optional<Query>& 
     if (const auto* keys = std::get_if<RangeQuery>(&query)) return range(*keys, rest, search, work);
     if (const auto* key = std::get_if<HistoryQuery>(&query))
         return history_of(state_, *key, search, work);
-    if (const auto* many = std::get_if<KeysQuery>(&query))
+    if (const auto* many = std::get_if<KeysQuery>(&query)) {
+        if (many->pin) pin_revision(many->as_of);
         return get_many(state_, *many, search, work);
+    }
     if (const auto* wanted = std::get_if<LeaseQuery>(&query)) return leases(*wanted, work);
     if (const auto* key = std::get_if<TtlQuery>(&query)) return with_ttl(key->key.view(), work);
     if (const auto* asked = std::get_if<MachineQuery>(&query)) {
@@ -100,6 +103,7 @@ std::optional<Answer> Queries::scan(const ScanQuery& query, Work& work) {
 std::optional<Answer> Queries::range(RangeQuery query, std::optional<Query>& rest,
                                      SharedSearch& search, Work& work) {
     const KeyInterval keys = KeyInterval::of(query.scan);
+    if (query.pin) pin_revision(query.as_of);
     for (auto kept = unfinished_.begin(); !search && kept != unfinished_.end(); ++kept)
         if (continues(**kept, query)) {
             search = std::move(*kept);
@@ -115,8 +119,10 @@ std::optional<Answer> Queries::range(RangeQuery query, std::optional<Query>& res
         unfinished_.push_back(std::exchange(search, nullptr));
     }
     if (!answer || (page && page->more)) pin(keys, query.as_of);
-    if (!answer) rest = std::move(query);
-    return answer;
+    if (answer) return answer;
+    query.pin = true;  // A compaction must not end a read that has begun.
+    rest = std::move(query);
+    return std::nullopt;
 }
 
 // The state's clock does not advance between entries, so this node's clock measures the time since.
@@ -180,6 +186,14 @@ Moment Queries::pin_end() const {
 
 void Queries::pin(const KeyInterval& keys, LogIndex as_of) {
     state_.history().pin(keys, as_of, pin_end());
+}
+
+// Without a configured history, a pin on all keys would slow down every write.
+void Queries::pin_revision(LogIndex as_of) {
+    const KvHistory& history = state_.history();
+    const LogIndex applied = state_.applied().index, revision = as_of ? as_of : applied;
+    if (history.enabled() && history.first(applied) <= revision && revision <= applied)
+        pin(KeyInterval(), revision);
 }
 
 void Queries::pin_from(const KeyInterval& keys, LogIndex from) {

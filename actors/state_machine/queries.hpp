@@ -49,6 +49,8 @@ private:
     TtlAnswer with_ttl(std::string_view key, Work& work);
     LeaseAnswer leases(const LeaseQuery& query, Work& work) const;
     void pin(const KeyInterval& keys, LogIndex as_of);
+    // Pins all keys if the history has that revision; 0 means the applied one.
+    void pin_revision(LogIndex as_of);
 
     Context& context_;
     KvReading& state_;

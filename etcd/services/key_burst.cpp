@@ -12,7 +12,7 @@ NativeRequest get_of(std::span<const std::string_view> keys) {
     std::size_t bytes = 0;
     for (const std::string_view key : keys) bytes += kKeyHeadBytes + key.size();
     NativeRequest request(bytes);
-    request.add({{Field::op, "GET"}, {Field::with_version, true}});
+    request.add({{Field::op, "GET"}, {Field::with_version, true}, {Field::pin, true}});
     ListWriter list = request.fields().add_list(Field::keys);
     for (const std::string_view key : keys) list.add(Binary{key});
     return request;

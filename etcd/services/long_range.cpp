@@ -20,12 +20,13 @@ public:
     void measure() {
         exchange_.leave_lists();
         const auto self = shared_from_this();
+        const auto add = [self](const std::vector<KeyView>& keys) {
+            self->bytes_ +=
+                self->is_json() ? self->json_of(keys).size() : EncodedKeys::size_of(keys);
+            if (self->bytes_ > kGrpcMessageBytesMax) self->refuse();
+        };
         read_range(exchange_, request_, std::bind_front(&LongRange::send, self),
-                   {.on_keys = [self](const std::vector<KeyView>& keys) {
-                       self->bytes_ += self->is_json() ? self->json_of(keys).size()
-                                                       : EncodedKeys::size_of(keys);
-                       if (self->bytes_ > kGrpcMessageBytesMax) self->refuse();
-                   }});
+                   {.on_keys = add, .pinned = true});
     }
 
 private:
@@ -47,7 +48,7 @@ private:
             self->exchange_.finish();
         };
         read_range(exchange_, request_, end,
-                   {.on_keys = std::bind_front(&LongRange::send_keys, self)});
+                   {.on_keys = std::bind_front(&LongRange::send_keys, self), .pinned = true});
     }
 
     void send_keys(const std::vector<KeyView>& keys) {

@@ -75,7 +75,7 @@ void serve_range_stream(Exchange& exchange, RangeRequest request) {
                                             .count = read.count}});
     };
     // etcd accepts a sort target without an order. Those keys are sorted in memory, as for Range.
-    RangeHooks hooks;
+    RangeHooks hooks{.pinned = request.revision <= 0};
     if (Selection(request).arrives_in_order())
         hooks.on_keys = std::bind_front(send_chunks, std::ref(exchange));
     read_range(exchange, std::move(request), end, std::move(hooks));

@@ -3,6 +3,7 @@
 
 #include "etcd/services/keys.hpp"
 #include "etcd/services/long_range.hpp"
+#include "etcd/services/revision_pin.hpp"
 #include "etcd/services/selection.hpp"
 #include "etcd/translator/failures.hpp"
 #include "etcd/translator/methods.hpp"
@@ -36,6 +37,7 @@ private:
         add_keys(request.fields(), keys.key, keys.range_end);
         request.add(Field::with_version, true);
         if (rest_.revision > 0) request.add(Field::at, native_number(rest_.revision));
+        if (hooks_.pinned || answered_) request.add(Field::pin, true);
         if (request_.serializable || answered_) request.add(Field::consistency, "local");
         exchange_.try_to(std::move(request),
                          [self = shared_from_this(), handler](const ValueView& reply) {
@@ -61,7 +63,8 @@ private:
 
     void on_failure(const ValueView& failure) {
         if (hooks_.on_compacted && failed_with(failure, "COMPACTED")) return hooks_.on_compacted();
-        exchange_.finish(status_of(failure));
+        const bool named_by_client = request_.revision > 0 && !hooks_.pinned;
+        exchange_.finish(named_by_client ? status_of(failure) : status_of_pinned_read(failure));
     }
 
     void on_key(const ValueView& reply) {
@@ -106,7 +109,15 @@ private:
         if (memory_.bytes() > exchange_.translator().budget().share()) return on_too_large();
         if (!hooks_.on_keys) return ask_page();
         if (is_streamed()) return ask_page_with_room();
+        keep_revision();
         exchange_.await_reader([self = shared_from_this()] { self->ask_page(); });
+    }
+
+    void keep_revision() {
+        if (!pin_)
+            pin_ =
+                RevisionPin::start(exchange_, {rest_.revision, request_.key, request_.range_end});
+        pin_->note_progress();
     }
 
     // Each page becomes responses of a stream, which share their memory with events.
@@ -120,6 +131,7 @@ private:
     }
     void ask_page_with_room() {
         awaited_room_ = true;
+        keep_revision();
         exchange_.await_room([self = shared_from_this()] { self->ask_page(); });
     }
 
@@ -211,6 +223,7 @@ private:
     bool awaited_room_ = false;  // The budget had room when the last page was requested.
     std::int64_t known_ = 0;     // The cached count of a range that contains the requested one.
     Charge memory_;
+    std::shared_ptr<RevisionPin> pin_;  // It is null until the read first waits for its client.
 };
 
 }  // namespace

@@ -23,7 +23,11 @@ struct RangeHooks {
     // The keys are too large for one response in memory. The request is that of the same keys at
     // the revision that was read, and the header has that revision.
     std::function<void(RangeRequest request, const ResponseHeader& header)> on_too_large = {};
+    // The node has lost the revision, as it may without a history.
     std::function<void()> on_compacted = {};
+    // The read is one of several that the call makes at one revision. It keeps that revision for
+    // the others, and a compaction does not fail it.
+    bool pinned = false;
 };
 
 // Passes the response to `then`, or finishes the exchange with an error.

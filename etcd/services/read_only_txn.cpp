@@ -218,6 +218,7 @@ private:
         range.serializable = revision_ > 0 || serializable_.value_or(false);
         if (range.revision <= 0) {
             range.revision = revision_;
+            hooks.pinned = true;
             hooks.on_compacted = [self] { self->run_otherwise(); };
         }
         const auto next = [self, asked = range.revision,

@@ -11,6 +11,7 @@
 #include "etcd/database/sha256.hpp"
 #include "etcd/services/auth.hpp"
 #include "etcd/services/keys.hpp"
+#include "etcd/services/revision_pin.hpp"
 #include "etcd/translator/exchange.hpp"
 #include "etcd/translator/failures.hpp"
 
@@ -47,8 +48,7 @@ public:
     explicit SnapshotStream(Exchange& exchange)
         : exchange_(exchange),
           memory_(exchange.translator().budget()),
-          kept_memory_(exchange.translator().budget()),
-          stepped_at_(exchange.translator().now()) {}
+          kept_memory_(exchange.translator().budget()) {}
 
     // Only root may list the users, so this request also authorizes the call.
     void start() {
@@ -68,20 +68,15 @@ private:
     static constexpr std::uint64_t kLeaseBytes = 32;  // The memory of one lease.
     static constexpr std::int64_t kTtlOfEndedLease = 1;
     static constexpr Duration kLeaderPoll = std::chrono::milliseconds(100);
-    // The node keeps a revision for 30 seconds after a scan.
-    static constexpr Duration kPinEvery = std::chrono::seconds(10);
-    static constexpr Duration kStallMax = std::chrono::minutes(10);
 
     using Step = void (SnapshotStream::*)();
     using Handler = void (SnapshotStream::*)(const ValueView&);
 
     // A scan of all keys that returns one of them, and thereby pins the others.
     static NativeRequest pinning_scan() {
-        return {{Field::op, "SCAN"},
-                {Field::prefix, Binary{}},
-                {Field::limit, std::uint64_t{1}},
-                {Field::keys_only, true},
-                {Field::with_version, true}};
+        return {
+            {Field::op, "SCAN"},      {Field::prefix, Binary{}}, {Field::limit, std::uint64_t{1}},
+            {Field::keys_only, true}, {Field::pin, true},        {Field::with_version, true}};
     }
 
     bool is_leaderless() const {
@@ -117,47 +112,27 @@ private:
 
     void on_revision(std::uint64_t revision) {
         revision_ = revision;
-        pin_later();
+        const Bytes zero(1, '\0');
+        pin_ = RevisionPin::start(exchange_, {static_cast<std::int64_t>(revision), zero, zero});
         exchange_.ask({{Field::op, "KEYS"}}, [self = shared_from_this()](const ValueView& reply) {
             self->auth_ = database::records_of(accounts_in(reply));
             self->ask_leases();
         });
     }
 
-    // The timer must not keep the stream alive, because it outlasts a call that has ended.
-    void pin_later() {
-        exchange_.run_after(kPinEvery, [weak = weak_from_this()] {
-            if (const auto self = weak.lock()) self->pin();
-        });
-    }
-    void pin() {
-        if (exchange_.translator().now() - stepped_at_ > kStallMax)
-            return exchange_.finish(
-                own_error(Code::deadline_exceeded, "the snapshot has stalled for ten minutes"));
-        NativeRequest request = pinning_scan();
-        request.add({{Field::at, revision_}, {Field::consistency, "local"}});
-        exchange_.try_to(std::move(request), [](const ValueView&) {});
-        pin_later();
-    }
-
     void ask(NativeRequest request, std::uint64_t limit, Handler handler) {
         request.add({{Field::limit, limit}, {Field::consistency, "local"}});
-        exchange_.try_to(
-            std::move(request), [self = shared_from_this(), handler](const ValueView& reply) {
-                if (succeeded(reply)) return (*self.*handler)(reply);
-                self->exchange_.finish(
-                    failed_with(reply, "COMPACTED")
-                        ? own_error(Code::out_of_range,
-                                    "the snapshot's revision was compacted before the snapshot was "
-                                    "complete: repeat the call, and delay compactions meanwhile")
-                        : status_of(reply));
-            });
+        exchange_.try_to(std::move(request),
+                         [self = shared_from_this(), handler](const ValueView& reply) {
+                             if (succeeded(reply)) return (*self.*handler)(reply);
+                             self->exchange_.finish(status_of_pinned_read(reply));
+                         });
     }
 
     // Runs the step in a later turn, once the reader has caught up and the budget has room.
     void next(Step step) {
         const auto self = shared_from_this();
-        stepped_at_ = exchange_.translator().now();
+        pin_->note_progress();
         exchange_.leave_lists();
         exchange_.run_after(
             {}, [self, step] { self->exchange_.await_room([self, step] { (*self.*step)(); }); });
@@ -208,6 +183,7 @@ private:
              {Field::start, Binary{next_key_}},
              {Field::no_end, true},
              {Field::at, revision_},
+             {Field::pin, true},
              {Field::with_version, true}},
             page_keys_, &SnapshotStream::on_keys);
     }
@@ -299,8 +275,8 @@ private:
     Charge memory_;                                        // The memory of the leases.
     std::deque<SnapshotPage> kept_;  // The second pass begins with these pages.
     Charge kept_memory_;
-    bool keeps_pages_ = true;  // No page was left out of kept_ so far.
-    Moment stepped_at_;
+    bool keeps_pages_ = true;           // No page was left out of kept_ so far.
+    std::shared_ptr<RevisionPin> pin_;  // It is set together with revision_.
 
     std::unique_ptr<database::DatabaseWriter> writer_;  // Each pass has its own writer.
     Bytes next_key_;                                    // The pass continues at this key.

@@ -31,9 +31,10 @@ void reply_with_previous(Exchange& exchange, RangeRequest keys, const ValueView&
     exchange.reword = reword_after_deletion;
     keys.revision = header.revision - 1;
     keys.serializable = true;
-    read_range(exchange, std::move(keys), [&exchange, header](RangeResponse previous) {
+    const auto reply = [&exchange, header](RangeResponse previous) {
         exchange.reply(DeleteRangeResponse{header, previous.count, std::move(previous.kvs)});
-    });
+    };
+    read_range(exchange, std::move(keys), reply, {.pinned = true});
 }
 
 // The previous values are too large for a transaction's reply, so they are read at the revision

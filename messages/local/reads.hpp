@@ -42,13 +42,15 @@ struct Item {
 };
 
 // A query with `with_version` also reads the origins and leases of its keys. Its answer repeats the
-// flag.
+// flag. A query with `pin` keeps its revision in the history, and may read below the compaction
+// floor.
 struct GetQuery {
     SharedBytes key;
     LogIndex as_of = {};  // 0: what is applied
     bool with_version = false;
-    std::size_t fields_in_use() const { return as_of || with_version ? 3 : 1; }
-    RAFTBUS_FIELDS(GetQuery, key, as_of, with_version);
+    bool pin = false;
+    std::size_t fields_in_use() const { return as_of || with_version || pin ? 4 : 1; }
+    RAFTBUS_FIELDS(GetQuery, key, as_of, with_version, pin);
 };
 struct ScanQuery {
     SharedBytes start;               // inclusive
@@ -83,7 +85,8 @@ struct RangeQuery {
     std::optional<std::uint64_t> counted = {};
     // It is set only together with `counted`. The answer then lists these keys.
     std::optional<SortedKeys> sorted = {};
-    RAFTBUS_FIELDS(RangeQuery, scan, as_of, min_revision, max_revision, counted, sorted);
+    bool pin = false;
+    RAFTBUS_FIELDS(RangeQuery, scan, as_of, min_revision, max_revision, counted, sorted, pin);
 };
 // The changes of one key, the newest first.
 struct HistoryQuery {
@@ -134,7 +137,8 @@ struct KeysQuery {
     std::uint64_t bytes_max = 0;    // The item that reaches this total size is the last one.
     LogIndex as_of = {};            // 0: what is applied
     bool with_version = false;
-    RAFTBUS_FIELDS(KeysQuery, keys, bytes_max, as_of, with_version);
+    bool pin = false;
+    RAFTBUS_FIELDS(KeysQuery, keys, bytes_max, as_of, with_version, pin);
 };
 using Query = std::variant<GetQuery, ScanQuery, RangeQuery, HistoryQuery, LeaseQuery, QuotaQuery,
                            TtlQuery, MachineQuery, KeysQuery>;

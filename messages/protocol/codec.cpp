@@ -207,7 +207,7 @@ private:
     Get read(As<Get>) {
         if (fields_.has(Field::keys) && !fields_.has(Field::key)) return get_of_list();
         const bool with_ttl = flag(Field::with_ttl);
-        const Get get{key(), consistency(), as_of(), with_ttl, with_version()};
+        const Get get{key(), consistency(), as_of(), with_ttl, with_version(), flag(Field::pin)};
         if (with_ttl && get.with_version)
             bad("GET takes either 'with_ttl' or 'with_version', not both");
         if (with_ttl && get.as_of)
@@ -222,8 +222,12 @@ private:
             bad("field 'keys' must list at least one key, and no empty one");
         if (&request_ != &fields_) bad("a transaction needs one GET with 'key' for each key");
         if (flag(Field::with_ttl)) bad("GET takes either 'keys' or 'with_ttl', not both");
-        return {
-            keys.empty() ? "" : keys.front(), consistency(), as_of(), false, with_version(), list};
+        return {.key = keys.empty() ? "" : keys.front(),
+                .consistency = consistency(),
+                .as_of = as_of(),
+                .with_version = with_version(),
+                .pin = flag(Field::pin),
+                .list = list};
     }
     History read(As<History>) {
         const Get get{key(), consistency(), as_of()};
@@ -239,6 +243,7 @@ private:
         scan.min_revision = fields_.number(Field::min_revision).value_or(scan.min_revision);
         scan.max_revision = fields_.number(Field::max_revision).value_or(scan.max_revision);
         scan.with_version = with_version();
+        scan.pin = flag(Field::pin);
         scan.whole = flag(Field::whole);
         if (scan.whole && &request_ == &fields_)
             bad("'whole' is for a SCAN in a transaction: read a range in pages otherwise");

@@ -105,6 +105,7 @@ struct Get {
     LogIndex as_of = {};    // 0: the newest revision
     bool with_ttl = false;  // the reply also has the key's remaining time and its lease
     bool with_version = false;
+    bool pin = false;  // The read keeps its revision readable, even across a compaction.
     // If it is not empty, the request has this valid list of keys, which read_keys() takes apart.
     // `key` is then the first of them.
     std::string_view list = {};
@@ -145,6 +146,7 @@ struct Scan {
     bool with_version = false;
     bool whole = false;  // In a transaction: all keys are returned, or the transaction is refused.
     std::optional<SortBy> sort = {};  // Without it, the keys are in byte order.
+    bool pin = false;                 // As in Get.
     bool filters() const { return min_revision > 0 || max_revision < UINT64_MAX; }
 };
 struct Count {

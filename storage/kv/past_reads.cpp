@@ -18,9 +18,11 @@ constexpr std::uint64_t kPastKeysAtOnce = 4'096;
 // The main thread searches the history itself if at most this many changes in memory are concerned.
 constexpr std::uint64_t kChangesAtOnce = 4'096;
 
-std::optional<OutOfReach> out_of_reach(KvReading& state, const KeyInterval& keys, LogIndex as_of) {
+std::optional<OutOfReach> out_of_reach(KvReading& state, const KeyInterval& keys, LogIndex as_of,
+                                       bool pinned) {
     const LogIndex applied = state.applied().index;
-    const LogIndex first = std::max(state.parts().floor, state.history().first(applied, keys));
+    const LogIndex floor = pinned ? LogIndex() : state.parts().floor;
+    const LogIndex first = std::max(floor, state.history().first(applied, keys));
     if (first <= as_of && as_of <= applied) return std::nullopt;
     return OutOfReach{as_of, first, applied, state.history().enabled()};
 }
@@ -293,7 +295,7 @@ std::optional<Answer> get_as_of(KvReading& state, const GetQuery& query, SharedS
                                 Work& work) {
     const std::string_view key = query.key.view();
     const KeyInterval keys = KeyInterval::of_key(key);
-    if (auto beyond = out_of_reach(state, keys, query.as_of)) return *beyond;
+    if (auto beyond = out_of_reach(state, keys, query.as_of, query.pin)) return *beyond;
     const auto unchanged = [&] {
         const std::uint64_t revision = state.revision_of(key, work);
         return revision != 0 && revision <= query.as_of.value;
@@ -328,7 +330,8 @@ std::optional<Answer> get_many(KvReading& state, const KeysQuery& query, SharedS
         } else {
             SharedSearch own;
             std::optional<Answer> past =
-                get_as_of(state, {key, query.as_of}, done == 0 ? search : own, work);
+                get_as_of(state, {.key = key, .as_of = query.as_of, .pin = query.pin},
+                          done == 0 ? search : own, work);
             auto* const found = past ? std::get_if<GetAnswer>(&*past) : nullptr;
             if (found == nullptr && done == 0) return past;
             if (found == nullptr) break;
@@ -347,7 +350,7 @@ std::optional<Answer> history_of(KvReading& state, const HistoryQuery& query, Sh
     const std::string_view key = query.key.view();
     const KeyInterval keys = KeyInterval::of_key(key);
     const LogIndex applied = state.applied().index, as_of = query.as_of ? query.as_of : applied;
-    if (auto beyond = out_of_reach(state, keys, as_of)) return *beyond;
+    if (auto beyond = out_of_reach(state, keys, as_of, /*pinned=*/false)) return *beyond;
     const LogIndex first = state.history().first(applied, keys);
 
     // A query without a revision reads the one at which its search began, while that is kept.
@@ -386,7 +389,7 @@ std::optional<Answer> read_range(KvReading& state, RangeQuery& query, SharedSear
                                  Work& work) {
     if (!query.as_of) query.as_of = state.applied().index;
     const KeyInterval keys = KeyInterval::of(query.scan);
-    if (auto beyond = out_of_reach(state, keys, query.as_of)) return *beyond;
+    if (auto beyond = out_of_reach(state, keys, query.as_of, query.pin)) return *beyond;
     const bool present = query.as_of == state.applied().index;
     if (query.counted && !query.sorted && !filters(query) &&
         (present || state.history().creations().reaches(query.as_of))) {

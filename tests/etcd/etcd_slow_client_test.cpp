@@ -71,5 +71,35 @@ TEST_F(EtcdSlowClient, AKeepAliveIsNeverHeldWhateverTheRoundTrip) {
     EXPECT_FALSE(outcome);
 }
 
+// The client has not read the first page of a RangeStream, which is at revision 7.
+class EtcdStalledStream : public EtcdSlowClient {
+protected:
+    EtcdStalledStream() {
+        begin("/etcdserverpb.KV/RangeStream");
+        exchange->receive(etcd::protobuf::encode(etcd::RangeRequest{"a", "z"}));
+        const Value items = Value::List(1, Value::List{"k", std::string(1 << 20, 'v'), 5, 5, 1, 0});
+        answer({{"ok", true}, {"at", 7}, {"items", items}, {"more", true}});
+    }
+};
+
+TEST_F(EtcdStalledStream, KeepsItsRevisionForTenMinutes) {
+    for (Duration waited{}; waited < 10min; waited += 10s) {
+        pass(10s);
+        const Value renewal = answer({{"ok", true}});
+        ASSERT_TRUE(renewal["pin"].is_true());
+        ASSERT_EQ(renewal["at"].number(), 7U);
+    }
+    pass(10s);
+    EXPECT_EQ(outcome, etcd::Code::deadline_exceeded);
+}
+
+TEST_F(EtcdStalledStream, FailsAsUnavailableIfTheNodeLosesTheRevision) {
+    unread_bytes = 0;
+    exchange->on_sent();
+    pass(1ms);
+    answer({{"ok", false}, {"error", "COMPACTED"}});
+    EXPECT_EQ(outcome, etcd::Code::unavailable);
+}
+
 }  // namespace
 }  // namespace raftbus::etcd_slow_client_test

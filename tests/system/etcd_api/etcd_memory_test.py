@@ -106,6 +106,22 @@ class LittleMemory(unittest.TestCase):
         self.assertEqual([decode(key)[1][0].decode() for chunk in chunks for key in chunk.get(KVS, [])], KEYS)
         self.assertEqual((decode(chunks[-1][HEADER][0])[3], chunks[-1][COUNT]), ([before], [len(KEYS)]))
 
+    def test_a_response_that_has_begun_outlives_a_compaction(self):
+        grpc = self.enterContext(GrpcClient(self.node.etcd, window=1_000))
+        self.addCleanup(self.client.done, "kv/deleterange", key="big/last")
+        for method, request in ((RANGE, ALL_FIELDS), (RANGE_STREAM, ALL_FIELDS),
+                                ("/etcdserverpb.Maintenance/Snapshot", {})):
+            read = self.client.put("big/last", "the earlier value")
+            stream = grpc.begin(method, request)
+            grpc.await_data(stream)
+            self.client.put("big/last", "the later value")
+            self.client.done("kv/compaction", revision=self.client.put("unrelated"))
+            self.assertIn("compacted", self.client.ask("kv/range", key="big/last", revision=read)["error"])
+            messages, *status = grpc.finish(stream)
+            self.assertEqual(status, [0, ""], method)
+            whole = b"".join(messages if request else (decode(message)[3][0] for message in messages))
+            self.assertEqual((b"the earlier value" in whole, b"the later value" in whole), (True, False), method)
+
     def test_range_streams_that_are_not_read_stay_within_their_share(self):
         grpc = self.enterContext(GrpcClient(self.node.etcd, window=1_000))
         for _ in range(20):

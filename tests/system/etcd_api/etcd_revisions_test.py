@@ -89,6 +89,44 @@ class Counts(WithClients):
         self.assertIn("has been compacted", client.ask("kv/range", **rest).get("error", ""))
 
 
+class Compactions(WithClients):
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = cls.enterClassContext(EtcdCluster(1, ["--scan-items-max", "2"]))
+
+    def test_reads_of_the_present_outlive_concurrent_compactions(self):
+        reader, compactor = (self.client(self.cluster.node(1)) for _ in range(2))
+        put_all(reader, {f"item/{number}": "v" for number in range(128)})
+
+        def compact():
+            for _ in range(30):
+                compactor.done("kv/compaction", revision=compactor.put("item/99"))
+
+        compacting = self.enterContext(concurrent.futures.ThreadPoolExecutor(1)).submit(compact)
+        while not compacting.done():
+            self.assertEqual(len(reader.done("kv/range", **ITEMS)["kvs"]), 128)
+            reader.done("maintenance/hashkv")
+            txn = reader.done("kv/txn", success=[{"request_range": one} for one in ({"key": "item/99"}, ITEMS)])
+            single, listed = (one["response_range"]["kvs"] for one in txn["responses"])
+            self.assertEqual((len(listed), listed[-1:]), (128, single))
+        compacting.result()
+
+    def test_only_a_native_read_with_pin_passes_a_compaction(self):
+        native = self.enterContext(self.cluster.client(1))
+        written = native.done("SET", key="pinned", value="old")["revision"]
+        at = native.done("GET", key="another", pin=True)["at"]
+        native.done("DELETE", key="pinned")
+        native.done("COMPACT", revision=native.done("SET", key="another", value="v")["revision"])
+        items = [[b"pinned", b"old", written]]
+        for op, keys, field, expected in (("GET", {"key": "pinned"}, "value", b"old"),
+                                          ("GET", {"keys": ["pinned"]}, "items", items),
+                                          ("SCAN", {"prefix": "pinned"}, "items", items),
+                                          ("COUNT", {"prefix": "pinned"}, "count", 1)):
+            self.assertEqual(native.done(op, **keys, at=at, pin=True)[field], expected)
+            self.assertEqual(native.ask(op, **keys, at=at)["error"], "COMPACTED")
+            self.assertEqual(native.ask(op, **keys, at=1, pin=True)["error"], "COMPACTED")
+
+
 class Restarts(WithClients):
     def test_status_reports_no_revision_from_before_a_crash(self):
         cluster = self.enterContext(EtcdCluster(2))
