@@ -243,10 +243,14 @@ void serve_auth_disable(Exchange& exchange, const Empty&) {
     change(exchange, AccountAction::disable);
 }
 
+// Any client may ask, so that it can find out whether it has to log in.
 void serve_auth_status(Exchange& exchange, const Empty&) {
-    read_accounts(exchange, [&exchange](const auth::Accounts& accounts, std::uint64_t revision) {
+    const auto reply = [&exchange](const auth::Accounts& accounts, std::uint64_t revision) {
         exchange.reply(AuthStatusResponse{exchange.header(), accounts.required,
                                           std::max<std::uint64_t>(revision, 1)});
+    };
+    once_current(exchange, [&exchange, reply] {
+        exchange.ask_as_node({{Field::op, "KEYS"}}, with_accounts_of_reply(exchange, reply));
     });
 }
 

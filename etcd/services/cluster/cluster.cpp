@@ -33,7 +33,7 @@ DatabaseSize database_size(Translator& translator) {
 }
 
 void report_status(Exchange& exchange) {
-    with_alarms(exchange, Audience::root, [&exchange](const ValueView& status) {
+    with_alarms(exchange, Audience::users, [&exchange](const ValueView& status) {
         const DatabaseSize size = database_size(exchange.translator());
         const auto bytes = static_cast<std::int64_t>(size.used);
         StatusResponse response{.header = exchange.header(),

@@ -197,11 +197,13 @@ class Permissions(Scene):
         for path, request, for_shop in (("cluster/member/list", {}, None),
                                         ("cluster/member/list", {"linearizable": True}, None),
                                         ("maintenance/alarm", {}, None), ("maintenance/alarm", {"action": 2}, DENIED),
-                                        ("maintenance/status", {}, DENIED), ("maintenance/defragment", {}, DENIED),
+                                        ("maintenance/status", {}, None), ("maintenance/defragment", {}, DENIED),
                                         ("maintenance/hashkv", {}, DENIED), ("maintenance/hash", {}, DENIED)):
             errors = [client.raw(f"/v3/{path}", json.dumps(request))[1].get("error")
                       for client in (self.guest(), self.shop, self.root)]
             self.assertEqual(errors, [NO_USER, for_shop, None], path)
+        self.assertEqual(self.shop.error("kv/compaction", revision=self.root.put("k")), DENIED)
+        self.assertTrue(self.guest().auth("status")["enabled"])
 
     def test_setting_the_same_password_again_ends_no_watch(self):
         self.enable()
@@ -229,7 +231,7 @@ class Permissions(Scene):
         self.assertEqual(self.shop.auth("user/get", name="shop")["roles"], ["sales"])
         self.assertEqual(len(self.shop.auth("role/get", role="sales")["perm"]), 3)
         for path, request in (("user/get", {"name": "root"}), ("role/get", {"role": "root"}), ("user/list", {}),
-                              ("user/add", {"name": "eve", "password": "x"}), ("status", {})):
+                              ("user/add", {"name": "eve", "password": "x"})):
             self.assertEqual(self.shop.auth(path, **request)["error"], DENIED, path)
         self.assertEqual(self.root.auth("user/list")["users"], ["root", "shop"])
         self.assertRegex(self.cli("keys", "list"), r"shop +sales +password +notice shop/\.\.shop0 +inbox/a\.\.inbox/n")
