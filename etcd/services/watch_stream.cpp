@@ -5,6 +5,7 @@
 
 #include "etcd/services/event_batch.hpp"
 #include "etcd/translator/failures.hpp"
+#include "messages/auth/credential.hpp"
 
 namespace raftbus::etcd {
 namespace {
@@ -85,7 +86,23 @@ private:
 
     // ---- beginning and end
 
+    // Returns true if the token was valid when the stream began, and is no longer.
+    bool token_has_expired() const {
+        const Call& call = exchange_.call();
+        const auto client = auth::read_client_credential(call.route.credential);
+        if (!client || !client->login || client->login->user.empty()) return false;
+        Translator& translator = exchange_.translator();
+        return translator.options().secrets->check_token(call.token, translator.now()).user.empty();
+    }
+
+    // A stream cannot change its token. etcd's client logs in again only for a new stream.
+    void demand_new_login() {
+        interrupt(own_error(Code::unavailable,
+                            "the token of this stream is no longer valid: log in again"));
+    }
+
     void create(WatchCreateRequest request) {
+        if (token_has_expired()) return demand_new_login();
         if (request.key.empty()) request.key.push_back('\0');
         if (request.start_revision < 0) return refuse(compacted().message);
         if (!range_contains(request.key, request.range_end, request.key))
@@ -169,6 +186,7 @@ private:
             // A client that asked for no revision resumes at the one in this header.
             const bool from_now = watchers_.at(id).request.start_revision == 0;
             watchers_.at(id).begun = true;
+            accepted_ = true;
             if (creating_ != id) return;
             confirm(id,
                     from_now ? std::max<std::uint64_t>(message[Field::revision].number(), 1) : 0);
@@ -246,6 +264,8 @@ private:
             if (creating) confirm(id, 0);
             return cancel(id, {}, signed_in(failure[Field::first]));
         }
+        if (creating && accepted_ && failed_because(failure, Incident::Reason::token_invalid))
+            return demand_new_login();
         const RpcStatus status = status_of(failure);
         const std::string_view message = failure[Field::message].text();
         const bool at_limit = failed_because(failure, Incident::Reason::watch_limit);
@@ -349,6 +369,7 @@ private:
     }
 
     Exchange& exchange_;
+    bool accepted_ = false;           // The gateway has accepted the credential for a watch.
     std::deque<WatchRequest> queue_;  // These requests wait for the watch that is being created.
     Charge queued_bytes_;
     std::optional<std::int64_t> creating_;

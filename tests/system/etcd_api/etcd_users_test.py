@@ -12,6 +12,7 @@ import time
 from harness.cluster import PROGRAM, Cluster, eventually
 from etcd_api.etcd_members import WithMembers, cluster_of
 from etcd_api.etcd_port import DENIED_WATCH, EtcdCluster, JsonClient, configure, decoded, encoded, etcdctl
+from etcd_api.grpc_client import GrpcClient, encode
 from harness.secure import SecureCluster
 
 DENIED, NO_USER, BAD_TOKEN = (f"etcdserver: {text}" for text in
@@ -294,6 +295,30 @@ class Tokens(Scene):
         self.enable()
         eventually(lambda: self.root.error("kv/range", key="k") == BAD_TOKEN, "the token has expired")
         self.user("root", "top").put("k")
+
+    def assert_a_further_watch_ends_the_stream(self, token, invalidate):
+        grpc = self.enterContext(GrpcClient(self.first.url.removeprefix("http://")))
+        create = {1: encode({1: b"notice"})}
+        stream = grpc.begin("/etcdserverpb.Watch/Watch", create, last=False, token=token)
+        grpc.await_data(stream)
+        invalidate()
+        eventually(lambda: self.guest(token=token).error("kv/range", key="notice") == BAD_TOKEN, "the token is invalid")
+        grpc.write(stream, create, last=False)
+        _, code, message = grpc.finish(stream)
+        self.assertEqual(code, 14)
+        self.assertIn("log in again", message)
+        self.assertIn(BAD_TOKEN, next(self.guest(token=token).watch("notice"))["cancel_reason"])
+
+    def test_an_expired_token_opens_no_further_watch(self):
+        self.prepare(1, "--auth-token", "jwt,priv-key=token.key,sign-method=RS256,ttl=5s")
+        self.enable()
+        self.assert_a_further_watch_ends_the_stream(self.shop.token, lambda: None)
+
+    def test_a_stream_with_a_void_token_ends_so_that_its_client_logs_in_again(self):
+        self.prepare()
+        self.enable()
+        self.assert_a_further_watch_ends_the_stream(
+            self.shop.token, lambda: self.root.auth("user/changepw", name="shop", password="fresh"))
 
     def send_logins(self, name, passwords):
         """Sends each login on its own connection, and returns the connections without waiting for an answer."""

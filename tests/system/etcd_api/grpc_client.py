@@ -49,6 +49,11 @@ class _Header(ctypes.Structure):
                 ("flags", ctypes.c_uint8)]
 
 
+def _literal(text):
+    """Returns a string of HPACK, whose length has a prefix of seven bits."""
+    return (bytes([len(text)]) if len(text) < 127 else b"\x7f" + varint(len(text) - 127)) + text
+
+
 class GrpcClient:
     """Uses one connection. The server may send `window` bytes on each stream before finish() is called."""
 
@@ -76,12 +81,14 @@ class GrpcClient:
     def send(self, kind, flags, stream, payload=b""):
         self.socket.sendall(len(payload).to_bytes(3) + bytes([kind, flags]) + stream.to_bytes(4) + payload)
 
-    def begin(self, method, request, last=True):
+    def begin(self, method, request, last=True, token=""):
         """Sends the first request of a call, and returns its stream."""
         self.last_stream += 2
         headers = {b":method": b"POST", b":path": method.encode(), b"content-type": b"application/grpc"}
+        if token:
+            headers[b"token"] = token.encode()
         self.send(HEADERS, END_HEADERS, self.last_stream,
-                  b"".join(bytes([0, len(name)]) + name + bytes([len(text)]) + text for name, text in headers.items()))
+                  b"".join(b"\0" + _literal(name) + _literal(text) for name, text in headers.items()))
         self.write(self.last_stream, request, last)
         return self.last_stream
 
