@@ -350,7 +350,9 @@ StateReport StateMachine::report() const {
                      archive_.writer().gaps(),
                      archive_.writer().lag(),
                      flusher_.times(),
-                     parts.machine.counts()};
+                     parts.machine.counts(),
+                     parts.keys_set,
+                     parts.keys_deleted};
     return report;
 }
 

@@ -62,6 +62,10 @@ void add_etcd_store(Exposition& out, const Value& status, const GatewayReport& r
         .sample(report.counts.history_first.value);
     out.family("etcd_debugging_mvcc_watcher_total", "Number of open watches.", "gauge")
         .sample(report.watches);
+    out.family("etcd_mvcc_put_total", "Writes of a key that this member has applied.")
+        .sample(report.counts.keys_set);
+    out.family("etcd_mvcc_delete_total", "Keys that this member has deleted or expired.")
+        .sample(report.counts.keys_deleted);
     TimeBuckets flushes = report.counts.flush_times;
     flushes.counts.resize(TimeBuckets::kBuckets);
     out.family("etcd_disk_backend_commit_duration_seconds", "Time to flush the state to disk.")
@@ -110,6 +114,14 @@ void add_etcd_calls(Exposition& out, const etcd::Meters& meters) {
     for (const auto& [started, durations] : totals)
         if (started.count > 0 || started.method == "Range")
             out.sample(durations, labels_of(started));
+    std::uint64_t ranges = 0, txns = 0;
+    for (const auto& [started, durations] : totals) {
+        if (started.method == "Range" || started.method == "RangeStream") ranges += started.count;
+        if (started.method == "Txn") txns += started.count;
+    }
+    out.family("etcd_mvcc_range_total", "Calls of Range and RangeStream at this member.")
+        .sample(ranges);
+    out.family("etcd_mvcc_txn_total", "Calls of Txn at this member.").sample(txns);
     out.family("etcd_server_health_success", "Requests for /health that have succeeded.", "counter")
         .sample(meters.health_successes.load());
     out.family("etcd_server_health_failures", "Requests for /health that have failed.", "counter")

@@ -53,6 +53,7 @@ struct KvParts {
     KvHistory history;
     KeyRuns key_runs;      // They are not stored; counts learn them again after a start.
     MachineState machine;  // load() leaves it alone, because only its own program can load it.
+    std::uint64_t keys_set = 0, keys_deleted = 0;  // They are for metrics, and are not stored.
     DeletionLimits deletion_limits;
     bool detaches = false;                   // A deletion may leave its batch.
     std::shared_ptr<LongDeletion> deletion;  // The deletion that has done so; null if none is left.

@@ -244,6 +244,13 @@ class Ports(WithMembers):
         self.assertGreaterEqual(figures["etcd_disk_wal_fsync_duration_seconds_count"], 7)
         self.assertLess(0, figures["etcd_mvcc_db_total_size_in_bytes"])
         self.assertLess(figures["etcd_mvcc_db_total_size_in_bytes"], figures["etcd_server_quota_backend_bytes"])
+        with JsonClient(member.url.removeprefix("http://")) as client:
+            client.done("kv/txn", success=[{"request_put": {"key": "k0"}}])
+            client.done("kv/deleterange", key="k0", range_end="k3")
+            for key in "k0", "k4":
+                client.done("kv/range", key=key)
+        eventually(lambda: dict(re.findall(r"(?m)^etcd_mvcc_(\w+)_total (\d+)$", fetch(f"{member.url}/metrics")[1]))
+                   == {"put": "8", "delete": "3", "range": "2", "txn": "1"}, "the operations are counted")
 
     def test_the_tools_use_private_sockets_also_in_a_deep_directory(self):
         member = self.member()
