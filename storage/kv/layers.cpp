@@ -127,6 +127,8 @@ bool KvLayers::apply_some(const Batch& batch, std::vector<CommandOutcome>* outco
     execution_.reset();
     if (parts_.settings != followed_) follow_settings();
 
+    if (batch.header.kind == BatchKind::tick && batch.header.count > 1)
+        parts_.history.skip(batch.header.first.previous(), batch.header.last());
     parts_.history.follow(parts_.floor, parts_.key_versions);
     parts_.history.trim(parts_.progress.applied.index, parts_.progress.clock);
     resize_caches();

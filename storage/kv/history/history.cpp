@@ -68,8 +68,7 @@ void KvHistory::trim(LogIndex applied, WallTime clock) {
     if (largest_.revision <= oldest_held) largest_ = {};
     if (!enabled_) return begin_at(oldest_held);
     LogIndex obsolete;
-    if (limits_.revisions && applied.value > limits_.revisions)
-        obsolete = LogIndex(applied.value - limits_.revisions);
+    if (limits_.revisions) obsolete = skipped_.count_back(applied, limits_.revisions);
     const WallTime oldest(clock.value - static_cast<std::int64_t>(limits_.time_ms * 1'000));
     if (limits_.time_ms) obsolete = std::max(obsolete, marks_.older_than(oldest));
     if (keeps_newest_ && log_.last()) obsolete = std::min(obsolete, log_.last().previous());
@@ -82,6 +81,7 @@ void KvHistory::trim(LogIndex applied, WallTime clock) {
 void KvHistory::begin_at(LogIndex first) {
     first_ = std::max(first_, first);
     marks_.forget_through(first_);
+    skipped_.forget_through(first_);
     creations_.forget_through(first_);
     while (!log_.empty() && log_.oldest_ends_at() <= first_) log_.drop_oldest();
 }
@@ -166,6 +166,7 @@ void KvHistory::freeze(KvTable& table, LogIndex applied) {
           static_cast<std::uint64_t>(cut.clock.value)})
         append_varint(record, number);
     marks_.append_to(record);
+    skipped_.append_to(record);
     table.note(std::string(1, kSpace), std::move(record));
 }
 
@@ -182,6 +183,7 @@ bool KvHistory::load(std::string_view content, SegmentSource& source, LogIndex a
     cut_ = {static_cast<HistoryCut>(reason), LogIndex(in.number()),
             WallTime(static_cast<std::int64_t>(in.number()))};
     marks_.read_from(in);
+    skipped_.read_from(in);
     if (!in.ok() || reason > static_cast<std::uint64_t>(HistoryCut::segments) ||
         last > applied.value)
         return false;

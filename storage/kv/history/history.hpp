@@ -18,6 +18,7 @@
 #include "storage/kv/history/pinned_keys.hpp"
 #include "storage/kv/history/revision_holds.hpp"
 #include "storage/kv/history/segment_store.hpp"
+#include "storage/kv/history/skipped_revisions.hpp"
 
 namespace raftbus {
 
@@ -59,6 +60,8 @@ public:
         floor_ = floor;
         keeps_newest_ = keeps_newest;
     }
+    // The revisions after `after`, up to and including `last`, are never assigned.
+    void skip(LogIndex after, LogIndex last) { skipped_.add(after, last); }
     // Drops what is beyond the limits and not held.
     void trim(LogIndex applied, WallTime clock);
     // Drops the changes up to `first`.
@@ -160,6 +163,7 @@ private:
     HistoryLog log_;
     CreationLog creations_;
     ClockMarks marks_;
+    SkippedRevisions skipped_;
     PinnedKeys pins_;
     RevisionHolds holds_;  // The revisions that the readers of the pins need.
     RevisionSize newest_,

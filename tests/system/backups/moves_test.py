@@ -45,6 +45,21 @@ class Moves(WithClusters):
             self.cli(target, "import", self.home / "export")
         self.assertTrue(5_000 < self.token(first) < self.token(second) < 10**14)
 
+    def test_skipped_revisions_do_not_count_against_the_history(self) -> None:
+        cluster = self.cluster("--history", 50)
+        old = self.done(cluster, "SET", key="k", value="old")["revision"]
+        self.done(cluster, "DELETE", key="k")
+        for above in 2**41, 2**42:
+            self.done(cluster, "INCARNATE", above=above, skip_only=True)
+        self.done(cluster, "SNAPSHOT")
+        cluster.kill_all()
+        cluster.start()
+        cluster.wait_until_ready()
+        with cluster.client(1) as client:
+            self.assertEqual(client.done("GET", key="k", at=old)["value"], b"old")
+            client.ask_all([("SET", {"key": "other", "value": "v"})] * 50)
+            eventually(lambda: client.ask("GET", key="k", at=old).get("error") == "COMPACTED", "the limit applies")
+
     def test_a_mirror_stays_above_a_source_whose_revisions_jump(self) -> None:
         source, target = self.cluster(), self.cluster(size=3)
         self.mirror(source, target)
