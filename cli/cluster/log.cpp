@@ -38,18 +38,13 @@ struct Window {
         return output.rows - std::min(output.rows - 1, other_lines + 1);
     }
 
-    std::uint64_t start_below(std::uint64_t last) const {
-        if (from) return *from;
-        return last > limit ? last - limit + 1 : 0;
-    }
-
     // `status` is the STATUS of the reader's node.
     LogPart read(const NodeLogReader& reader, const Value& status) const {
         const std::uint64_t last = status[Field::last].number();
-        if (!folded) return {reader.entries(start_below(last), limit)};
-        if (from) return reader.rows_from(*from, limit);
-        return reader.newest_rows(std::max<std::uint64_t>(status[Field::first].number(), 1), last,
-                                  limit);
+        const std::uint64_t first = std::max<std::uint64_t>(status[Field::first].number(), 1);
+        if (folded)
+            return from ? reader.rows_from(*from, limit) : reader.newest_rows(first, last, limit);
+        return {from ? reader.entries(*from, limit) : reader.newest_entries(first, last, limit)};
     }
 };
 
@@ -78,7 +73,7 @@ std::string note_on_entries(const Window& window, const Value::List& entries, co
     const std::uint64_t node = status[Field::node].number();
     const std::uint64_t first = status[Field::first].number();
     const std::uint64_t last = status[Field::last].number();
-    if (!window.from && window.start_below(last) > first)
+    if (!window.from && entries.front()[Field::index].number() > first)
         return fmt::format(
             "showing the newest {} of n{}'s entries {} to {}; use --from and --limit to see others",
             entries.size(), node, first, last);
@@ -112,16 +107,16 @@ Exit run_all(Session& session) {
     const auto unreachable =
         std::ranges::count_if(views, [](const NodeView& view) { return !view.status; });
     const Window window(session, kBoxLines + 2 + static_cast<std::size_t>(unreachable));
-    std::uint64_t start = window.start_below((*longest.status)[Field::last].number());
+    std::uint64_t start = window.from.value_or(0);
     std::uint64_t count = window.limit;
     // The longest log determines which entries make the rows.
     LogPart model;
-    if (window.folded) {
+    if (window.folded || !window.from) {
         const NodeLogReader reader(client, longest.client,
                                    NodeLogReader::kSearchedMax / views.size());
         model = window.read(reader, *longest.status);
-        count = model.entries.size();
-        if (count > 0) start = model.entries.front()[Field::index].number();
+        if (window.folded) count = model.entries.size();
+        if (!model.entries.empty()) start = model.entries.front()[Field::index].number();
     }
     std::vector<NodeLog> logs;
     for (const NodeView& view : views) {

@@ -85,6 +85,43 @@ Value::List NodeLogReader::entries(std::uint64_t from, std::uint64_t limit) cons
     return entries;
 }
 
+Value::List NodeLogReader::page_before(std::uint64_t first, std::uint64_t end,
+                                       std::uint64_t limit) const {
+    const std::uint64_t from = end - std::min(end - first, limit);
+    Value::List page = entries(from, end - from);
+    std::erase_if(page, [end](const Value& entry) { return entry[Field::index].number() >= end; });
+    return page;
+}
+
+// A gap has the last of its indexes. A read from any of them begins with the gap, so a binary
+// search finds the first one.
+std::uint64_t NodeLogReader::start_of(const Value& entry, std::uint64_t first) const {
+    const std::uint64_t index = entry[Field::index].number();
+    if (entry[Field::kind].text() != "gap") return index;
+    for (std::uint64_t inside = index; first < inside;) {
+        const std::uint64_t middle = first + (inside - first) / 2;
+        const Value::List found = entries(middle, 1);
+        if (!found.empty() && found.front()[Field::index].number() < index)
+            first = found.front()[Field::index].number() + 1;
+        else
+            inside = middle;
+    }
+    return first;
+}
+
+Value::List NodeLogReader::newest_entries(std::uint64_t first, std::uint64_t last,
+                                          std::uint64_t limit) const {
+    Value::List newest;
+    for (std::uint64_t end = last + 1; end > first && newest.size() < limit;) {
+        Value::List page = page_before(first, end, limit - newest.size());
+        if (page.empty()) break;  // The log was compacted meanwhile.
+        end = start_of(page.front(), first);
+        std::ranges::move(newest, std::back_inserter(page));
+        newest = std::move(page);
+    }
+    return newest;
+}
+
 LogPart NodeLogReader::rows_from(std::uint64_t from, std::uint64_t rows) const {
     RowSearch search(rows, searched_max_, client_.timeout());
     while (search.wants_more()) {
@@ -100,15 +137,11 @@ LogPart NodeLogReader::newest_rows(std::uint64_t first, std::uint64_t last,
                                    std::uint64_t rows) const {
     RowSearch search(rows, searched_max_, client_.timeout());
     for (std::uint64_t end = last + 1; end > first && search.wants_more();) {
-        const std::uint64_t from = end - std::min(end - first, search.page_size());
-        Value::List page = entries(from, end - from);
-        std::erase_if(page,
-                      [end](const Value& entry) { return entry[Field::index].number() >= end; });
-        // The log was compacted meanwhile, or a restore has skipped these indexes.
-        if (page.empty()) break;
+        Value::List page = page_before(first, end, search.page_size());
+        if (page.empty()) break;  // The log was compacted meanwhile.
+        end = start_of(page.front(), first);
         std::ranges::reverse(page);
         for (Value& entry : page) search.add(std::move(entry));
-        end = from;
     }
     LogPart part = std::move(search).result();
     std::ranges::reverse(part.entries);

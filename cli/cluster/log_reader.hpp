@@ -31,6 +31,8 @@ public:
 
     // Returns at most `limit` entries from index `from` on.
     Value::List entries(std::uint64_t from, std::uint64_t limit) const;
+    // Returns the newest `limit` entries between the indexes `first` and `last`.
+    Value::List newest_entries(std::uint64_t first, std::uint64_t last, std::uint64_t limit) const;
     // Returns the entries of at most `rows` rows from index `from` on.
     LogPart rows_from(std::uint64_t from, std::uint64_t rows) const;
     // Returns the entries of the newest `rows` rows between the indexes `first` and `last`.
@@ -40,6 +42,11 @@ public:
     LogRefusals refusals(const Value::List& entries) const;
 
 private:
+    // Returns up to `limit` entries that directly precede the index `end`, from `first` on.
+    Value::List page_before(std::uint64_t first, std::uint64_t end, std::uint64_t limit) const;
+    // Returns the lowest index that the entry covers, but at least `first`.
+    std::uint64_t start_of(const Value& entry, std::uint64_t first) const;
+
     Client& client_;
     const std::string endpoint_;
     const std::uint64_t searched_max_;

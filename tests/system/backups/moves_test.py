@@ -60,6 +60,16 @@ class Moves(WithClusters):
             client.ask_all([("SET", {"key": "other", "value": "v"})] * 50)
             eventually(lambda: client.ask("GET", key="k", at=old).get("error") == "COMPACTED", "the limit applies")
 
+    def test_the_log_continues_before_a_jump(self) -> None:
+        cluster = self.cluster()
+        for key, above in ("first-key", 2**41), ("second-key", 2**42):
+            self.done(cluster, "SET", key=key, value="v")
+            self.done(cluster, "INCARNATE", above=above, skip_only=True)
+        for options in [], ["--all"], ["-o", "json"], ["-o", "table"]:
+            shown = self.cli(cluster, "log", *options).stdout
+            self.assertRegex(shown, "(?s)first-key.*gap.*second-key.*gap")
+            self.assertEqual(shown.count("gap"), 2, shown)
+
     def test_a_mirror_stays_above_a_source_whose_revisions_jump(self) -> None:
         source, target = self.cluster(), self.cluster(size=3)
         self.mirror(source, target)
