@@ -157,15 +157,20 @@ Options with_limits(const Session& session) {
 }
 
 void raise_revisions(const Session& session, const Intake& intake) {
-    if (intake.revision() == 0 || session.options.on("dry-run") ||
-        session.options.on("keep-revisions"))
-        return;
+    if (intake.revision() == 0 || session.options.on("keep-revisions")) return;
+    if (session.options.on("dry-run"))
+        return session.output.note(
+            "the import can raise the cluster's revision by trillions, to stay above the source's; "
+            "--keep-revisions prevents this");
     if (intake.keys() == 0)
         session.output.note(
             "the cluster's revisions are raised although no key is imported, because the source "
             "may have issued fencing tokens; --keep-revisions prevents this");
     RevisionFloor floor(*session.client, [&](std::string_view text) { session.output.note(text); });
-    floor.keep_above_past(intake.revision());
+    if (const auto jump = floor.keep_above_past(intake.revision()))
+        session.output.note(
+            fmt::format("raised the cluster's revision from {} to {}, to stay above the source's",
+                        jump->from, jump->to));
     if (intake.keys() > 0) floor.compact_past_of(intake.revision());
 }
 

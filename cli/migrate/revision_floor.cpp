@@ -87,12 +87,10 @@ void RevisionFloor::keep_above(std::uint64_t source, std::uint64_t epoch) {
     raise(std::max(source, kIncarnationGap), source + kLeadOfMirror, epoch);
 }
 
-void RevisionFloor::keep_above_past(std::uint64_t source) {
+std::optional<RevisionFloor::Jump> RevisionFloor::keep_above_past(std::uint64_t source) {
     const std::uint64_t wanted = source + kLeadOfImport;
-    if (source < kIncarnationGap)
-        raise(kIncarnationGap, wanted, std::nullopt);
-    else
-        raise(std::max(wanted, floor_of_clock(0)), wanted, 0);
+    if (source < kIncarnationGap) return raise(kIncarnationGap, wanted, std::nullopt);
+    return raise(std::max(wanted, floor_of_clock(0)), wanted, 0);
 }
 
 void RevisionFloor::compact_past_of(std::uint64_t source) {
@@ -113,12 +111,12 @@ void RevisionFloor::compact_past_of(std::uint64_t source) {
 }
 
 // Unless the target is above `needed`, raises it above `wanted` and the floor of the clock.
-void RevisionFloor::raise(std::uint64_t needed, std::uint64_t wanted,
-                          std::optional<std::uint64_t> source_epoch) {
-    if (warned_ || reached_ > needed) return;
+std::optional<RevisionFloor::Jump> RevisionFloor::raise(std::uint64_t needed, std::uint64_t wanted,
+                                                        std::optional<std::uint64_t> source_epoch) {
+    if (warned_ || reached_ > needed) return std::nullopt;
     const ClusterFacts facts = ClusterFacts::settled(target_);
     reached(facts.revision());
-    if (reached_ > needed) return;
+    if (reached_ > needed) return std::nullopt;
     const std::uint64_t epoch = epoch_covering(wanted, choose_epoch(facts, source_epoch));
     const std::uint64_t above = std::max(wanted, floor_of_clock(epoch));
     std::string remedy = "upgrade all nodes of the target, and repeat the command";
@@ -128,19 +126,23 @@ void RevisionFloor::raise(std::uint64_t needed, std::uint64_t wanted,
         const Reply reply = incarnate(
             target_, {{"above", skips ? above : above - kIncarnationGap}, {"skip_only", skips}},
             epoch);
-        if (cannot_incarnate(reply))
+        if (cannot_incarnate(reply)) {
             remedy = fmt::format("they cannot be raised above {}: {}", above,
                                  reply.body[Field::message].text());
-        else if (reply.error() == "UNAUTHORIZED")
+        } else if (reply.error() == "UNAUTHORIZED") {
             remedy = "repeat the command once with an admin credential";
-        else
-            return reached(succeeded(reply).body[Field::revision].number() + 1);
+        } else {
+            const std::uint64_t revision = succeeded(reply).body[Field::revision].number();
+            reached(revision + 1);
+            return Jump{facts.revision(), revision};
+        }
     }
     warned_ = true;
     warn_(fmt::format(
         "warning: the revisions of the target may be lower than those of the source, so fencing "
         "tokens may fall and new sequence keys may overwrite old ones; {}",
         remedy));
+    return std::nullopt;
 }
 
 // The earlier epoch gives the higher revisions. An unused target has nothing to stay above.

@@ -32,6 +32,10 @@ bool cannot_incarnate(const Reply& reply);
 // key does not allow that, the user is warned once. Members throw Failure.
 class RevisionFloor {
 public:
+    struct Jump {
+        std::uint64_t from = 0, to = 0;
+    };
+
     // `target` outlives it.
     RevisionFloor(Client& target, std::function<void(std::string_view)> warn)
         : target_(target), warn_(std::move(warn)) {}
@@ -42,8 +46,8 @@ public:
     // The source, which has that epoch, is at this revision now.
     void keep_above(std::uint64_t source, std::uint64_t epoch);
     // The source was at this revision at some time, and may have continued since. Its epoch is not
-    // known.
-    void keep_above_past(std::uint64_t source);
+    // known. Returns the jump, if there was one.
+    std::optional<Jump> keep_above_past(std::uint64_t source);
     // If the target has no keys, compacts the revisions that the source may have issued up to now.
     // They would otherwise read as a past in which the store was empty. Call it after raising them.
     void compact_past_of(std::uint64_t source);
@@ -51,8 +55,8 @@ public:
     void reached(std::uint64_t revision) { reached_ = std::max(reached_, revision); }
 
 private:
-    void raise(std::uint64_t needed, std::uint64_t wanted,
-               std::optional<std::uint64_t> source_epoch);
+    std::optional<Jump> raise(std::uint64_t needed, std::uint64_t wanted,
+                              std::optional<std::uint64_t> source_epoch);
     std::uint64_t choose_epoch(const ClusterFacts& target, std::optional<std::uint64_t> source);
     bool target_is_empty();
 

@@ -41,8 +41,12 @@ class Moves(WithClusters):
     def test_an_import_keeps_revisions_within_14_digits_and_a_repeated_one_raises_them(self) -> None:
         (self.home / "export").write_text('{"key":"k","value":"v","revision":5000}\n')
         first, second = self.cluster(), self.cluster()
+        command = ["import", self.home / "export"]
+        self.assertIn("can raise the cluster's revision", self.cli(first, *command, "--dry-run").stderr)
+        self.assertNotIn("revision", self.cli(first, *command, "--dry-run", "--keep-revisions").stderr)
         for target in first, second:
-            self.cli(target, "import", self.home / "export")
+            self.assertRegex(self.cli(target, *command).stderr, r"raised the cluster's revision from \d+ to \d{13}")
+        self.assertNotIn("raised", self.cli(first, *command).stderr)
         self.assertTrue(5_000 < self.token(first) < self.token(second) < 10**14)
 
     def test_skipped_revisions_do_not_count_against_the_history(self) -> None:
