@@ -74,12 +74,14 @@ private:
 
     void take_escape(std::string& word) {
         if (take_hex(word)) return;
-        take();
-        if (rest_.empty()) return;
-        constexpr std::string_view kLetters = "nrtab", kControls = "\n\r\t\a\b";
-        const char c = take();
-        const std::size_t at = kLetters.find(c);
-        word += at == std::string_view::npos ? c : kControls[at];
+        constexpr std::string_view kEscapes = "nrtab\"\\", kMeanings = "\n\r\t\a\b\"\\";
+        const std::size_t at = rest_.size() < 2 ? std::string_view::npos : kEscapes.find(rest_[1]);
+        if (at == std::string_view::npos) {
+            word += take();
+            return;
+        }
+        word += kMeanings[at];
+        rest_.remove_prefix(2);
     }
 
     bool take_hex(std::string& word) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// words: a line of the shell as words, quoted as in redis-cli.
+// words: a line of the shell as words, with quotes and escapes.
 #pragma once
 
 #include <string>
@@ -10,9 +10,9 @@
 
 namespace raftbus::cli {
 
-// Blanks separate words. "…" has the escapes \n \r \t \a \b \xNN, and a backslash before any other
-// character stands for that character; '…' has only \'. Outside of quotes only \xNN and \\ are
-// escapes, because values are printed with them. The error says which quote is not closed.
+// Blanks separate words. "…" has the escapes \n \r \t \a \b \" \\ \xNN, and '…' has only \'.
+// Outside of quotes only \xNN and \\ are escapes, because values are printed with them. A backslash
+// that starts no escape is kept. The error says which quote is not closed.
 Result<std::vector<std::string>> split_words(std::string_view line);
 
 // Splits a line into at most `count` words, of which the last takes the rest of the line with its

@@ -40,6 +40,15 @@ class WithOneNode(WithClusters):
                               **{"stdout": subprocess.PIPE, "stderr": subprocess.PIPE, **streams})
 
 
+class Backslashes(WithOneNode):
+    def test_a_backslash_that_starts_no_escape_is_kept(self):
+        kept = rb"C:\Program Files", rb"^\d+ \w+$", rb"\xZ1 \x4", rb"it\'s\ \0", "\\é".encode()
+        for verb, command in ("shell", b"set"), ("menu", b"2"):
+            for typed, meant in *zip(kept, kept), (rb"\\ \" \t \x41", b'\\ " \t A'):
+                self.script(verb, b'%s "%s" "%s"\n' % (command, verb.encode() + typed, typed))
+                self.assertEqual(self.stored(verb.encode() + meant), meant)
+
+
 class Interruption(WithOneNode):
     def test_ctrl_c_and_ctrl_d_cancel_each_prompt_of_the_menu(self):
         self.store("city", "Paris")
