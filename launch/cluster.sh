@@ -13,6 +13,10 @@ case ${BASH_VERSION:+$-} in
     bash -p -- "$0" "$@" ;;
 esac
 set -euo pipefail
+# Until the platform is checked, only what bash 3.2 and the tools of macOS support may be used.
+# shellcheck source=launch/platform.sh
+source "$(dirname -- "$(readlink -f -- "$0" 2>/dev/null || echo "$0")")/platform.sh"
+require_linux || exit 1
 # Without a standard stream, every message would fail, and the next open file would take its place.
 [[ -e /proc/self/fd/0 ]] || exec </dev/null
 [[ -e /proc/self/fd/1 ]] || exec >/dev/null

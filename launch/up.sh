@@ -15,6 +15,7 @@ any_keeps_running() { ! $up_restarts && any_runs; }
 
 build() {
     if [[ -n ${RAFTBUS_BIN:-}$up_machine ]] || has_machine; then return 0; fi
+    require_build_platform || exit 1
     # shellcheck source=launch/packages.sh
     source "$top/launch/packages.sh"
     install_missing "$top/cmake/packages.txt" || exit 1

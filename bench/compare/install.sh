@@ -7,6 +7,8 @@
 
 # shellcheck source=launch/packages.sh
 source "$top/launch/packages.sh"
+# shellcheck source=launch/platform.sh
+source "$top/launch/platform.sh"
 
 readonly policy=/usr/sbin/policy-rc.d
 policy_is_ours=false
@@ -15,6 +17,7 @@ python=python3
 
 install_and_build() {
     local name
+    require_build_platform || exit 1
     ((EUID == 0)) || as_root=(sudo)
     install_for tools gnuplot-nox python3 python3-zmq python3-msgpack util-linux
     for name in "${contestants[@]}"; do
