@@ -200,6 +200,7 @@ std::vector<client::CommonOption> common_options_of(NodeSettings& settings) {
 // Copies the values that several actors need, and checks the actors' own preconditions.
 void complete_actors(const Options& options, NodeSettings& settings) {
     derive_timing(options, settings);
+    settings.lease_warning = lease_unit_warning(options);
     settings.gateway.leases = settings.raft.lease.has_value();
     settings.gateway.common_options = common_options_of(settings);
     settings.gateway.history = settings.state.history;

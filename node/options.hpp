@@ -112,6 +112,7 @@ struct NodeSettings {
     bool allow_faults = false;
     bool accept_new_replies = false;
     std::vector<Ambiguity> ambiguities;  // of all sources and values
+    std::string lease_warning;           // Empty if there is none. It never prevents a start.
     std::vector<DerivedOption> derived;
 
     // Returns an empty string if the program has no user's machine.

@@ -55,6 +55,7 @@ std::vector<std::string> check_node_options(const Options& options) {
     check_directories(options);
     std::vector<std::string> warnings;
     for (const Ambiguity& ambiguity : settings.ambiguities) warnings.push_back(ambiguity.warning());
+    if (!settings.lease_warning.empty()) warnings.push_back(settings.lease_warning);
     if (const std::string warning = memory_warning(settings); !warning.empty())
         warnings.push_back(warning);
     if (settings.keys.empty()) return warnings;

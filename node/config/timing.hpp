@@ -17,4 +17,8 @@ void derive_timing(const Options& options, NodeSettings& settings);
 // Throws Failure{refused} for an invalid timing option.
 bool lease_is_too_short_for_milliseconds(const Options& options);
 
+// Returns a warning if the option lease-duration has no unit and counts milliseconds, because a
+// smaller number in a file counts seconds. Otherwise returns an empty text.
+std::string lease_unit_warning(const Options& options);
+
 }  // namespace raftbus::cli

@@ -29,6 +29,16 @@ class Unit(InDirectory):
             with self.subTest(content):
                 self.assertEqual(self.lease(content), lease)
 
+    def test_milliseconds_without_a_unit_get_a_warning_with_both_spellings(self):
+        for content, number in [("LEASE_DURATION = 30", 30), ("LEASE_DURATION: 250", 250),
+                                ("LEASE_DURATION = 5\nheartbeat = 4ms", 5)]:
+            self.assertRegex(self.printed(content), f"raftbus: warning: .* {number}ms .* {number}s ")
+        for lease in "29", "30s", "30ms":
+            self.assertNotIn("raftbus: warning", self.printed(f"LEASE_DURATION = {lease}"))
+        with Cluster(1, ["--lease-duration", "250"]) as cluster:
+            cluster.wait_until_ready()
+            eventually(lambda: "or 250s for seconds" in cluster.node(1).log.read_text(), "the node logs the warning")
+
     def test_nothing_else_is_guessed(self):
         for content, message in [("LEASE_DURATION = 5ms", "longer than the heartbeat"),
                                  ("LEASE_DURATION = 30\nheartbeat = 50", "longer than the heartbeat"),
