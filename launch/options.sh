@@ -130,7 +130,8 @@ copy_config() {
     [[ $file == /* ]] || file=$PWD/${file#./}
     if [[ ! -r $file || -d $file ]]; then
         fail "cannot read the configuration file $file" \
-            "give --config the path of a readable file with lines such as: lease-duration = 250ms"
+            "give --config the path of a readable file with lines such as: lease-duration = 250ms" \
+            "for an example, see $top/launch/config.ini"
     fi
     config_copy=$home/saved-config.new config_source=''
     [[ ! -f $file || $file =~ ^/(dev/(fd/|stdin)|proc/) ]] || config_source=$file

@@ -82,7 +82,7 @@ read_up_arguments() {
                 up_config=$1
                 shift
             fi
-            [[ -n $up_config ]] || fail_usage "--config needs a file: up --config config.ini"
+            [[ -n $up_config ]] || fail_usage "--config needs a file: up --config launch/config.ini"
             ;;
         --machine | --machine=*)
             [[ -z $up_machine ]] || fail_usage "--machine is given twice"
