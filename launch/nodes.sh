@@ -21,6 +21,7 @@ need_program() {
 exec_node() {
     local i=$1 options=() paths=() cluster=()
     apply_options
+    (($# > 1)) || apply_memory_share
     add_path_options "$i"
     [[ ! -e $home/n$i.ran ]] || options+=(--expect-existing)
     ! is_secure || options+=(--keys "$home/keys/n$i.key")

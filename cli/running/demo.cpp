@@ -12,7 +12,9 @@
 #include "cli/shell/shell.hpp"
 #include "cli/shell/words.hpp"
 #include "messages/protocol/field.hpp"
+#include "node/memory_budget.hpp"
 #include "observe/page/client_page.hpp"
+#include "os/this_process.hpp"
 #include "os/thread.hpp"
 #include "storage/disk/posix_calls.hpp"
 #include "toolkit/child.hpp"
@@ -68,6 +70,11 @@ private:
                   ' ');
         command.insert(command.begin(), std::filesystem::read_symlink("/proc/self/exe"));
         command.push_back(data);
+        if (!environment_variable("RAFTBUS_MEMORY")) {
+            const std::uint64_t share =
+                MemoryBudget::default_bytes(host_memory()) / endpoints.size();
+            command.push_back(fmt::format("--memory={}", std::max(share, MemoryBudget::kBytesMin)));
+        }
         Child& child = running_.try_emplace(node, command, file.get(), false).first->second;
         for (Client client({address(node, 0)}, 1s); child.runs();
              std::this_thread::sleep_for(20ms)) {

@@ -200,3 +200,24 @@ WRAPPER
     allow_for_promises
     ((promise_ms == 600000 && leader_seconds >= 630))
 }
+
+# budget_of I: prints the memory budget of a running node in MiB.
+budget_of() {
+    python3 -c 'import http.client, sys
+connection = http.client.HTTPConnection("127.0.0.1", int(sys.argv[1]))
+connection.request("GET", "/metrics")
+print(connection.getresponse().read().decode())' $((RAFTBUS_PORT + 10 * $1 - 8)) |
+        awk '$1 == "raftbus_memory_budget_bytes" { print int($2 / 1048576) }'
+}
+
+@test "the nodes share the default memory budget of one node, unless the user sets a budget" {
+    local whole program=$RAFTBUS_BIN
+    # shellcheck disable=SC2016 # The wrapper expands it.
+    before_node_starts '[ $id = 1 ] || unset RAFTBUS_MEMORY'
+    cluster up 2
+    whole=$(budget_of 2)
+    [ "$(budget_of 1)" = $((whole / 2)) ]
+    echo 'MEMORY = 300MiB' >config.ini
+    RAFTBUS_BIN=$program cluster restart --config config.ini
+    [ "$(budget_of 1)" = 300 ]
+}
