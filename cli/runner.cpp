@@ -15,6 +15,7 @@
 
 #include "cli/build_info.hpp"
 #include "cli/help/help.hpp"
+#include "cli/maintenance/checked_endpoints.hpp"
 #include "cli/observe/traced_request.hpp"
 #include "cli/shell/aliases.hpp"
 #include "clients/cpp/core/endpoints.hpp"
@@ -73,12 +74,13 @@ bool ends_the_wait(const std::vector<Answer>& answers, Awaited awaited) {
 // Returns once the nodes are ready, once a node rejects the credential, or after `limit`. The
 // command then runs in every case, and reports a failure with its usual exit code. Throws Failure
 // only after a signal.
-void wait_for_cluster(Client& client, const Output& output, Awaited awaited,
+void wait_for_cluster(Client& client, const Options& options, const Output& output, Awaited awaited,
                       std::chrono::microseconds limit) {
     const auto deadline = std::chrono::steady_clock::now() + limit;
     for (bool first = true; std::chrono::steady_clock::now() < deadline; first = false) {
-        if (ends_the_wait(client.ask_each(client.endpoints(), {{"op", "STATUS"}}, 1s), awaited))
-            return;
+        const std::vector<std::string> endpoints =
+            awaited == Awaited::all_nodes ? checked_endpoints(client, options) : client.endpoints();
+        if (ends_the_wait(client.ask_each(endpoints, {{"op", "STATUS"}}, 1s), awaited)) return;
         if (first && output.err_terminal)
             output.note("waiting up to " + in_words(limit) + " for the cluster to become ready");
         std::this_thread::sleep_for(100ms);
@@ -158,7 +160,7 @@ std::size_t columns_of_stdout() {
 void wait_if_asked(const Verb& verb, const Options& options, Client& client, const Output& output) {
     const auto limit = options.duration("wait-ready", 1s);
     if (!limit || &verb == &complete_verb()) return;
-    wait_for_cluster(client, output,
+    wait_for_cluster(client, options, output,
                      verb.name == "check" ? Awaited::all_nodes : Awaited::responding_nodes, *limit);
 }
 

@@ -77,7 +77,8 @@ start_node() {
 # Starts node I, which must not be running.
 spawn() {
     local i=$1
-    ! is_secure || link_key "$i"
+    # Clients look for the key under their first endpoint, even after node 1 was removed.
+    if is_secure; then link_key "$i" && { ! was_removed 1 || link_key 1; }; fi
     make_directory "$home/n$i"
     will_start "$i"
     exec_node "$i" </dev/null >>"$home/n$i.log" 2>&1 &

@@ -48,6 +48,13 @@ cmd_remove() {
     fi
     stop_nodes "$1"
     say "node $1 is removed; the members are $(node_names "${members[@]}" "${unmanaged_members[@]}")"
+    advise_new_endpoints
+}
+
+# Clients that know only the first three nodes survive a failure while two of those are members.
+advise_new_endpoints() {
+    ((${members[1]:-${members[0]:-0}} > 3)) || return 0
+    say "Give clients the new addresses:" "  export RAFTBUS_ENDPOINTS=$(quoted "$(endpoints)")"
 }
 
 need_members_from_leader() {

@@ -6,6 +6,7 @@
 
 #include <filesystem>
 
+#include "cli/maintenance/checked_endpoints.hpp"
 #include "cli/maintenance/offline.hpp"
 #include "cli/verb.hpp"
 #include "clients/cpp/core/endpoints.hpp"
@@ -94,8 +95,8 @@ Exit check_health(Session& session) {
     std::string faults;
     std::size_t good = 0;
     bool refused = false;
-    for (const Answer& answer :
-         client.ask_each(client.endpoints(), {{"op", "STATUS"}}, client.timeout())) {
+    for (const Answer& answer : client.ask_each(checked_endpoints(client, session.options),
+                                                {{"op", "STATUS"}}, client.timeout())) {
         const std::string fault = health_fault(answer, wanted == "ready");
         refused |= answer.unauthorized || (answer.reply && answer.reply->error() == "UNAUTHORIZED");
         nodes.push_back(Value::Map{{"client", answer.endpoint}, {"fault", text_or_null(fault)}});

@@ -131,3 +131,19 @@ join_by_hand() {
     says "running without n2 (paused)"
     [[ $output != *"is ready"* ]]
 }
+
+@test "clients need no new option after a replacement, even of the first node of a secure cluster" {
+    cluster up --secure
+    cluster add
+    cluster remove 1
+    cluster restart
+    eventually raftbus check ready
+    run -0 raftbus check live --wait-ready 60s
+    [ "$output" = "OK: 3 of 3 live" ]
+    run -1 raftbus check live -e "$RAFTBUS_ENDPOINTS"
+    cluster kill 4
+    run -1 raftbus check live
+    cluster start 4
+    run -0 cluster remove 2
+    says "export RAFTBUS_ENDPOINTS=127.0.0.1:$((RAFTBUS_PORT + 20)),127.0.0.1:$((RAFTBUS_PORT + 30))"
+}
