@@ -208,6 +208,14 @@ void print_plan(const Output& output, const std::vector<Step>& steps) {
     print_list(output, records);
 }
 
+void note_promotion(const Session& session, const Step& step) {
+    if (step.op != "DEMOTE" || session.options.on("learner")) return;
+    session.output.note(
+        fmt::format("n{0} votes again as soon as it has caught up, usually at once\n"
+                    "to keep it a learner: raftbus members demote {0} --learner",
+                    step.node));
+}
+
 Exit run_members(Session& session) {
     const Value now = session.client->ask({{"op", "MEMBERS"}});
     if (session.options.words.empty()) {
@@ -217,12 +225,14 @@ Exit run_members(Session& session) {
     const std::vector<Step> steps = plan(session, known_from(now));
     if (session.options.on("dry-run")) {
         print_plan(session.output, steps);
+        for (const Step& step : steps) note_promotion(session, step);
         return Exit::done;
     }
     Value last = now;
     for (const Step& step : steps) {
         last = session.client->ask(step.request, Effect::writes);
         session.output.note(step.text() + ": done");
+        note_promotion(session, step);
     }
     print_members(session.output, last);
     return Exit::done;

@@ -147,3 +147,11 @@ join_by_hand() {
     run -0 cluster remove 2
     says "export RAFTBUS_ENDPOINTS=127.0.0.1:$((RAFTBUS_PORT + 20)),127.0.0.1:$((RAFTBUS_PORT + 30))"
 }
+
+@test "demote says that the node votes again, and how to prevent that" {
+    cluster up
+    run -0 raftbus members demote 1 -t 30s
+    says "n1 votes again" "members demote 1 --learner"
+    run -0 raftbus members demote 1 --learner -t 30s
+    [[ $output != *"votes again"* ]]
+}
