@@ -21,6 +21,7 @@
 #include "observe/trace/filter.hpp"
 #include "os/this_process.hpp"
 #include "sim/faults/shrink.hpp"
+#include "toolkit/display.hpp"
 #include "toolkit/ids.hpp"
 #include "toolkit/interrupt.hpp"
 #include "toolkit/json.hpp"
@@ -142,19 +143,25 @@ private:
         if (settings_.speed != 0) std::this_thread::sleep_until(next);
     }
 
+    // Long lines are wrapped between words, because a number that lacks digits is a wrong number.
     void draw() {
+        constexpr std::size_t kIndent = 11;  // The text of a news line begins in this column.
+        const std::size_t columns = screen_.size().columns;
         std::vector<std::string> lines;
-        lines.push_back(
-            output_.painted(fmt::format("seed {}   {} s   {}   {} messages", settings_.run.seed,
-                                        seconds_text(simulation_.elapsed()),
-                                        speed_text(simulation_.elapsed(), seconds_since(start_)),
-                                        grouped(simulation_.cluster().messages())),
-                            Colour::bold));
+        const auto add = [&](const std::string& text, Colour colour) {
+            for (const std::string& line :
+                 wrapped_lines(text, columns, std::min(kIndent, columns / 4)))
+                lines.push_back(output_.painted(line, colour));
+        };
+        add(fmt::format("seed {}   {} s   {}   {} messages", settings_.run.seed,
+                        seconds_text(simulation_.elapsed()),
+                        speed_text(simulation_.elapsed(), seconds_since(start_)),
+                        grouped(simulation_.cluster().messages())),
+            Colour::bold);
         for (const std::string& line :
              split(aligned(picture_of(simulation_.cluster(), output_.unicode)), '\n'))
-            lines.push_back(output_.painted(line, colour_of_row(line)));
-        for (const SimNews& news : news_)
-            lines.push_back(output_.painted(news_line(news), Colour::dim));
+            add(line, colour_of_row(line));
+        for (const SimNews& news : news_) add(news_line(news), Colour::dim);
         screen_.draw(lines);
     }
 

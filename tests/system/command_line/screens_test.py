@@ -249,6 +249,12 @@ class Reports(OnScreen):
         live.wait_for(r"^seed 1 +0\.[3-9]|^seed 1 +[1-9]")
         self.assertEqual(live.scrolled, 0)
 
+    def test_the_simulator_cuts_no_digit_off_a_long_line(self) -> None:
+        seed = str(2**63 + 1)
+        live = self.start([PROGRAM, "sim", "--seed", seed, "--speed", "1", "--duration", "1h"], columns=40, rows=50)
+        live.wait_for(rf"^seed {seed}\s.*\d\s+messages\n.*leader")
+        self.assertEqual(live.wrapped, 0, live.text())
+
 
 if __name__ == "__main__":
     unittest.main()
