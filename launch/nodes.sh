@@ -169,7 +169,8 @@ wait_answering() {
 }
 
 # Prints the table of `raftbus status`, or fails if no node runs. A row is left out if another
-# program has that node's port.
+# program has that node's port. A caller that shows the diagnosis sets a longer table_timeout.
+table_timeout=1s
 node_table() {
     local i own=() foreign=' '
     for i in "${members[@]}"; do
@@ -180,7 +181,7 @@ node_table() {
         fi
     done
     ((${#own[@]})) || return 1
-    { ask status -e "$(endpoints "${own[@]}")" -t 1s || true; } |
+    { ask status -e "$(endpoints "${own[@]}")" -t "$table_timeout" || true; } |
         awk -v foreign="$foreign" '!index(foreign, " " $1 " ")'
 }
 

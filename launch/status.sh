@@ -6,7 +6,8 @@
 # table of `raftbus status`, and the leader last.
 
 cmd_status() {
-    local table=''
+    # shellcheck disable=SC2034 # node_table reads it.
+    local table='' table_timeout=2s
     need_cluster
     if any_runs; then
         need_program

@@ -6,11 +6,13 @@
 #include <algorithm>
 #include <filesystem>
 #include <map>
+#include <span>
 
 #include "cli/cluster/setting_text.hpp"
 #include "cli/verb.hpp"
 #include "messages/protocol/field.hpp"
 #include "node/takeover/former_voters.hpp"
+#include "observe/health/final_diagnosis.hpp"
 #include "observe/health/mismatch.hpp"
 #include "observe/health/questions.hpp"
 #include "observe/health/trouble.hpp"
@@ -41,7 +43,7 @@ constexpr std::size_t kStatusColumns = 11;
 
 std::vector<Value> status_row(const NodeView& view) {
     if (!view.status) {
-        std::vector<Value> row{view.node, "unreachable"};
+        std::vector<Value> row{view.node, view.connected ? "connected" : "unreachable"};
         row.resize(kStatusColumns);
         return row;
     }
@@ -62,15 +64,22 @@ std::vector<Value> status_row(const NodeView& view) {
 }
 
 // Returns the text of each node's column "trouble".
-std::vector<std::string> trouble_cells(const std::vector<NodeView>& views) {
+std::vector<std::string> trouble_cells(const std::vector<NodeView>& views,
+                                       const Diagnosis& diagnosis) {
     std::vector<const Value*> statuses;
     for (const NodeView& view : views)
         if (view.status) statuses.push_back(&*view.status);
     const std::vector<Mismatch> mismatches = mismatches_among(statuses);
     std::vector<std::string> cells;
     for (const NodeView& view : views) {
-        std::vector<std::string> troubles =
-            view.status ? troubles_of(*view.status) : std::vector{view.reason};
+        std::vector<std::string> troubles;
+        if (view.status)
+            troubles = troubles_of(*view.status);
+        else if (!view.connected)
+            troubles = {view.reason};
+        for (const Finding& finding : diagnosis.findings)
+            if (finding.node == view.node && !finding.in_status)
+                troubles.push_back(finding.text.substr(0, finding.text.rfind('.')));
         for (const Mismatch& mismatch : mismatches)
             if (mismatch.node == view.node) troubles.push_back(mismatch.text);
         cells.push_back(fmt::to_string(fmt::join(troubles, "; ")));
@@ -104,7 +113,7 @@ void note_settings(const Output& output, const std::vector<NodeView>& views) {
         if (output.columns > 0) lines += height(notes.back(), output.columns);
     }
     // The table's header and rules, other notes and the prompt need about this many lines.
-    constexpr std::size_t kOtherLines = 9;
+    constexpr std::size_t kOtherLines = 13;
     if (output.rows > 0 && notes.size() > 1 && views.size() + kOtherLines + lines > output.rows)
         notes = {fmt::format("{} options are set on all nodes; raftbus config lists them",
                              notes.size())};
@@ -184,23 +193,49 @@ void print_narrow_status(const Output& output, Records records,
     }
 }
 
-void print_status(const Output& output, const std::vector<NodeView>& views) {
-    if (output.list_format() == Format::json) {
-        Value::List items;
-        for (const NodeView& view : views) {
-            items.push_back(view.status ? *view.status
-                                        : Value(Value::Map{{"ok", false},
-                                                           {"node", view.node},
-                                                           {"client", view.client},
-                                                           {"reason", view.reason}}));
-        }
-        return print_json(output, items);
+// Each node's record gets the findings about that node and about the whole cluster.
+Value::List status_records(const std::vector<NodeView>& views, const Diagnosis& diagnosis) {
+    const Value diagnosed = diagnosis.record();
+    Value::List items;
+    for (const NodeView& view : views) {
+        Value::Map item = view.status ? std::get<Value::Map>(view.status->data)
+                                      : Value::Map{{"ok", false},
+                                                   {"node", view.node},
+                                                   {"client", view.client},
+                                                   {"reason", view.reason}};
+        Value::List findings;
+        for (const Value& finding : diagnosed["findings"].list())
+            if (const std::uint64_t node = finding["node"].number(); node == 0 || node == view.node)
+                findings.push_back(finding);
+        item.emplace_back("findings", std::move(findings));
+        items.emplace_back(std::move(item));
     }
+    return items;
+}
+
+// The table has the findings about single nodes, so a terminal gets only the gravest one again.
+void note_diagnosis(const Output& output, const Diagnosis& diagnosis) {
+    if (diagnosis.findings.empty()) return;
+    std::vector<std::string> notes{diagnosis.sentence, "  " + diagnosis.findings.front().advice};
+    for (const Finding& finding : std::span(diagnosis.findings).subspan(1)) {
+        if (output.columns == 0 || finding.node == 0) notes.push_back(finding.text);
+        if (output.columns == 0) notes.push_back("  " + finding.advice);
+    }
+    for (const std::string& note : notes)
+        for (const std::string& line :
+             wrapped_lines(note, output.columns > 0 ? output.columns : SIZE_MAX, 2))
+            output.note(line);
+}
+
+void print_status(const Output& output, const std::vector<NodeView>& views,
+                  const Diagnosis& diagnosis) {
+    if (output.list_format() == Format::json)
+        return print_json(output, status_records(views, diagnosis));
     Records records{{"node", "role", "term", "leader", "first", "last", "commit", "applied", "keys",
                      "digest", "speaks"},
                     {}};
     for (const NodeView& view : views) records.rows.push_back(status_row(view));
-    const std::vector<std::string> troubles = trouble_cells(views);
+    const std::vector<std::string> troubles = trouble_cells(views, diagnosis);
     const bool any = std::any_of(troubles.begin(), troubles.end(),
                                  [](const std::string& trouble) { return !trouble.empty(); });
     Records whole = records;
@@ -213,6 +248,7 @@ void print_status(const Output& output, const std::vector<NodeView>& views) {
         print_narrow_status(output, std::move(records), troubles);
     else
         print_list(output, whole);
+    note_diagnosis(output, diagnosis);
     note_machine(output, views);
     note_settings(output, views);
     note_cut_histories(output, views);
@@ -256,10 +292,21 @@ void note_former_voters(Session& session, const std::vector<NodeView>& views) {
                 session.output.note("warning: " + former_voter_warning(node));
 }
 
+// A short timeout leaves no time to watch the cluster, so only the survey is examined.
+Diagnosis diagnosis_after(Client& client, const std::vector<NodeView>& views) {
+    if (client.timeout() >= kLasting)
+        return final_diagnosis(client, Looker(client).look_at(views, 500ms));
+    Look look;
+    for (const NodeView& view : views) look.nodes.push_back({view});
+    Looks looks;
+    looks.add(std::move(look));
+    return diagnose(looks);
+}
+
 Exit run_status(Session& session) {
     const auto views =
         survey(*session.client, std::min<std::chrono::microseconds>(session.client->timeout(), 1s));
-    print_status(session.output, views);
+    print_status(session.output, views, diagnosis_after(*session.client, views));
     note_former_voters(session, views);
     if (const std::string way_back = way_back_text(views); !way_back.empty())
         session.output.note(way_back);
@@ -336,7 +383,8 @@ Verb status_verb() {
             "do not respond are listed as unreachable. If a node has a problem, an additional "
             "column, trouble, describes it: for example, the node is unreachable or removed, its "
             "disk is stalled or full, its state has diverged, or it cannot reach other members. A "
-            "narrow terminal shows fewer columns and lists the problems below the table.\n"
+            "narrow terminal shows fewer columns and lists the problems below the table. The "
+            "diagnosis is that of top and the web UI.\n"
             "During an upgrade, the output also shows whether nodes can still be downgraded.\n"
             "Exit codes: 3 no node responds, 4 no responding node knows a leader.",
         .examples = {{{"raftbus status", "show all nodes"},

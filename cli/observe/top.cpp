@@ -12,7 +12,7 @@
 #include "messages/protocol/field.hpp"
 #include "messages/text.hpp"
 #include "observe/health/busiest.hpp"
-#include "observe/health/diagnosis.hpp"
+#include "observe/health/final_diagnosis.hpp"
 #include "observe/health/lag.hpp"
 #include "observe/why/evidence.hpp"
 #include "os/clock.hpp"
@@ -51,17 +51,17 @@ struct TopTables {
             return growth.empty() ? Value() : Value(std::lround(figure));
         };
         const std::uint64_t commit = now.leader() ? (*now.leader())[Field::commit].number() : 0;
-        nodes.rows.push_back(
-            {node.node, node.status ? node[Field::role] : "down", node[Field::term],
-             !node.status ? lag_of(node, now)
-             : commit     ? Value(commit - std::min(commit, node[Field::applied].number()))
-                          : Value(),
-             whole(growth.sum("request_duration_seconds_count") / seconds),
-             whole(1e6 * growth.quantile("request_duration_seconds", 0.99)),
-             whole(node.figures.sum("requests_in_flight")),
-             whole(1e6 * growth.quantile("log_sync_duration_seconds", 0.99)),
-             whole(100 * growth.sum("process_cpu_seconds_total") / seconds),
-             whole(1e3 * node.disk_wait())});
+        nodes.rows.push_back({node.node, node.role(), node[Field::term],
+                              !node.status ? lag_of(node, now)
+                              : commit
+                                  ? Value(commit - std::min(commit, node[Field::applied].number()))
+                                  : Value(),
+                              whole(growth.sum("request_duration_seconds_count") / seconds),
+                              whole(1e6 * growth.quantile("request_duration_seconds", 0.99)),
+                              whole(node.figures.sum("requests_in_flight")),
+                              whole(1e6 * growth.quantile("log_sync_duration_seconds", 0.99)),
+                              whole(100 * growth.sum("process_cpu_seconds_total") / seconds),
+                              whole(1e3 * node.disk_wait())});
         for (std::size_t i = 0; i < kActorCount && !growth.empty(); ++i) {
             const std::string actor = fmt::format(R"(actor="{}")", to_string(ActorName(i)));
             actors.rows.push_back(
@@ -273,7 +273,9 @@ Exit run_top(Session& session) {
     for (; left > 0 && session.output.out && display.wait_until(Moment(looks.back().at + every));
          --left) {
         lags.observe(looker.look().back());
-        display.show(report_of_looks(session, looks, lags, only));
+        auto report = report_of_looks(session, looks, lags, only);
+        if (left == 1) report.diagnosis = final_diagnosis(*session.client, looks).record();
+        display.show(std::move(report));
     }
     return Exit::done;
 }

@@ -15,8 +15,15 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// What a busy cluster shows for a moment is a fault only if it lasts this long.
-constexpr Duration kLasting = 1400ms;
+// Returns the leader's ID, or 0. A leader without a client port is known from its followers.
+std::uint64_t leader_id_in(const Look& look) {
+    if (const NodeLook* leader = look.leader()) return leader->node;
+    for (const NodeLook& member : look.nodes)
+        for (const NodeLook& follower : look.nodes)
+            if (member.connected && follower[Field::leader].number() == member.node)
+                return member.node;
+    return 0;
+}
 
 Duration longest_lease_wait(const Look& look) {
     Duration longest{};
@@ -28,7 +35,11 @@ Duration longest_lease_wait(const Look& look) {
 class Examination {
 public:
     explicit Examination(const Looks& looks)
-        : looks_(looks), now_(looks.back()), then_(looks.before(kLasting)), leader_(now_.leader()) {
+        : looks_(looks),
+          now_(looks.back()),
+          then_(looks.before(kLasting)),
+          leader_(now_.leader()),
+          leader_id_(leader_id_in(now_)) {
         for (const NodeLook& node : now_.nodes) {
             if (node.kind != "voter") continue;
             ++voters_;
@@ -47,7 +58,7 @@ public:
                 if (node.status) (this->*rule)(node);
         options();
         for (const NodeLook& node : now_.nodes)
-            if (node.status && !node.vitals.error.empty())
+            if ((node.status || node.connected) && !node.vitals.error.empty())
                 made_.unknown.push_back(fmt::format(
                     "Disk latency, clock and message metrics of {} are unavailable: {}.",
                     node.name(), node.vitals.error));
@@ -63,39 +74,62 @@ private:
             {kind, node.node, node.name() + text, fmt::format(fmt::runtime(advice), node.node)});
     }
 
-    // True if holds(look, that node in it) in all looks of the last kLasting.
+    void add_from_status(std::string_view kind, const NodeLook& node, const std::string& text,
+                         std::string_view advice) {
+        add(kind, node, text, advice);
+        made_.findings.back().in_status = true;
+    }
+
+    // True if holds(look, that node in it) in all looks since start().
     template <class Holds>
-    bool lasts(const NodeLook& node, Holds holds) const {
-        return then_ && std::ranges::all_of(looks_, [&](const Look& look) {
-                   return look.at < then_->at ||
-                          (look.find(node.node) && holds(look, *look.find(node.node)));
-               });
+    bool always(const NodeLook& node, Holds holds) const {
+        return std::ranges::all_of(looks_, [&](const Look& look) {
+            return look.at < start().at ||
+                   (look.find(node.node) && holds(look, *look.find(node.node)));
+        });
+    }
+
+    // The look of kLasting ago, or else the oldest one.
+    const Look& start() const { return then_ ? *then_ : looks_.front(); }
+
+    // Takes a symptom that has held since start(), and returns true if that is long enough.
+    // Otherwise the symptom makes the diagnosis provisional.
+    bool confirm(bool symptom) {
+        if (symptom && !then_) made_.provisional = true;
+        return symptom && then_;
+    }
+
+    template <class Holds>
+    bool lasts(const NodeLook& node, Holds holds) {
+        return confirm(always(node, holds));
     }
 
     // The leader has sent to it all the while, and heard nothing.
-    bool unheard(const NodeLook& node) const {
+    bool unheard(const NodeLook& node) {
         const auto should_answer = [&](const Look& look, const NodeLook& it) {
             return look.leader() && look.term() == now_.term() && !it.health().removed &&
                    !it.health().disk_silent;
         };
-        if (!lasts(node, should_answer)) return false;
-        const Figures growth = leader_->since(then_->find(leader_->node));
+        if (!leader_ || leader_ == &node || leader_->figures.empty()) return false;
+        if (!node.connected && !always(node, should_answer)) return false;
+        const Figures growth = leader_->since(start().find(leader_->node));
         const std::string peer = fmt::format(R"(peer="{}")", node.node);
-        return growth.sum("peer_sent_messages_total", peer) > 2 &&
-               growth.sum("peer_heard_messages_total", peer) == 0;
+        return confirm(growth.sum("peer_heard_messages_total", peer) == 0) &&
+               growth.sum("peer_sent_messages_total", peer) > 2;
     }
 
-    bool cut_off(const NodeLook& node) const {
+    bool cut_off(const NodeLook& node) {
         return unheard(node) || lasts(node, [](const Look& look, const NodeLook& it) {
-                   return look.leader() && !it.health().removed &&
-                          it[Field::leader].number() != look.leader()->node;
+                   const std::uint64_t leader = leader_id_in(look);
+                   return leader != 0 && !it.health().removed &&
+                          it[Field::leader].number() != leader;
                });
     }
 
-    bool works(const NodeLook& node) const {
+    bool works(const NodeLook& node) {
         const NodeHealth health = node.health();
-        return node.status && !health.removed && !health.disk_silent && !health.disk_full &&
-               !cut_off(node);
+        return (node.status || node.connected) && !health.removed && !health.disk_silent &&
+               !health.disk_full && !cut_off(node);
     }
 
     // ---- the rules
@@ -104,7 +138,8 @@ private:
         constexpr std::string_view kRepair =
             "Stop the node, and rebuild it from its peers: `raftbus repair DIRECTORY`.";
         if (node.health().diverged)
-            add("diverged", node,
+            add_from_status(
+                "diverged", node,
                 fmt::format("'s data differs from the other nodes' data at entry {}.",
                             node[Field::diverged][Field::index].number()),
                 node[Field::diverged][Field::by_majority].is_true()
@@ -112,35 +147,41 @@ private:
                     : "No majority agrees on the correct state. Compare the nodes with `raftbus "
                       "status` before you repair any of them.");
         if (node.health().damaged)
-            add("damaged", node, " cannot read part of its data.",
+            add_from_status(
+                "damaged", node, " cannot read part of its data.",
                 "Check the node's disk. If a snapshot from the leader does not fix the damage, "
                 "stop the node and run `raftbus repair DIRECTORY`.");
         if (node.health().kept_out)
-            add("kept-out", node,
+            add_from_status(
+                "kept-out", node,
                 " has a different data directory from the one that the cluster has on record.",
                 kRepair);
     }
 
     void presence(const NodeLook& node) {
+        if (node.connected) return;
         if (!node.status)
-            add("dead-node", node,
+            add_from_status(
+                "dead-node", node,
                 node.reason == "no answer" ? " does not respond."
                                            : fmt::format(" does not respond ({}).", node.reason),
-                !leader_ ? "Restart the node, and keep its data."
-                         : "Restart the node, and keep its data. Only if its machine is lost: "
-                           "`raftbus members remove {}`.");
+                leader_id_ == 0
+                    ? "Restart the node, and keep its data."
+                    : "Restart the node, and keep its data. Only if its machine is lost: "
+                      "`raftbus members remove {}`.");
         else if (!node.reason.empty())
             add("crowded", node, fmt::format(" does not accept new clients ({}).", node.reason),
                 "If this persists, close idle clients, or raise `--connections-max` and `ulimit "
                 "-n`.");
         else if (node.health().removed && !node.health().kept_out)
-            add("removed", node, " is running, but is not a member.",
-                "Stop the node, unless it is joining: see `raftbus members`.");
+            add_from_status("removed", node, " is running, but is not a member.",
+                            "Stop the node, unless it is joining: see `raftbus members`.");
     }
 
     void room(const NodeLook& node) {
         if (node.health().disk_full)
-            add("full-disk", node, "'s disk is full.",
+            add_from_status(
+                "full-disk", node, "'s disk is full.",
                 "Free space on the node's data disk; the node then resumes automatically. `raftbus "
                 "snapshot` compacts its log.");
     }
@@ -149,13 +190,14 @@ private:
         constexpr std::string_view kAdvice =
             "Check what else uses the disk: `iostat -x 1`. Writes wait for this disk only if the "
             "quorum needs the node.";
-        const Figures growth = node.since((then_ ? *then_ : looks_.front()).find(node.node));
+        const Figures growth = node.since(start().find(node.node));
         const double mean = growth.sum("log_sync_duration_seconds_sum") /
                             std::max(growth.sum("log_sync_duration_seconds_count"), 1.0);
         const double waited = node.disk_wait();
+        confirm(waited >= 0.02);  // The mean does not include that write yet.
         if (node.health().disk_silent)
-            add("slow-disk", node, "'s disk is not responding.", kAdvice);
-        else if (mean >= 0.1 || waited >= 0.5)
+            add_from_status("slow-disk", node, "'s disk is not responding.", kAdvice);
+        else if (waited >= 0.5 || confirm(mean >= 0.1))
             add("slow-disk", node,
                 fmt::format("'s disk is slow: a write takes {:.0f} ms.",
                             1e3 * std::max(mean, waited)),
@@ -168,16 +210,16 @@ private:
         if (node.health().removed) return;
         if (cut_off(node))
             return add("cut-link", node,
-                       fmt::format(" is cut off from the leader, {}, although it is running.",
-                                   leader_->name()),
+                       fmt::format(" is cut off from the leader, n{}, although it is running.",
+                                   leader_id_),
                        kAdvice);
         for (const Value& peer : node[Field::unreachable].list())
             if (const std::uint64_t id = peer[Field::node].number();
                 lasts(node, [&](const Look& look, const NodeLook&) { return look.find(id); }))
-                add("cut-link", node,
-                    fmt::format(" cannot reach n{}, which is running ({}).", id,
-                                escaped(peer[Field::reason].text())),
-                    kAdvice);
+                add_from_status("cut-link", node,
+                                fmt::format(" cannot reach n{}, which is running ({}).", id,
+                                            escaped(peer[Field::reason].text())),
+                                kAdvice);
     }
 
     void majority() {
@@ -193,12 +235,13 @@ private:
                              working_),
                  "Bring the failed nodes back, and do not delete any data. If they are lost "
                  "permanently, read `raftbus recover --help`."});
-        else if (const Duration wait = longest_lease_wait(now_); !leader_ && wait.count() > 0)
+        else if (const Duration wait = longest_lease_wait(now_);
+                 leader_id_ == 0 && wait.count() > 0)
             made_.findings.push_back(
                 {"no-leader", 0,
                  "there is no leader, because the nodes wait for a leader lease to end.",
                  fmt::format("They vote again within {}.", in_words(wait))});
-        else if (!leader_)
+        else if (leader_id_ == 0)
             made_.findings.push_back(
                 {"no-leader", 0, "there is no leader.",
                  "An election normally takes less than a second. If this persists, the nodes "
@@ -212,6 +255,7 @@ private:
     }
 
     void elections() {
+        confirm(now_.term() > start().term());
         const auto first = std::ranges::find_if(
             looks_, [&](const Look& look) { return look.leader() && now_.at - look.at <= 10s; });
         if (first != looks_.end() && now_.term() >= first->term() + 3)
@@ -224,11 +268,11 @@ private:
     }
 
     void lag(const NodeLook& node) {
-        if (!leader_ || !then_ || !then_->leader() || !then_->find(node.node) || node.kind.empty())
-            return;
+        if (!leader_ || !start().leader() || !start().find(node.node) || node.kind.empty()) return;
         const std::uint64_t applied = node[Field::applied].number(),
                             commit = (*leader_)[Field::commit].number();
-        if (applied >= std::min(commit, (*then_->leader())[Field::commit].number())) return;
+        if (!confirm(applied < std::min(commit, (*start().leader())[Field::commit].number())))
+            return;
         const double size = node.figures.sum("snapshot_size_bytes");
         add("lagging", node,
             fmt::format(", a {}, lags behind: it has applied {} of {} entries{}.", node.kind,
@@ -315,25 +359,29 @@ private:
         for (const NodeLook& node : now_.nodes)
             if (node.status) statuses.push_back(&*node.status);
         for (const auto& [node, text] : mismatches_among(statuses))
-            made_.findings.push_back({"options", node, fmt::format("on n{}, {}.", node, text),
-                                      "Give all nodes the same value, and restart them in turn."});
+            made_.findings.push_back(
+                {.kind = "options",
+                 .node = node,
+                 .text = fmt::format("on n{}, {}.", node, text),
+                 .advice = "Give all nodes the same value, and restart them in turn.",
+                 .in_status = true});
     }
 
     void conclude() {
         if (made_.findings.empty()) {
             made_.state = "healthy";
             made_.sentence = fmt::format(
-                "The cluster is healthy: {} is the leader, and {} of {} voters agree.",
-                leader_->name(),
+                "The cluster is healthy: n{} is the leader, and {} of {} voters agree.", leader_id_,
                 std::ranges::count_if(now_.nodes,
                                       [&](const NodeLook& node) {
                                           return node.kind == "voter" &&
-                                                 node[Field::leader].number() == leader_->node;
+                                                 (node.connected ||
+                                                  node[Field::leader].number() == leader_id_);
                                       }),
                 voters_);
             return;
         }
-        const bool serves = leader_ && 2 * working_ > voters_;
+        const bool serves = leader_id_ != 0 && 2 * working_ > voters_;
         made_.state = serves ? "impaired" : "down";
         made_.sentence = (serves               ? "The cluster is available, but "
                           : now_.nodes.empty() ? "The cluster is unreachable: "
@@ -346,8 +394,9 @@ private:
 
     const Looks& looks_;
     const Look& now_;
-    const Look* const then_;        // kLasting ago, or null
-    const NodeLook* const leader_;  // or null
+    const Look* const then_;         // kLasting ago, or null
+    const NodeLook* const leader_;   // or null
+    const std::uint64_t leader_id_;  // or 0; it is also known for a leader without a status
     std::size_t voters_ = 0, working_ = 0;
     Diagnosis made_;
 };

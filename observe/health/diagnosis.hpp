@@ -9,10 +9,14 @@
 
 namespace raftbus::cli {
 
+// What a busy cluster shows for a moment is a fault only if it lasts this long.
+inline constexpr Duration kLasting = std::chrono::milliseconds(1400);
+
 struct Finding {
     std::string_view kind;     // "slow-disk"
     std::uint64_t node = 0;    // 0: the whole cluster
     std::string text, advice;  // sentences; commands are between backticks
+    bool in_status = false;    // The survey, troubles_of() or mismatches_among() also describes it.
 };
 
 struct Diagnosis {
@@ -20,6 +24,8 @@ struct Diagnosis {
     std::string sentence;
     std::vector<Finding> findings;     // the gravest first
     std::vector<std::string> unknown;  // what could not be examined
+    // The looks cover too short a time to tell whether a symptom lasts.
+    bool provisional = false;
 
     Value record() const;
 };

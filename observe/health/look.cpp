@@ -16,6 +16,10 @@ const Value& NodeLook::operator[](Field field) const {
     return status ? (*status)[field] : none;
 }
 
+Value NodeLook::role() const {
+    return status ? (*status)[Field::role] : Value(connected ? "connected" : "down");
+}
+
 Figures NodeLook::since(const NodeLook* before) const {
     Figures growth;
     if (before && before->figures.sum("live") > 0 && figures.sum("live") > 0 &&
@@ -86,13 +90,30 @@ const Looks& Looker::look(Duration patience) {
         member.status.reset();
         member.reason = "no answer";
         member.refused = false;
+        member.connected = false;
     }
-    std::map<std::uint64_t, NodeAnswer> answers;
     try {
         Client client({endpoints.begin(), endpoints.end()}, patience, like_.key(), like_.context());
         members_ = survey(client, patience);
-        answers = ask_nodes(like_, members_, {{"ask", "vitals"}}, patience);
     } catch (const std::exception& failure) {  // also of libzmq, when files run out
+        throw_if_interrupted();
+        look.trouble = failure.what();
+    }
+    return complete(std::move(look), patience);
+}
+
+const Looks& Looker::look_at(std::vector<NodeView> members, Duration patience) {
+    members_ = std::move(members);
+    return complete({.at = steady_now().time_since_epoch()}, patience);
+}
+
+// Adds the members and their metrics to the look, and stores the look.
+const Looks& Looker::complete(Look look, Duration patience) {
+    std::map<std::uint64_t, NodeAnswer> answers;
+    try {
+        if (look.trouble.empty())
+            answers = ask_nodes(like_, members_, {{"ask", "vitals"}}, patience);
+    } catch (const std::exception& failure) {
         throw_if_interrupted();
         look.trouble = failure.what();
     }

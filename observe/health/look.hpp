@@ -24,6 +24,8 @@ struct NodeLook : NodeView {
     // The number of seconds for which the storage actor's current turn has lasted.
     double disk_wait() const { return figures.sum("actor_turn_age_seconds", R"(actor="storage")"); }
     std::string name() const { return "n" + std::to_string(node); }
+    // The role in its status. Without a status, the role is "connected" or "down".
+    Value role() const;
     // How its counters have grown since then; nothing if that is not known.
     Figures since(const NodeLook* before) const;
     // Like since(), but without the requests and messages that polling by monitors has caused.
@@ -61,8 +63,11 @@ public:
 
     // Adds a look. Each silent port costs up to `patience`. Throws Failure only when interrupted.
     const Looks& look(Duration patience = std::chrono::seconds(1));
+    // Adds a look at members that the caller has just surveyed.
+    const Looks& look_at(std::vector<NodeView> members, Duration patience);
 
 private:
+    const Looks& complete(Look look, Duration patience);
     void ask_the_silent(Look& look, Duration patience);
 
     const Client& like_;

@@ -28,7 +28,7 @@ Value node_record(const NodeLook& node, const Looks& looks) {
                                  {"client", node.client},
                                  {"peer", node.peer},
                                  {"reason", node.reason},
-                                 {"role", node.status ? node[Field::role] : "down"},
+                                 {"role", node.role()},
                                  {"terms", node.vitals.value["terms"]}});
     for (const Field field : {Field::term, Field::leader, Field::version, Field::cluster_name,
                               Field::uptime_ms, Field::leases, Field::page})

@@ -56,6 +56,23 @@ std::vector<std::string> unasked_members(const Answers& answers) {
     return endpoints;
 }
 
+// True if a node has heard from the member, and none has lost its connection to the member or knows
+// a client address of it.
+bool runs_without_client_port(std::uint64_t node, const Answers& answers) {
+    bool heard = false;
+    for (const auto& [endpoint, answer] : answers) {
+        if (!answered(answer) || answer.reply->body[Field::member] == Value(false)) continue;
+        for (const Value& peer : answer.reply->body[Field::unreachable].list())
+            if (peer[Field::node].number() == node) return false;
+        for (const Value& member : answer.reply->body[Field::members].list()) {
+            if (member[Field::node].number() != node) continue;
+            if (!member[Field::client].text().empty()) return false;
+            heard |= !member[Field::speaks].list().empty();
+        }
+    }
+    return heard;
+}
+
 [[noreturn]] void throw_nobody(const Answers& answers) {
     std::string tried;
     for (const auto& [endpoint, answer] : answers) {
@@ -99,6 +116,8 @@ std::vector<NodeView> survey(Client& client, std::chrono::microseconds patience)
         if (is_ipc(view.client)) view.client = reachable(view.client, client.endpoints().front());
         view.reason =
             view.client.empty() ? "the node's client address is not yet known" : "no answer";
+        view.connected = runs_without_client_port(view.node, answers);
+        if (view.connected) view.reason = "it has no client port";
         if (const auto fine = parse_reachable(view.client);
             !fine && !view.client.empty() && !is_ipc(view.client))
             view.reason = fine.error().message;  // an older release accepted it

@@ -17,7 +17,9 @@ struct NodeView {
     std::string client;           // its endpoint for clients; empty: unknown
     std::optional<Value> status;  // the reply to STATUS; nullopt: `reason` says why
     std::string reason;
-    bool refused = false;       // the reason is a refused connection
+    bool refused = false;  // the reason is a refused connection
+    // The member has no client port, and therefore no status, but its peers are connected to it.
+    bool connected = false;
     std::string trace() const;  // its endpoint for traces, reachable from here; empty: none known
 };
 

@@ -35,7 +35,8 @@ function nodeCard(node, position, diagnosis, stale) {
   const down = node.role === "down", link = linkToPage(node.page);
   const troubles = (diagnosis.findings ?? []).filter(finding => finding.node === node.node && finding.kind !== "dead-node");
   const { memory, memory_budget_bytes: budget, disk_free_bytes: free = 0, disk_size_bytes: size } = node;
-  const parts = down ? [html("p", {}, `The node does not respond: ${node.reason}.`)] : [
+  const parts = down ? [html("p", {}, `The node does not respond: ${node.reason}.`)] :
+    node.role === "connected" ? [html("p", {}, "The node has no client port, but its peers are connected to it.")] : [
     html("dl", {}, fact("Uptime", durationText(node.uptime_ms ?? 0)), fact("Commit", figure(node.commit)),
       fact("Lag", figure(node.lag)), fact("Clients", figure(node.clients))),
     ...size ? [gauge("Disk", `${sizeText(free)} free of ${sizeText(size)}`, 1 - free / size)] : [],

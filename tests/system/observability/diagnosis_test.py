@@ -8,13 +8,14 @@ import glob
 import json
 import os
 import random
+import subprocess
 import time
 import unittest
 
 import msgpack
 import zmq
 
-from harness.cluster import Cluster, eventually
+from harness.cluster import PROGRAM, Cluster, eventually
 from raft.digest_test import spoil
 from durability.full_disk_test import FullDisks, may_mount
 from observability.metrics_test import get, with_http
@@ -71,6 +72,14 @@ class Diagnosis(unittest.TestCase):
         leader = self.enterContext(with_http(cluster)).wait_until_ready()
         return Tab(cluster.node(leader).http).drops("dead-node"), leader, *cluster.others(leader)
 
+    def expect_in_commands(self, asked, text):
+        """`status` in both formats and `top` print the page's finding, and still exit with 0."""
+        def prints_it(words):
+            done = subprocess.run([PROGRAM, *words, "-e", asked.client], capture_output=True, text=True, check=False)
+            return done.returncode == 0 and text in done.stdout
+        for words in ["status"], ["status", "-o", "json"], ["top", "--every", "100ms"]:
+            eventually(lambda: prints_it(words), f"{words} prints {text}")
+
     def test_dead_nodes_and_the_quorum(self):
         tab, _, one, other = self.start(cluster := Cluster())
         eventually(lambda: tab.next()["diagnosis"]["state"] == "healthy", "all is as it should be")
@@ -89,6 +98,8 @@ class Diagnosis(unittest.TestCase):
             for node in (leader, other):
                 ask_node(cluster.node(node), ask="faults", deaf_to=deaf_to)
             tab.names("cut-link", one) if deaf_to else tab.drops("cut-link")
+            if deaf_to:
+                self.expect_in_commands(cluster.node(leader), f"n{one} is cut off from the leader")
         ask_node(cluster.node(one), ask="faults", sync_us=300_000)
         tab.names("slow-disk", one, lambda: cluster.ask(leader, "NO-OP"))
         ask_node(cluster.node(one), ask="faults", sync_us=0)
@@ -103,6 +114,7 @@ class Diagnosis(unittest.TestCase):
         ask_node(cluster.node(2), ask="faults", deaf_to=1 << leader)
         cluster.ask(leader, "SET", key="k", value=bytes(500_000))
         self.assertIn("a learner", tab.names("lagging", 2))
+        self.expect_in_commands(cluster.node(leader), "n2, a learner, lags behind")
         with zmq.Context.instance().socket(zmq.DEALER) as deaf:
             deaf.rcvhwm, deaf.rcvbuf, deaf.linger = 1, 4096, 0
             deaf.connect(cluster.node(leader).client)
@@ -133,6 +145,7 @@ class Diagnosis(unittest.TestCase):
                                          "FAKETIME": "-600", "FAKETIME_DONT_FAKE_MONOTONIC": "1"}
         cluster.start(one)
         self.assertIn("s behind the other nodes", tab.names("clock", one))
+        self.expect_in_commands(cluster.node(one), "s behind the other nodes")
 
     def test_a_full_disk(self):
         if not may_mount():

@@ -15,7 +15,7 @@ import threading
 import unittest
 
 from user_machine import machine_examples_test
-from harness.cluster import ROOT, Cluster, eventually, free_ports
+from harness.cluster import PROGRAM, ROOT, Cluster, eventually, free_ports
 from user_machine.machines import MachineClient, run, with_machine
 
 OTHER_LIBRARIES = os.environ.get("RAFTBUS_OTHER_LIBRARIES")
@@ -60,6 +60,31 @@ class Linking(machine_examples_test.Installed):
         log = self.serve(build / "in_shared_library")
         self.assertIn("stopped", log)
         self.assertNotIn("cannot replace recv", log)
+
+    def test_status_and_top_judge_a_node_without_a_client_port_by_its_peers(self):
+        program, port, nodes = self.build_user() / "embedded", free_ports(4), {}
+        client = f"tcp://127.0.0.1:{port}"
+        peers = ",".join(f"{number}=tcp://127.0.0.1:{port + number}" for number in (1, 2, 3))
+        for number in 1, 2, 3:
+            nodes[number] = self.enterContext(subprocess.Popen(
+                [program, "id", str(number), "data", self.folder / f"idle{number}", "peers", peers,
+                 "disk-reserve", "0", "segment-bytes", "1MiB", *(["client", client] if number == 1 else [])],
+                stderr=subprocess.DEVNULL))
+            self.addCleanup(nodes[number].kill)
+
+        def printed(*words):
+            return subprocess.run([PROGRAM, *words, "-e", client], capture_output=True, text=True, check=False).stdout
+
+        def shows(pattern):
+            eventually(lambda: re.search(pattern, printed("status")), lambda: printed("status"))
+
+        for leader in "1", "2":
+            eventually(lambda: printed("elect", leader) and
+                       f"healthy: n{leader} is the leader, and 3 of 3" in printed("top", "--every", "100ms"),
+                       lambda: printed("top"))
+            shows(r"speaks\n1 .*\n2 +connected .*\n3 +connected ")
+        nodes[3].kill()
+        shows(r"\n2 +connected .*\n3 +unreachable ")
 
     @unittest.skipUnless(OTHER_LIBRARIES, "tests/soak.sh machine downloads the other libraries")
     def test_a_program_has_its_own_spdlog_fmt_and_json(self):

@@ -10,6 +10,9 @@ target_link_options(echo PRIVATE LINKER:--no-undefined)
 add_executable(in_shared_library main.cpp)
 target_link_libraries(in_shared_library PRIVATE echo)
 
+add_executable(embedded embedded.cpp)
+target_link_libraries(embedded PRIVATE raftbus::node)
+
 if(OTHER_LIBRARIES)
     foreach(program with_headers with_shared_libraries)
         add_executable(${program} main.cpp echo.cpp)
