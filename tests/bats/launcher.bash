@@ -25,6 +25,8 @@ drop_scratch() {
 # Prints the processes that have a path below $scratch as an argument.
 processes() {
     local -x LC_ALL=C
+    # Teardown also runs after a failed setup. The pattern "/" would match nearly every process.
+    [[ -n ${scratch:-} ]] || return 0
     grep -lszFf <(echo "$scratch/") /proc/[0-9]*/cmdline | cut -d/ -f3
 }
 
