@@ -1,3 +1,16 @@
+# library: finds the sources of a layer, and compiles them together as one unit. Separate units would
+# read the same headers and instantiate the same templates again, which is most of a compiler's work.
+#
+# Each source must still include what it uses; the preset `daily` checks that. Names in the
+# anonymous namespaces of one layer must differ. Each test source has a namespace of its own name.
+option(RAFTBUS_UNITY "compile the sources of a layer together" ON)
+set(CMAKE_UNITY_BUILD ${RAFTBUS_UNITY})  # The client library uses CMake's own unity build.
+set(CMAKE_UNITY_BUILD_BATCH_SIZE 0)
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+    # GCC collects its garbage for the first time at twice this size, in KiB.
+    add_compile_options(--param=ggc-min-heapsize=524288)
+endif()
+
 # raftbus_sources(variable [ONLY regex] [EXCEPT regex]): lists the sources in the current folder and
 # below it.
 function(raftbus_sources variable)
@@ -12,28 +25,26 @@ function(raftbus_sources variable)
     set(${variable} ${sources} PARENT_SCOPE)
 endfunction()
 
-# raftbus_library(name [ONLY regex] [EXCEPT regex] [COLD regex] [PLUS source...]): builds those sources
-# as the static library raftbus_<name>. They form one unit (cmake/unity.cmake). The sources that match
-# COLD do not run for each request. They form a second unit, which the build type Quick optimizes less.
-function(raftbus_library name)
-    cmake_parse_arguments(PARSE_ARGV 1 ARG "" "ONLY;EXCEPT;COLD" "PLUS")
-    raftbus_sources(sources ONLY "${ARG_ONLY}" EXCEPT "${ARG_EXCEPT}")
-    list(APPEND sources ${ARG_PLUS})
-    add_library(raftbus_${name} STATIC)
-    set_target_properties(raftbus_${name} PROPERTIES UNITY_BUILD OFF RAFTBUS_SOURCES "${sources}")
+# raftbus_unit(target source...): adds these sources of the current folder to the target, as one unit.
+# CMake's own unity files have absolute paths, so ccache would not find them in another checkout.
+function(raftbus_unit target)
+    set_target_properties(${target} PROPERTIES UNITY_BUILD OFF RAFTBUS_SOURCES "${ARGN}")
     if(NOT RAFTBUS_UNITY)
-        target_sources(raftbus_${name} PRIVATE ${sources})
+        target_sources(${target} PRIVATE ${ARGN})
         return()
     endif()
-    set(cold ${sources})
-    if(ARG_COLD)
-        list(FILTER sources EXCLUDE REGEX "${ARG_COLD}")
-    endif()
-    list(REMOVE_ITEM cold ${sources})
-    raftbus_unit(raftbus_${name} ${name}_unit ${sources})
-    if(cold)
-        raftbus_unit(raftbus_${name} ${name}_cold_unit ${cold})
-        set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/${name}_cold_unit.cpp
-            PROPERTIES COMPILE_OPTIONS $<$<CONFIG:Quick>:-Og>)
-    endif()
+    file(RELATIVE_PATH folder ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR})
+    list(TRANSFORM ARGN REPLACE ".+" "#include \"${folder}/\\0\"\n" OUTPUT_VARIABLE lines)
+    string(JOIN "" lines ${lines})
+    file(CONFIGURE OUTPUT ${target}_unit.cpp CONTENT "${lines}")
+    target_sources(${target} PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/${target}_unit.cpp)
+endfunction()
+
+# raftbus_library(name [ONLY regex] [EXCEPT regex] [PLUS source...]): builds those sources as the
+# static library raftbus_<name>.
+function(raftbus_library name)
+    cmake_parse_arguments(PARSE_ARGV 1 ARG "" "ONLY;EXCEPT" "PLUS")
+    raftbus_sources(sources ONLY "${ARG_ONLY}" EXCEPT "${ARG_EXCEPT}")
+    add_library(raftbus_${name} STATIC)
+    raftbus_unit(raftbus_${name} ${sources} ${ARG_PLUS})
 endfunction()

@@ -1,7 +1,5 @@
 # The translation of etcd's v3 API, which has no I/O, and the port that serves it.
-set(rare_services "auth|cluster/.*|health|locks|snapshot")
-raftbus_library(translator EXCEPT "^(server.cpp|auth/|transport/)"
-    COLD "^(api/.*|database/.*|services/(${rare_services})|translator/(.*startup|auto_compaction)).cpp")
+raftbus_library(translator EXCEPT "^(server.cpp|auth/|transport/)")
 target_link_libraries(raftbus_translator
     PUBLIC raftbus_messages absl::flat_hash_map absl::strings nlohmann_json::nlohmann_json spdlog::spdlog
     PRIVATE absl::btree OpenSSL::Crypto)

@@ -7,7 +7,6 @@ set_target_properties(raftbus_embedded PROPERTIES EXCLUDE_FROM_ALL ON)
 target_include_directories(raftbus_embedded PUBLIC include PRIVATE ${PROJECT_SOURCE_DIR}/clients/cpp/include)
 target_link_libraries(raftbus_embedded PUBLIC raftbus_node)  # The toolkit has the clients' core.
 raftbus_cold(-O1 embedded)
-raftbus_logs(embedded)
 if(NOT RAFTBUS_MACHINE)
     return()
 endif()
@@ -26,7 +25,13 @@ set(program_layers ${node_layers} load cli machine_entry)
 if(RAFTBUS_SIM)
     list(APPEND program_layers sim_command sim fault_names)
 endif()
-raftbus_embeddable(${program_layers} core)
+
+# Users may link these layers into a shared library. Hidden symbols are reached as directly as in an
+# executable. objcopy cannot make GCC's unique symbols local.
+foreach(layer ${program_layers} core)
+    set_target_properties(raftbus_${layer} PROPERTIES POSITION_INDEPENDENT_CODE ON CXX_VISIBILITY_PRESET hidden)
+    target_compile_options(raftbus_${layer} PRIVATE $<$<CXX_COMPILER_ID:GNU>:-fno-gnu-unique>)
+endforeach()
 
 # raftbus_closed_library(target name LAYERS layer... EXPORTS pattern...): defines the static library
 # raftbus::<name>. It has one object, in which only the symbols that match a pattern are global. The

@@ -1,0 +1,34 @@
+# optimization: chooses how much each layer is optimized. A layer that is passed to neither
+# raftbus_hot nor raftbus_cold has the level of the build type.
+
+# raftbus_hot(layer...): requests pass through these layers. In a large unit GCC soon stops
+# inlining, which costs a tenth more instructions for each request. NDEBUG removes the assertions
+# inside Abseil's containers, which the sanitized builds keep; CHECKs are always on.
+function(raftbus_hot)
+    foreach(layer ${ARGN})
+        if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+            target_compile_options(raftbus_${layer} PRIVATE
+                $<$<CONFIG:Release>:--param=inline-unit-growth=300>
+                $<$<CONFIG:Quick>:--param=inline-unit-growth=100>)
+        endif()
+        target_compile_definitions(raftbus_${layer} PRIVATE $<${RAFTBUS_OPTIMIZED}:NDEBUG>)
+    endforeach()
+endfunction()
+
+# raftbus_cold(level layer...): no request passes through these layers inside a node, so they are
+# compiled for a short build, with the optimization option `level` in a Release build.
+function(raftbus_cold level)
+    foreach(layer ${ARGN})
+        target_compile_options(raftbus_${layer} PRIVATE
+            $<$<CONFIG:Release>:${level}> $<$<CONFIG:Quick>:-Og> $<$<CONFIG:Debug>:-O0>)
+        target_compile_definitions(raftbus_${layer} PRIVATE RAFTBUS_VERSION="${PROJECT_VERSION}")
+    endforeach()
+endfunction()
+
+# raftbus_link_hot_first(program): the linker keeps the first copy of each inline function. Without
+# this order, requests would run the less optimized copies of the cold layers.
+function(raftbus_link_hot_first program)
+    foreach(layer actors storage messages bus recording net translator etcd)
+        target_sources(${program} PRIVATE $<TARGET_OBJECTS:raftbus_${layer}>)
+    endforeach()
+endfunction()
