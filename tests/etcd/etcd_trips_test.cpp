@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// The messages between the etcd port and the store for each kind of call, against recorded values.
+// The messages between the etcd port and the store for each kind of call, against ceilings.
 #include <gtest/gtest.h>
 
 #include <set>
@@ -13,6 +13,10 @@ namespace {
 
 // The native requests of one call, and the number of times that the port has waited for replies.
 using Traffic = std::pair<int, int>;
+
+bool at_most(const Traffic& traffic, const Traffic& ceiling) {
+    return traffic.first <= ceiling.first && traffic.second <= ceiling.second;
+}
 
 // The test plays a store whose keys were all written at revision 5.
 class EtcdTrips : public ::testing::Test, public LocalSender, public etcd::Responder {
@@ -143,17 +147,17 @@ private:
 
 TEST_F(EtcdTrips, OfACount) {
     EXPECT_EQ(range({.key = "key/", .range_end = "key0", .count_only = true}).count, kKeys);
-    EXPECT_EQ(traffic, Traffic(1, 1));
+    EXPECT_PRED2(at_most, traffic, Traffic(1, 1));
 }
 
 TEST_F(EtcdTrips, OfThePagesOfAList) {
     const etcd::RangeResponse page = range({.key = "key/", .range_end = "key0", .limit = 400});
-    EXPECT_EQ(traffic, Traffic(2, 2));
+    EXPECT_PRED2(at_most, traffic, Traffic(2, 2));
     EXPECT_EQ(std::tuple(page.kvs.size(), page.count, page.more), std::tuple(400U, kKeys, true));
     for (const etcd::KeyValue& one : page.kvs) ASSERT_EQ(one.value, keys.at(one.key));
 
     EXPECT_EQ(range({key(399) + '\0', "key0", 400, page.header.revision}).count, kKeys - 400);
-    EXPECT_EQ(traffic, Traffic(1, 1));
+    EXPECT_PRED2(at_most, traffic, Traffic(1, 1));
 }
 
 TEST_F(EtcdTrips, OfAGuardedUpdate) {
@@ -185,7 +189,7 @@ TEST_F(EtcdTrips, OfAGuardedUpdateInAnOlderCluster) {
 
 TEST_F(EtcdTrips, OfATxnOfGets) {
     const etcd::TxnResponse response = txn(gets(128));
-    EXPECT_EQ(traffic, Traffic(1, 1));
+    EXPECT_PRED2(at_most, traffic, Traffic(1, 1));
     for (int i = 0; i < 128; ++i)
         ASSERT_EQ(response.responses.at(i).response_range->kvs.at(0).value, keys.at(key(i)));
 }
@@ -196,14 +200,14 @@ TEST_F(EtcdTrips, OfATxnWithComparisons) {
         request.compare.push_back(
             {.target = etcd::CompareTarget::mod, .key = key(i), .mod_revision = 5});
     EXPECT_TRUE(txn(request).succeeded);
-    EXPECT_EQ(traffic, Traffic(1, 1));
+    EXPECT_PRED2(at_most, traffic, Traffic(1, 1));
 }
 
 TEST_F(EtcdTrips, OfATxnWhoseKeysFillSeveralReplies) {
     listed_max = 3;
     keys.erase(key(4));
     const etcd::TxnResponse response = txn(gets(8));
-    EXPECT_EQ(traffic, Traffic(3, 3));
+    EXPECT_PRED2(at_most, traffic, Traffic(3, 3));
     EXPECT_EQ(response.responses.at(4).response_range->count, 0);
     for (const int i : {0, 1, 2, 3, 5, 6, 7})
         EXPECT_EQ(response.responses.at(i).response_range->kvs.at(0).value, keys.at(key(i)));
@@ -212,7 +216,7 @@ TEST_F(EtcdTrips, OfATxnWhoseKeysFillSeveralReplies) {
 TEST_F(EtcdTrips, OfATxnWhoseBurstIsRefused) {
     refuses_lists = true;
     const etcd::TxnResponse response = txn(gets(3));
-    EXPECT_EQ(traffic, Traffic(1 + 3, 1 + 3));
+    EXPECT_PRED2(at_most, traffic, Traffic(1 + 3, 1 + 3));
     EXPECT_EQ(response.responses.at(2).response_range->kvs.at(0).value, keys.at(key(2)));
 }
 

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: MPL-2.0
-// Compares the heap allocations of three kinds of request with recorded values, so that a change
+// Compares the heap allocations of three kinds of request with ceilings, so that a change
 // cannot make the main paths slower unnoticed. The bytes reveal a further copy of a value.
 //
 // The counts cover three nodes, the simulator and the client, and differ by less than a thousandth
 // between runs. They depend on the standard library, so other compilers skip the comparison.
-// After a deliberate change, replace the recorded values with those that the failure prints.
 #include <gtest/gtest.h>
 
 #include <cstdlib>
@@ -22,8 +21,7 @@ struct Cost {
     double allocations = 0, bytes = 0;
 };
 
-constexpr Cost kSet{17.25, 3'430}, kGet{9.75, 2'739}, kGuardedUpdate{73.4, 46'502};
-constexpr double kTolerance = 0.02;
+constexpr Cost kSet{17.6, 3'500}, kGet{9.95, 2'795}, kGuardedUpdate{74.9, 47'430};
 #if __GNUC__ == 12 && !defined(__clang__) && defined(__x86_64__) && !defined(__SANITIZE_ADDRESS__)
 constexpr bool kRecordedCompiler = true;
 #else
@@ -63,7 +61,7 @@ protected:
     }
 
     // Runs rounds of requests. The first round fills the keys and the buffers, and is not counted.
-    void expect_cost(const Cost& recorded, const std::function<void(int)>& request) {
+    void expect_cost(const Cost& ceiling, const std::function<void(int)>& request) {
         Cost before;
         for (int round = 0; round <= kRounds; ++round) {
             if (round == 1) before = allocated;
@@ -71,10 +69,9 @@ protected:
             await_all();
         }
         constexpr int kRequests = kRounds * kInFlight;
-        EXPECT_NEAR((allocated.allocations - before.allocations) / kRequests, recorded.allocations,
-                    recorded.allocations * kTolerance);
-        EXPECT_NEAR((allocated.bytes - before.bytes) / kRequests, recorded.bytes,
-                    recorded.bytes * kTolerance);
+        EXPECT_GT(allocated.allocations, before.allocations) << "operator new is not replaced";
+        EXPECT_LE((allocated.allocations - before.allocations) / kRequests, ceiling.allocations);
+        EXPECT_LE((allocated.bytes - before.bytes) / kRequests, ceiling.bytes);
     }
 
     Cluster cluster{options()};

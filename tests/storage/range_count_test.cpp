@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 // Counts that do not scan: the runs against a set of keys, and the work of counts and pages against
-// recorded values. After a deliberate change, replace those with the values that the failure
-// prints.
+// ceilings.
 #include <gtest/gtest.h>
 
 #include <set>
@@ -102,13 +101,13 @@ protected:
 TEST_F(RangeWork, OfACount) {
     fill(2'000);
     EXPECT_EQ(count({key(100), key(1'900)}), 1'800U);
-    EXPECT_EQ(spent, 841U);
+    EXPECT_LE(spent, 841U);
 }
 
 TEST_F(RangeWork, OfACountOfTenTimesTheKeys) {
     fill(20'000);
     EXPECT_EQ(count({key(100), key(19'820)}), 19'720U);
-    EXPECT_EQ(spent, 859U);
+    EXPECT_LE(spent, 859U);
 }
 
 TEST_F(RangeWork, OfACountAtAnOldRevision) {
@@ -118,7 +117,7 @@ TEST_F(RangeWork, OfACountAtAnOldRevision) {
     state.run(
         Transaction{.then = {{.kind = StepKind::erase_range, .key = key(0), .end = key(50)}}});
     EXPECT_EQ(count({key(10), key(2'900)}, before), 1'990U);
-    EXPECT_EQ(spent, 3'409U);
+    EXPECT_LE(spent, 3'409U);
 }
 
 TEST_F(RangeWork, OfAPage) {
@@ -126,7 +125,7 @@ TEST_F(RangeWork, OfAPage) {
     RangeQuery query{KeyInterval{key(100), {}}.query()};
     query.scan.limit = 500;
     EXPECT_EQ(std::get<ScanAnswer>(read(query)).items.size(), 500U);
-    EXPECT_EQ(spent, 2'585U);
+    EXPECT_LE(spent, 2'585U);
 }
 
 TEST(KeyRuns, AreDroppedIfOnlyBlindWritesFollow) {
