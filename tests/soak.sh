@@ -11,6 +11,7 @@ usage() {
 usage: tests/soak.sh [TIME] [raftbus sim's options...]
        tests/soak.sh power-cuts [ROUNDS]
        tests/soak.sh pauses [N]
+       tests/soak.sh stalls [SECONDS]
        tests/soak.sh memory
        tests/soak.sh large [KEYS]
        tests/soak.sh permissions [N]
@@ -39,6 +40,8 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
 
   power-cuts  cuts the power of real nodes' disks, ROUNDS times for each file system (default 20)
   pauses      pauses and resumes real followers, N times (default 500)
+  stalls      runs the system tests while a random node of each test is paused for 0.7 s, once in
+              SECONDS (default 2). Tests about timing are spared
   robustness  checks every reply and event of three members of `raftbus etcd` against a model, under
               random faults, for SEEDS runs of 30 seconds (default 100)
   memory      fills every limit of real nodes that have 1 GiB of memory each
@@ -133,6 +136,10 @@ fi
 if [[ ${1:-} == pauses ]]; then
     cd "$top"
     RAFTBUS_PAUSES=${2:-500} exec "$python" tests/system/run.py network_test.Pauses
+fi
+
+if [[ ${1:-} == stalls ]]; then
+    RAFTBUS_STALL_PERIOD=${2:-2} exec "$top/tests/run.sh" system
 fi
 
 if [[ ${1:-} == memory ]]; then
@@ -354,7 +361,7 @@ if [[ ${1:-} == sanitized ]]; then
     cmake --build --preset sanitized -j "$(build_jobs)"
     # UBSan's check of virtual calls needs a pipe, and that test leaves no descriptor for one.
     exec ctest --test-dir build/sanitized --output-on-failure -j "$(build_jobs)" \
-        --exclude-regex AFlushThatMayOpenNoFileIsPutOff
+        --label-exclude system --exclude-regex AFlushThatMayOpenNoFileIsPutOff
 fi
 
 if [[ ${1:-} == races ]]; then

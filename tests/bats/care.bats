@@ -6,7 +6,7 @@ load helpers
 
 setup_file() {
     new_home
-    cluster up
+    patient_cluster_up
     raftbus set colour red
     raftbus set stock 3
 }

@@ -7,7 +7,7 @@ load helpers
 
 setup_file() {
     new_home
-    cluster up
+    patient_cluster_up
     export PEERS=127.0.0.1:$((RAFTBUS_PORT + 1)) TRACE=127.0.0.1:$((RAFTBUS_PORT + 3))
 }
 teardown_file() { drop_home; }

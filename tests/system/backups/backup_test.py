@@ -6,7 +6,7 @@ import os
 import subprocess
 import unittest
 
-from harness.cluster import PROGRAM, Cluster
+from harness.cluster import PROGRAM, Cluster, eventually
 from harness.load import Load
 
 BYTES = bytes(range(256))
@@ -56,10 +56,14 @@ class Backups(unittest.TestCase):
             new.wait_until_ready()
             self.fill(old)
             file = old.directory / "backup.rbb"
-            made = json.loads(self.done(old, "backup", file, "-o", "json", at=2).stdout)
+
+            def backup_between_two_ticks():
+                file.unlink(missing_ok=True)
+                before = old.wait_until_equal()
+                report = json.loads(self.done(old, "backup", file, "-o", "json", at=2).stdout)
+                return old.wait_until_equal()["applied"] == before["applied"] and (report, before["digest"])
+            made, digest = eventually(backup_between_two_ticks, "no entry is applied during a backup")
             self.assertFalse(file.with_name("backup.rbb.part").exists())
-            digest = old.status(1)["digest"]
-            old.wait_until_equal()
             self.assertEqual(made["digest"], digest)
             verified = json.loads(raftbus("backup", "--verify", file, "-o", "json").stdout)
             self.assertEqual(verified["keys"], 6)

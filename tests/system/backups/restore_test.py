@@ -250,6 +250,7 @@ class Copies(WithClusters):
         cluster, new = self.cluster(size=2), self.cluster()
         self.done(cluster, "SET", key="k", value="v")
         cluster.node(2).kill()
+        eventually(lambda: cluster.ask(1, "STATUS")["leader"] == 0, "the survivor knows that it has no leader")
         self.cli(cluster, "backup", self.file, "-t", "1s", "--consistency", "linearizable", exits=4)
         made = self.cli(cluster, "backup", self.file, "-t", "1s", "-o", "json")
         self.assertIn("without a quorum", made.stderr)

@@ -126,7 +126,7 @@ class Members(WithMembers):
                 self.assertIn(error, client.ask(f"cluster/member/{path}", **request)["error"], request)
 
     def test_only_root_changes_the_members(self):
-        member = self.one()
+        member = self.one("--bcrypt-cost", "4")
         for words in (("user", "add", "root:top"), ("user", "grant-role", "root", "root"), ("user", "add", "eve:x"),
                       ("auth", "enable")):
             member.ctl(*words)

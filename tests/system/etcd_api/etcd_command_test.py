@@ -122,7 +122,7 @@ class Sources(WithMembers):
                                (["--initial-advertise-peer-urls", "http://127.0.0.1:1"], "use the same URLs"),
                                (["--initial-cluster-state", "existing"], "lists no other member"),
                                (["--auto-compaction-retention", "soon"], "--auto-compaction-retention"),
-                               (["--heartbeat-interval", "900"], "--heartbeat-interval"),
+                               (["--heartbeat-interval", "9000"], "--heartbeat-interval"),
                                (["--snapshot-count", ""], "has an empty value"),
                                (["--auth-token", "jwt,ttl=soon"], "the ttl of --auth-token"),
                                (["--log-level", "loud"], "must be one of")):

@@ -14,11 +14,13 @@ import unittest
 import urllib.error
 import urllib.request
 
+from harness import timing
 from harness.cluster import PATIENCE, PROGRAM, Node, eventually, free_ports
 from etcd_api.etcd_port import etcdctl
 
-# Tests do not wait for etcd's election timeout of one second.
-QUICK = ("--heartbeat-interval", "50", "--election-timeout", "300")
+
+def timing_flags():
+    return ("--heartbeat-interval", "50", "--election-timeout", "2000" if timing.patient else "300")
 
 
 def fetch(url, tls=None, body=None):
@@ -49,7 +51,7 @@ class Member(Node):
         return [*map(str, self.arguments or [
             self.program, "etcd", "--name", self.name, "--data-dir", self.data, "--listen-client-urls", self.url,
             "--listen-peer-urls", self.peer_url, "--initial-advertise-peer-urls", self.peer_url,
-            "--initial-cluster", peers, *QUICK, *self.options, *options])]
+            "--initial-cluster", peers, *timing_flags(), *self.options, *options])]
 
     def healthy(self):
         assert self.runs(), self.log_tail()

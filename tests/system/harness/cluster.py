@@ -18,6 +18,7 @@ import subprocess
 import tempfile
 import time
 
+from harness import stalls, timing
 from harness.client import Client, NoAnswer
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
@@ -57,13 +58,6 @@ def _port_range():
     peer can meet itself."""
     first, end = os.environ.get("RAFTBUS_TEST_PORTS", "10000-32000").split("-")
     return int(first), int(end)
-
-
-def share_ports(shares):
-    """As many values of RAFTBUS_TEST_PORTS, for tests that run at the same time."""
-    first, end = _port_range()
-    each = (end - first) // shares
-    return [f"{first + i * each}-{first + (i + 1) * each}" for i in range(shares)]
 
 
 # A node binds its ports some time after they were chosen, so recent choices are not repeated.
@@ -120,7 +114,8 @@ class Node:
         members = ["--join", self.join, "--peer", self.peer] if self.join else ["--peers", peers]
         program = TEST_PROGRAM if self.hooks else self.program
         return [*self.prefix, program, "node", "--id", str(self.number), "--data", str(self.data),
-                *members, "--client", self.client, "--trace", self.trace, *options, *self.options]
+                *members, "--client", self.client, "--trace", self.trace,
+                *timing.options_beside([*options, *self.options]), *options, *self.options]
 
     def start(self, peers, options=()):
         if self.runs():
@@ -130,6 +125,8 @@ class Node:
             self.process = subprocess.Popen(
                 self.command(peers, options), stdin=subprocess.DEVNULL, stdout=log, stderr=log,
                 env={**os.environ, **self.environment, **self.hooks}, preexec_fn=_die_with_the_test)
+        if timing.patient:
+            stalls.include(self)
 
     def runs(self):
         return self.process is not None and self.process.poll() is None
@@ -149,8 +146,9 @@ class Node:
 
     def pause(self):
         """SIGSTOP; returns when every thread has stopped, which is a while after the signal."""
-        self.process.send_signal(signal.SIGSTOP)
-        self.paused = True
+        with stalls.lock:
+            self.process.send_signal(signal.SIGSTOP)
+            self.paused = True
         eventually(self._has_stopped, f"node {self.number} has stopped")
 
     def _has_stopped(self):
@@ -282,12 +280,20 @@ class Cluster:
         """Somebody leads and everybody knows; returns the leader, which is not one that was just killed."""
         def agreed():
             known = [self.status(i) for i in self.nodes if self.nodes[i].serves()]
+            self._start_first_election(known)
             leaders = {s["leader"] if s else 0 for s in known}
             leader = len(leaders) == 1 and leaders.pop()
             return (leader not in self.nodes or self.nodes[leader].runs()) and leader
         leader = eventually(agreed, lambda: f"all nodes know the same leader: {self.describe()}{self.log_tails()}")
         self._let_first_entries_arrive()
         return leader
+
+    def _start_first_election(self, statuses):
+        """Saves a new cluster the wait for the harness's long timeout. All later elections start by themselves."""
+        if len(statuses) == len(self.nodes) > 1 and all(status and status["term"] == 0 for status in statuses):
+            number = self.numbers()[self._first_port % len(self.nodes)]  # The port is random.
+            if timing.ELECTION_TIMEOUT in self.node(number).process.args:
+                self.ask(number, "ELECT", timeout_ms=100)
 
     def _let_first_entries_arrive(self):
         """A node that is killed with an empty log waits for all its peers after its restart. Some scenes

@@ -9,6 +9,7 @@ import sys
 import unittest
 
 from harness.cluster import Cluster, eventually
+from harness.timing import about_timing
 
 
 def policies(node):
@@ -29,6 +30,7 @@ def busy_processors():
             process.wait()
 
 
+@about_timing
 class Threads(unittest.TestCase):
     @contextlib.contextmanager
     def node(self, *options):
