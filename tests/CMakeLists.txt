@@ -1,22 +1,45 @@
+# The test programs. ctest/tests.cmake registers the other tests, and explains the labels.
 include(GoogleTest)
 add_compile_options(-O0)  # their time is spent in what they test
-# raftbus_test(name SOURCES source... LIBRARIES library...): defines a test program.
+add_custom_target(test_programs)  # This target builds everything that the registered tests run.
+
+# The preset dev leaves the tests in virtual time to the other builds, because they are slow.
+if(RAFTBUS_SANITIZE AND NOT RAFTBUS_SANITIZE_TESTS)
+    set(short_sanitizer_run ON)
+endif()
+
+# raftbus_test(name LIBRARIES library... [ONLY regex] [EXCEPT regex] [SUITE suite] [PROPERTIES ...]):
+# defines a test program with those sources of the current folder. The default suite is `unit`.
 function(raftbus_test name)
-    cmake_parse_arguments(T "" "" "SOURCES;LIBRARIES" ${ARGN})
-    add_executable(${name} ${T_SOURCES})
-    target_link_libraries(${name} PRIVATE ${T_LIBRARIES} GTest::gtest_main)
-    gtest_discover_tests(${name} DISCOVERY_MODE PRE_TEST DISCOVERY_TIMEOUT 60
-        WORKING_DIRECTORY ${CMAKE_SOURCE_DIR} PROPERTIES LABELS ${name})
-endfunction()
-foreach(floor testing messages storage actors bus sim load cli library fuzz)
-    if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${floor}/CMakeLists.txt)
-        add_subdirectory(${floor})
+    cmake_parse_arguments(PARSE_ARGV 1 ARG "" "ONLY;EXCEPT;SUITE" "LIBRARIES;PROPERTIES")
+    raftbus_sources(sources ONLY "${ARG_ONLY}" EXCEPT "${ARG_EXCEPT}")
+    add_executable(${name})
+    raftbus_unit(${name} ${sources})
+    target_link_libraries(${name} PRIVATE ${ARG_LIBRARIES} GTest::gtest_main)
+    if(NOT ARG_SUITE)
+        set(ARG_SUITE unit)
+    elseif(short_sanitizer_run)
+        return()
     endif()
+    add_dependencies(test_programs ${name})
+    if(short_sanitizer_run)
+        # An instrumented program starts slowly, so one process runs all of its tests.
+        add_test(NAME ${name} COMMAND ${name} --gtest_filter=-*KvTurns* WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+        set_tests_properties(${name} PROPERTIES LABELS unit TIMEOUT 1800 COST 3 ${ARG_PROPERTIES})
+    else()
+        gtest_discover_tests(${name} TEST_PREFIX ${name}. NO_PRETTY_VALUES NO_PRETTY_TYPES
+            DISCOVERY_MODE PRE_TEST DISCOVERY_TIMEOUT 60 WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}
+            PROPERTIES LABELS ${ARG_SUITE} TIMEOUT 600 ${ARG_PROPERTIES})
+    endif()
+endfunction()
+
+foreach(folder testing messages net storage actors bus etcd sim toolkit observe node load cli library fuzz)
+    add_subdirectory(${folder})
 endforeach()
 # Instrumentation doubles the time to compile a source. The linker keeps the first copy of an inline
 # function, so the instrumented core layers precede the tests' objects.
-if(RAFTBUS_SANITIZE AND NOT RAFTBUS_SANITIZE_TESTS)
-    set(large actors_test cli_test fuzz_test raft_test storage_test)
+if(short_sanitizer_run)
+    set(large actors_test cli_test etcd_test fuzz_test node_test observe_test storage_test toolkit_test)
     set(core $<TARGET_FILE:raftbus_actors> $<TARGET_FILE:raftbus_storage> $<TARGET_FILE:raftbus_messages>)
     # The macro keeps Abseil's types equal in instrumented and other sources.
     set_property(TARGET ${large} raftbus_sim raftbus_testing APPEND PROPERTY COMPILE_OPTIONS
@@ -43,3 +66,11 @@ if(RAFTBUS_MACHINE)
             OUTPUT_NAME raftbus-test-bugs RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
     endif()
 endif()
+
+add_dependencies(test_programs raftbus raftbus_sim_program)
+foreach(program raftbus_test_program raftbus_test_machine raftbus_test_bugs)
+    if(TARGET ${program} AND NOT RAFTBUS_SANITIZE)
+        add_dependencies(test_programs ${program})
+    endif()
+endforeach()
+include(ctest/tests.cmake)

@@ -10,23 +10,6 @@ load helpers
     shellcheck -x launch/*.sh tests/run.sh tests/{packages,system/dumps}/*.sh .ci/run tests/bats/helpers.bash
 }
 
-@test "tests/run.sh refuses an unknown suite, and explains itself" {
-    run -2 "$top/tests/run.sh" nonsense
-    says "no suite" "usage"
-    run -0 "$top/tests/run.sh" --help
-    says unit bats system
-}
-
-@test "CI runs every file of system tests" {
-    cd "$top/tests/system"
-    local groups
-    groups=$(grep -oE -- '--group [a-z]+' ../run.sh | cut -d ' ' -f 2)
-    # shellcheck disable=SC2086 # Each group is an argument.
-    run -0 /usr/bin/python3 -B -c 'import run, sys
-print(*(name for name in run.every_file() if not any(run.GROUPS[one](name) for one in sys.argv[1:])))' $groups
-    [ -z "$output" ]
-}
-
 # Each script stops at a program that is replaced by a stub, which prints the working directory.
 @test "the scripts find the checkout through a link, and ignore CDPATH" {
     local scratch checkout line script

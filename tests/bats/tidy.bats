@@ -230,10 +230,10 @@ takes_what_it_says() {
 
 @test "every mutant finds its place in the sources" { cmake -P tests/planted/check.cmake; }
 
-@test "every test source is built" {
-    local file
-    for file in tests/{actors,fuzz,sim}/*_test.cpp; do # The other folders are built whole.
-        grep -qw "${file##*/}" "${file%/*}/CMakeLists.txt" || echo "$file is in no CMakeLists.txt"
+@test "every folder of test sources is built" {
+    local folder
+    for folder in $(files 'tests/*_test.cpp' | cut -d / -f 2 | sort -u); do
+        grep -qE "^foreach\(folder .*\b$folder\b" tests/CMakeLists.txt || echo "tests/CMakeLists.txt lacks $folder"
     done | none
 }
 

@@ -1,3 +1,1 @@
-raftbus_sources(sources)
-raftbus_test(bus_test SOURCES ${sources}
-    LIBRARIES raftbus_bus)
+raftbus_test(bus_test LIBRARIES raftbus_bus)

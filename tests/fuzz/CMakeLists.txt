@@ -34,7 +34,4 @@ if(RAFTBUS_FUZZ)
     return()
 endif()
 
-# In one program each needs a name of its own.
-list(TRANSFORM targets REPLACE "(.+)" "fuzz_\\1.cpp" OUTPUT_VARIABLE sources)
-raftbus_test(fuzz_test SOURCES corpus.cpp found_test.cpp fuzz_test.cpp ${sources}
-    LIBRARIES raftbus_sim raftbus_etcd)
+raftbus_test(fuzz_test EXCEPT fuzz_seeds LIBRARIES raftbus_sim raftbus_etcd)

@@ -1,2 +1,2 @@
-# The program is small, because it includes only the public header.
-raftbus_test(node_test SOURCES node_test.cpp LIBRARIES raftbus_embedded GTest::gmock)
+# These tests run real nodes with the default election timeout, on any free ports, so they run alone.
+raftbus_test(embedded_test LIBRARIES raftbus_embedded GTest::gmock PROPERTIES RUN_SERIAL ON)

@@ -1,4 +1,1 @@
-raftbus_sources(sources)
-raftbus_test(messages_test SOURCES ${sources}
-    LIBRARIES raftbus_messages nlohmann_json::nlohmann_json)
-# Tests that read docs/ find it here.
+raftbus_test(messages_test LIBRARIES raftbus_messages nlohmann_json::nlohmann_json)

@@ -1,3 +1,2 @@
-raftbus_sources(sources EXCEPT kv_turns_test)  # tests/sim/CMakeLists.txt builds it.
-raftbus_test(storage_test SOURCES ${sources} ../testing/tsan_suppressions.cpp
-    LIBRARIES raftbus_sim raftbus_storage)
+raftbus_test(storage_test LIBRARIES raftbus_sim raftbus_storage)
+target_sources(storage_test PRIVATE ../testing/tsan_suppressions.cpp)

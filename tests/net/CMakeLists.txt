@@ -1,0 +1,1 @@
+raftbus_test(net_test LIBRARIES raftbus_net GTest::gmock)

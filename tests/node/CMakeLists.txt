@@ -1,0 +1,1 @@
+raftbus_test(node_test LIBRARIES raftbus_node GTest::gmock)

@@ -1,0 +1,1 @@
+raftbus_test(observe_test LIBRARIES raftbus_observe GTest::gmock)
