@@ -14,6 +14,7 @@
 #include "messages/catalog.hpp"
 #include "messages/incident.hpp"
 #include "messages/load_sample.hpp"
+#include "messages/mark_facts.hpp"
 
 namespace raftbus {
 
@@ -94,9 +95,12 @@ public:
 
     // True while somebody listens to the trace; otherwise there is no need for marks.
     virtual bool traced() const = 0;
-    // Adds an event of this actor to the trace, under `request`: "Set colour (3 B)". `keys` is
-    // empty, or as in TraceEvent.
-    virtual void mark(RequestId request, std::string_view text, std::string_view keys) = 0;
+    // The same for the marks of failures, which a node keeps even if it is too busy for others.
+    virtual bool traces_failures() const { return traced(); }
+    // Adds an event of this actor to the trace, under `request`: "Set colour (3 B)".
+    virtual void mark(RequestId request, std::string_view text, const MarkFacts& facts) = 0;
+    // Returns the protocol and the address of a client. Only marks and notes may depend on them.
+    virtual RequestSender sender_of(std::string_view /* route */) const { return {}; }
 
 protected:
     virtual void post(Address to, AnyMessage&& message, const Cause& cause) = 0;

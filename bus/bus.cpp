@@ -112,7 +112,9 @@ Status Bus::open() {
                            context_.send(shared_.address(ActorName::gateway), std::move(requests));
                        },
                        [this](const RepliesTaken& taken) { tell({ActorName::gateway}, taken); },
-                       std::bind_front(&ClientSockets::note, &shared_.load.local_sockets())});
+                       [this](std::string_view route, int socket) {
+                           shared_.load.local_sockets().note(route, socket);
+                       }});
         worker_.add(*local, Rank::clients);
     }
     return Done{};

@@ -9,7 +9,9 @@ namespace raftbus {
 namespace {
 
 std::size_t cost_of_mark(const RecentMarks::Mark& mark) {
-    return sizeof mark + mark.text.size() + mark.keys.size();
+    const MarkFacts& facts = mark.facts;
+    return sizeof mark + mark.text.size() + facts.keys.size() + facts.sender.user.size() +
+           facts.explanation.size() + facts.subject.size();
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "messages/envelope.hpp"
+#include "messages/mark_facts.hpp"
 
 namespace raftbus {
 
@@ -19,15 +20,16 @@ namespace raftbus {
 // One thread calls wants() and add(); any thread may call contents().
 class RecentMarks {
 public:
-    static constexpr std::size_t kBytesMax = 1 << 20;
-    static constexpr std::size_t kBurstBytes = 256 << 10;
-    static constexpr std::size_t kBytesPerSecond = 16 << 10;
+    static constexpr std::size_t kBytesMax = 3 << 20;
+    static constexpr std::size_t kBurstBytes = 640 << 10;
+    static constexpr std::size_t kBytesPerSecond = 24 << 10;
 
     struct Mark {
         Moment when;
         MessageId handling;  // The message that the gateway was handling.
         RequestId request;
-        std::string text, keys;  // As in TraceEvent.
+        std::string text;
+        MarkFacts facts;
     };
     struct Contents {
         std::vector<Mark> marks;  // The oldest comes first.

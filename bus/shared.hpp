@@ -107,7 +107,7 @@ struct NodeShared {
     Mailboxes mailboxes{};
     const NodeLog log;
     TraceSwitch tracing;
-    RecentMarks marks;
+    RecentMarks marks, failures;  // Successful requests cannot use up the budget of failures.
     BusCounters counters;
     NodeMeters meters;
     Journal journal;

@@ -83,7 +83,8 @@ struct Incident {
     std::string code = {};  // as in the client protocol: "NO_SPACE", "SET"
     Reason reason = Reason::none;
     std::vector<NodeId> voters = {};
-    std::string keys = {};  // The keys of `request`, as displayed text.
+    std::string keys = {};    // The keys of `request`, as displayed text.
+    std::string sender = {};  // Its sender, likewise.
 };
 
 inline constexpr std::string_view kIncidentNames[] = {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "messages/trace.hpp"
 
+#include "messages/protocol/errors.hpp"
 #include "messages/type_tables.hpp"
 
 namespace raftbus {
@@ -21,6 +22,25 @@ std::uint64_t bytes_in(const TypeTable& type, const void* object) {
 }
 
 }  // namespace
+
+void hide_keys(std::string& text, MarkFacts& facts) {
+    if (!text.starts_with(kReplyMark)) text = text.substr(0, text.find(' '));
+    facts.subject = facts.subject.substr(0, facts.subject.find(' '));
+    facts.keys.clear();
+    // The messages of these two errors never quote a request.
+    if (facts.error != to_string(client::ErrorCode::no_leader) &&
+        facts.error != to_string(client::ErrorCode::timeout))
+        facts.explanation.clear();
+}
+
+std::vector<std::string> words_of(const RequestSender& sender) {
+    if (sender.protocol == "internal") return {"from this node"};
+    std::vector<std::string> words;
+    if (!sender.address.empty()) words.push_back("from " + sender.address);
+    if (!sender.user.empty()) words.push_back("user=" + sender.user);
+    if (sender.protocol == "etcd") words.emplace_back("via etcd");
+    return words;
+}
 
 std::string query_topic(const TraceQuery& query) {
     EncodedMessage out;
@@ -49,23 +69,25 @@ std::string topic_of(const TraceEvent& event) {
 
 std::string encode_trace(const TraceEvent& event) {
     EncodedMessage out;
-    const TypeTable& type = table_for(event);
-    const TypeTable::Fields fields = type.fields_of(&event);
     wire::Packer packer(out);
-    packer.array(type.parts.size() + (event.keys.empty() ? 0 : 1));
-    for (std::size_t i = 0; i < type.parts.size(); ++i)
-        packer.put_described(*type.parts[i], fields[i]);
-    if (!event.keys.empty()) packer.put(event.keys);
+    const auto put_fields = [&](const TypeTable& type, const void* object) {
+        const TypeTable::Fields fields = type.fields_of(object);
+        for (std::size_t i = 0; i < type.parts.size(); ++i)
+            packer.put_described(*type.parts[i], fields[i]);
+    };
+    const bool has_facts = event.facts != MarkFacts();
+    packer.array(table_for(event).parts.size() +
+                 (has_facts ? table_for(event.facts).parts.size() : 0));
+    put_fields(table_for(event), &event);
+    if (has_facts) put_fields(table_for(event.facts), &event.facts);
     return std::move(out.head);
 }
 
 Result<TraceEvent> decode_trace(std::string_view bytes) {
     TraceEvent event;
     const auto error = wire::unpack(bytes, {}, {}, [&](wire::Unpacker& unpacker) {
-        if (const auto left = unpacker.get_fields(table_for(event), &event, unpacker.array())) {
-            unpacker.get(event.keys);
-            unpacker.skip(left - 1);
-        }
+        if (const auto left = unpacker.get_fields(table_for(event), &event, unpacker.array()))
+            unpacker.skip(unpacker.get_fields(table_for(event.facts), &event.facts, left));
         for (const ActorName actor :
              {event.actor, event.other.actor, event.message.sender.actor, event.cause.sender.actor})
             if (actor > ActorName::bus) throw wire::Malformed{"no such actor"};

@@ -9,6 +9,7 @@
 #include <string>
 
 #include "messages/catalog.hpp"
+#include "messages/mark_facts.hpp"
 #include "messages/result.hpp"
 
 namespace raftbus {
@@ -36,10 +37,9 @@ struct TraceEvent {
     // handled: from sending to the start of handling; between nodes as wrong as their clocks.
     std::int64_t took_us = 0;
     std::string text;  // one line, values and keys redacted (messages/text.hpp)
-    // The mark that begins a request has the request's keys (messages/protocol/traced_keys.hpp).
-    // Released readers expect exactly the fields above, so only a query that asks for this one
-    // receives it.
-    std::string keys = {};
+    // Released readers expect exactly the fields above. Only a query that asks for the facts
+    // receives them, as further fields of the same array.
+    MarkFacts facts = {};
     RAFTBUS_FIELDS(TraceEvent, node, sequence, wall, steady_us, kind, actor, other, type, term,
                    message, cause, request, bytes, took_us, text);
 };
@@ -58,7 +58,7 @@ struct TraceQuery {
         0;  // 0: events as they happen; else only the recorded ones of that time
     // Not empty: no events are wanted, but the answer to this, in the texts of kTraceAnswer events.
     std::string question;
-    bool with_keys = false;  // Marks carry TraceEvent::keys as an additional field.
+    bool with_keys = false;  // Marks carry TraceEvent::facts as additional fields.
     RAFTBUS_FIELDS(TraceQuery, id, actors, types, term, request, rate, past_us, question,
                    with_keys);
 };
@@ -66,6 +66,16 @@ struct TraceQuery {
 // Its text is empty, or says why the query gets less than it asked for.
 inline constexpr std::string_view kTraceProgress = "Progress";
 inline constexpr std::string_view kTraceAnswer = "Answer";
+
+// The name of the mark that ends a request.
+inline constexpr std::string_view kReplyMark = "Reply";
+// The name of the mark that begins a request which is no operation of the native protocol.
+inline constexpr std::string_view kOtherRequestMark = "Request";
+
+// Removes everything that can contain a key from a mark. Its name, sender and outcome stay.
+void hide_keys(std::string& text, MarkFacts& facts);
+// Returns words such as {"from 10.0.0.7:51324", "user=shop", "via etcd"}.
+std::vector<std::string> words_of(const RequestSender& sender);
 
 std::string query_topic(const TraceQuery& query);
 std::string answer_topic(std::uint64_t query);

@@ -103,33 +103,39 @@ Value journal_answer(const Journal& journal, bool with_keys) {
                                      {"reason", to_string(incident.reason)},
                                      {"voters", voters},
                                      {"keys", with_keys ? incident.keys : ""},
+                                     {"sender", incident.sender},
                                      {"text", text}});
     }
     return list;
 }
 
-// Without `with_keys`, a mark has only its first word, which is the name of the request.
-Value marks_answer(NodeId node, const RecentMarks::Contents& kept, bool with_keys) {
+Value marks_answer(NodeId node, RecentMarks::Contents kept, const RecentMarks::Contents& failures,
+                   bool with_keys) {
+    const auto middle =
+        kept.marks.insert(kept.marks.end(), failures.marks.begin(), failures.marks.end());
+    std::ranges::inplace_merge(kept.marks, middle, {}, &RecentMarks::Mark::when);
     const Duration wall_ahead = Duration(wall_now().value) - steady_now().time_since_epoch();
     Value::List marks;
-    for (const RecentMarks::Mark& mark : kept.marks) {
+    for (RecentMarks::Mark& mark : kept.marks) {
+        if (!with_keys) hide_keys(mark.text, mark.facts);
         const Duration when = mark.when.time_since_epoch();
-        marks.emplace_back(Blob{
-            encode_trace({.node = node,
-                          .wall = WallTime((when + wall_ahead).count()),
-                          .steady_us = when.count(),
-                          .actor = ActorName::gateway,
-                          .other = {node, ActorName::gateway},
-                          .type = "Mark",
-                          .message = mark.handling,
-                          .cause = mark.handling,
-                          .request = mark.request,
-                          .text = with_keys ? mark.text : mark.text.substr(0, mark.text.find(' ')),
-                          .keys = with_keys ? mark.keys : ""})});
+        marks.emplace_back(Blob{encode_trace({.node = node,
+                                              .wall = WallTime((when + wall_ahead).count()),
+                                              .steady_us = when.count(),
+                                              .actor = ActorName::gateway,
+                                              .other = {node, ActorName::gateway},
+                                              .type = "Mark",
+                                              .message = mark.handling,
+                                              .cause = mark.handling,
+                                              .request = mark.request,
+                                              .text = mark.text,
+                                              .facts = mark.facts})});
     }
-    return Value::Map{{"marks", marks},
-                      {"with_keys", with_keys},
-                      {"complete_since_us", kept.complete_since.time_since_epoch().count()}};
+    return Value::Map{
+        {"marks", marks},
+        {"with_keys", with_keys},
+        {"failures_complete_since_us", failures.complete_since.time_since_epoch().count()},
+        {"complete_since_us", kept.complete_since.time_since_epoch().count()}};
 }
 
 // "0.0 replicator Propose, 0.1 storage Append, 201.3 replicator Appended, …": the messages that led
@@ -333,7 +339,7 @@ Value Inspector::answer(const http::Observed& observed, const Value& question) {
     if (ask == "journal") return journal_answer(*journal_, shows_keys(observed));
     if (ask == "marks")
         return marks_answer(NodeId(settings_.id), observed.node.marks().contents(),
-                            shows_keys(observed));
+                            observed.node.failures().contents(), shows_keys(observed));
     if (ask == "recording") {
         if (!settings_.recording_bytes)
             throw Failure(Exit::refused, "it runs with --recording-bytes 0");

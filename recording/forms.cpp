@@ -208,6 +208,7 @@ std::size_t Writer::run_of_frames(std::span<const ClientFrame> all) {
     std::size_t count = 0, apart = 0;              // bytes before those; mostly none
     for (const ClientFrame& frame : all.first(std::min(all.size(), sizes.size()))) {
         if (!frame.body || frame.body->size() >= kInlineBytesMax) break;  // no body: a fault
+        if (frame.fault != ClientFault::none) break;
         if (!same(frame.route, route) || !same(frame.public_key, key)) break;
         const std::string_view body = frame.body->view();
         if (body.data() != next) [[unlikely]]

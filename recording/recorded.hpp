@@ -63,14 +63,18 @@ private:
     void run_in_background(JobId id, std::function<void()> work) override;
     void read_in_background(JobId id, std::function<void()> work) override;
     void log(LogLevel level, std::string_view text) override;
-    // Nothing that an actor does may depend on these four.
+    // Nothing that an actor does may depend on these six.
     void note(const Incident& incident, std::string_view text) override {
         world_.note(incident, text);
     }
     void add_load(const LoadSample& sample) override { world_.add_load(sample); }
     bool traced() const override { return world_.traced(); }
-    void mark(RequestId request, std::string_view text, std::string_view keys) override {
-        world_.mark(request, text, keys);
+    void mark(RequestId request, std::string_view text, const MarkFacts& facts) override {
+        world_.mark(request, text, facts);
+    }
+    bool traces_failures() const override { return world_.traces_failures(); }
+    RequestSender sender_of(std::string_view route) const override {
+        return world_.sender_of(route);
     }
 
     [[nodiscard]] Listening begin(decltype(Turn::given) given);

@@ -92,6 +92,7 @@ struct Script final : Tape {
     bool playing = false;  // false while the actors are being made
     bool may_be_cut = false;
     std::function<void(std::string_view)> watch;
+    decltype(Played::Watch::mark) mark;
     Moment now;
     Cause cause;
     std::vector<Sent> sent;
@@ -113,8 +114,10 @@ public:
     void run_in_background(JobId, std::function<void()>) override {}
     void read_in_background(JobId, std::function<void()>) override {}
     void log(LogLevel, std::string_view) override {}
-    bool traced() const override { return false; }
-    void mark(RequestId, std::string_view, std::string_view) override {}
+    bool traced() const override { return bool(script_.mark); }
+    void mark(RequestId request, std::string_view text, const MarkFacts& facts) override {
+        if (script_.mark) script_.mark(request, text, facts);
+    }
 
 private:
     void post(Address to, AnyMessage&& message, const Cause& cause) override {
@@ -251,6 +254,7 @@ void Replay::take_picture(const Picture& picture) {
     node_ = std::make_unique<Node>(picture.node);
     node_->make_of(picture);
     node_->script.watch = watch_.step;
+    node_->script.mark = watch_.mark;
     wall_ahead_ = Duration(picture.wall.value) - picture.now.time_since_epoch();
     if (refines_ && picture.at_start)
         one_piece_ = std::make_unique<OnePieceNode>(
@@ -272,6 +276,7 @@ void Replay::take_picture(const DataPicture& picture) {
 void Replay::begin_anew(NodeId node, WallTime wall, Moment now) {
     node_ = std::make_unique<Node>(node);
     node_->script.watch = watch_.step;
+    node_->script.mark = watch_.mark;
     one_piece_.reset();
     disk_failure_.clear();
     wall_ahead_ = Duration(wall.value) - now.time_since_epoch();

@@ -38,6 +38,8 @@ public:
         std::function<bool(const Turn&)> turn;
         // What the actor does in it, as bytes for decode_step().
         std::function<void(std::string_view step)> step;
+        // The marks that it would add to a trace, without the addresses of clients.
+        std::function<void(RequestId, std::string_view text, const MarkFacts&)> mark = {};
     };
     explicit Played(Watch watch) : watch_(std::move(watch)) {}
     virtual ~Played() = default;

@@ -120,7 +120,7 @@ void SimContext::trace_handled(const Opened& letter) {
         trace(TraceKind::handled, letter.delivery.envelope, letter.delivery.message, letter.sent);
 }
 
-void SimContext::mark(RequestId request, std::string_view text, std::string_view keys) {
+void SimContext::mark(RequestId request, std::string_view text, const MarkFacts& facts) {
     if (!traced()) return;
     TraceEvent event = new_event(TraceKind::mark);
     event.other = self_;
@@ -129,7 +129,7 @@ void SimContext::mark(RequestId request, std::string_view text, std::string_view
     event.cause = cause_.message;
     event.request = request;
     event.text = text;
-    event.keys = keys;
+    event.facts = facts;
     world_.observer()->on_trace(event);
 }
 

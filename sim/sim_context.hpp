@@ -41,7 +41,7 @@ public:
     void read_in_background(JobId id, std::function<void()> work) override;
     void log(LogLevel level, std::string_view text) override;
     bool traced() const override;
-    void mark(RequestId request, std::string_view text, std::string_view keys) override;
+    void mark(RequestId request, std::string_view text, const MarkFacts& facts) override;
 
 protected:
     void post(Address to, AnyMessage&& message, const Cause& cause) override;

@@ -132,32 +132,34 @@ void Gateway::start() {
 // ---- requests
 
 void Gateway::on(const ClientRequests& requests, const Envelope&) {
-    for (const ClientFrame& frame : requests.frames) take(frame);
+    for (const ClientFrame& frame : requests.frames) take(frame, next_request());
 }
 
 // Refuses the request at once, or takes it in flight. `held_until`: its deadline, if it has waited
 // at the gate.
-void Gateway::take(const ClientFrame& frame, std::optional<Moment> held_until) {
-    if (!frame.body) return replies_.refuse(frame.route, {}, client::not_whole(frame.fault));
+void Gateway::take(const ClientFrame& frame, RequestId name, std::optional<Moment> held_until) {
+    if (frame.fault == ClientFault::answered) return replies_.trace_answered(frame, name);
+    const client::Decoded decoded = frame.body
+                                        ? client::decode_request(frame.body->view(), limits_)
+                                        : client::Decoded{{}, client::not_whole(frame.fault)};
+    const ArrivedRequest arrived{frame, decoded, name};
+    if (!held_until && context_.traced()) replies_.marks().arrived(arrived);
+    if (!frame.body) return replies_.refuse(arrived, std::get<Failure>(decoded.outcome));
     watches_.heard(frame.route.view());
-    const client::Decoded decoded = client::decode_request(frame.body->view(), limits_);
     const Moment deadline = held_until ? *held_until : deadline_of(decoded);
     auth::Caller caller;
     if (access_.concerns(frame) && !stopping()) {
-        const auto passed = access_.pass({frame, decoded, deadline, held_until.has_value()});
+        const auto passed = access_.pass({arrived, deadline, held_until.has_value()});
         if (!passed) return;
         caller = *passed;
     }
     if (const auto* failure = std::get_if<Failure>(&decoded.outcome))
-        return replies_.refuse(frame.route, decoded.id, *failure);
+        return replies_.refuse(arrived, *failure);
     const auto& request = std::get<client::Request>(decoded.outcome);
     const bool waits = awaits_version(request);
-    if (const std::optional<Failure> failure = refusal_of(frame, decoded, waits)) {
-        KeySummary keys;
-        keys.describe(request.operation);
-        return replies_.refuse(frame.route, decoded.id, *failure, keys);
-    }
-    const RequestKey key = admit(frame, decoded, deadline, caller);
+    if (const std::optional<Failure> failure = refusal_of(frame, decoded, waits))
+        return replies_.refuse(arrived, *failure);
+    const RequestKey key = admit(arrived, deadline, caller);
     if (!waits) return begin(key, request, caller);
     in_flight_.keys(key).describe(request.operation);
     if (const auto* query = std::get_if<client::QueryMachine>(&request.operation);
@@ -206,13 +208,9 @@ Moment Gateway::deadline_of(const client::Decoded& decoded) const {
     return context_.now() + std::chrono::milliseconds(std::min(*request->timeout_ms, max));
 }
 
-RequestKey Gateway::admit(const ClientFrame& frame, const client::Decoded& decoded, Moment deadline,
-                          auth::Caller caller) {
+RequestKey Gateway::admit(const ArrivedRequest& arrived, Moment deadline, auth::Caller caller) {
+    const auto& [frame, decoded, name] = arrived;
     const auto& request = std::get<client::Request>(decoded.outcome);
-    const RequestId name = next_request();
-    // The mark names keys, and the tracer's own may have been revoked.
-    if (context_.traced() && (!access_.keys.has_file() || access_.keys.recent()))
-        mark_request(context_, name, request.operation);
     return in_flight_.add({
         .route = frame.route,
         .id = std::string(decoded.id),
@@ -403,7 +401,8 @@ void Gateway::change_keyring(RequestKey key, const client::ChangeKey& wanted, au
 }
 
 void Gateway::take_released() {
-    while (const auto released = access_.release()) take(released->frame, released->deadline);
+    while (const auto released = access_.release())
+        take(released->frame, released->name, released->deadline);
 }
 
 void Gateway::on_access_timer() {

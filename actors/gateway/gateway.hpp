@@ -147,13 +147,12 @@ private:
     client::Failure expired(RequestKey key, const InFlightRequest& request);
     void restart_deadlines();
 
-    void take(const ClientFrame& frame, std::optional<Moment> held_until = {});
+    void take(const ClientFrame& frame, RequestId name, std::optional<Moment> held_until = {});
     std::optional<client::Failure> refusal_of(const ClientFrame& frame,
                                               const client::Decoded& decoded, bool waits) const;
     bool needs_leader(const client::Operation& operation) const;
     Moment deadline_of(const client::Decoded& decoded) const;
-    RequestKey admit(const ClientFrame& frame, const client::Decoded& decoded, Moment deadline,
-                     auth::Caller caller);
+    RequestKey admit(const ArrivedRequest& arrived, Moment deadline, auth::Caller caller);
     RequestId next_request();
     client::Consistency consistency_of(const client::Operation& operation) const;
     LeaseQuery asked_by(auth::Caller caller, LeaseQuery query) const;

@@ -153,10 +153,14 @@ void ClientPort::add_message(std::vector<ClientFrame>& requests, bool whole) {
     const bool parcel = is_parcel(body) && open_parcel(body, opened_);
     if (is_parcel(body) && !parcel) request.fault = ClientFault::parcel;
     RouteCache::Arrival arrival = routes_.arrived(packed_, parcel);
-    if (arrival.socket_unknown) {
-        shared_.load.native_sockets().note(packed_, socket());
-        gate_.closed().heard(socket(), client_of(packed_), steady_now());
+    // libzmq's own routing ids begin with a zero. A chosen one outlasts its connection.
+    const bool chose_id = request.public_key.empty() && packed_[sizeof(std::uint32_t)] != 0;
+    if (arrival.socket_unknown || chose_id) {
+        ClientSockets& sockets = shared_.load.native_sockets();
+        if (chose_id) sockets.forget(packed_);
+        sockets.note(packed_, socket(), zmq_msg_gets(incoming_.back().handle(), "Peer-Address"));
     }
+    if (arrival.socket_unknown) gate_.closed().heard(socket(), client_of(packed_), steady_now());
     request.route = std::move(arrival.route);
     if (parcel) {
         for (const std::string_view one : opened_) add_copy(requests, request, one);

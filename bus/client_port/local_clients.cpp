@@ -7,6 +7,7 @@
 #include "messages/auth/credential.hpp"
 #include "messages/codec.hpp"
 #include "messages/protocol/route.hpp"
+#include "os/peer_address.hpp"
 
 namespace raftbus {
 namespace {
@@ -46,6 +47,16 @@ std::optional<std::uint64_t> LocalClients::number_of(const SharedBytes& route) c
 
 void LocalClients::send(const LocalRoute& route, std::string request) {
     unflushed_.push_back({route, std::move(request)});
+}
+
+// No reply slows these reports down, so they are dropped while the bus is behind.
+void LocalClients::trace(const LocalRoute& route, const client::AnsweredCall& call) {
+    if (const std::lock_guard lock(mutex_);
+        requests_.size() + unflushed_.size() >= 2 * kLocalBurstMax)
+        return;
+    unflushed_.push_back(
+        {route, client::encode_answered({call.method, call.reply, peer_address(route.socket)}),
+         ClientFault::answered});
 }
 
 void LocalClients::flush() {
@@ -102,6 +113,7 @@ bool LocalClients::take(std::size_t) {
             route.credential.empty() ? auth::kNodeCredential : route.credential;
         if (frame.public_key.view() != credential) frame.public_key = SharedBytes::copy(credential);
         frame.body = SharedBytes::own(std::move(burst[i].body));
+        frame.fault = burst[i].fault;
         requests.frames.push_back(frame);
     }
     if (!requests.frames.empty()) handlers_.on_requests(std::move(requests));

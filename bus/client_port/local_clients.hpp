@@ -25,6 +25,7 @@ public:
 
     // Requests reach the bus with the next flush().
     void send(const LocalRoute& route, std::string request) override;
+    void trace(const LocalRoute& route, const client::AnsweredCall& call) override;
     void flush();
     void set_flow(std::uint64_t route, LocalFlow flow) override;
     // The descriptor becomes readable when there are replies, and after wake_receiver().
@@ -57,6 +58,7 @@ private:
     struct Request {
         LocalRoute route;
         std::string body;
+        ClientFault fault = ClientFault::none;
     };
 
     SharedBytes packed(std::uint64_t route) const;

@@ -5,6 +5,8 @@
 #include <cstdint>
 #include <string>
 
+#include "messages/protocol/reply_summary.hpp"
+
 namespace raftbus {
 
 // The gateway treats each route as a connection of its own, so its limits apply to each.
@@ -23,6 +25,8 @@ class LocalSender {
 public:
     virtual void send(const LocalRoute& route, std::string request) = 0;
     virtual void set_flow(std::uint64_t route, LocalFlow flow) = 0;
+    // Adds a call to the trace, if the node has one. No reply follows.
+    virtual void trace(const LocalRoute&, const client::AnsweredCall&) {}
 
 protected:
     ~LocalSender() = default;

@@ -4,8 +4,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "os/peer_address.hpp"
-
 namespace raftbus {
 namespace {
 
@@ -60,12 +58,16 @@ void LoadTable::keep_largest(std::size_t count, const Load& total) {
     for (auto dropped = kept_end; dropped != shares.end(); ++dropped) names_.erase(dropped->second);
 }
 
+RequestSender LoadMeter::sender_of(std::string_view route) const {
+    if (const auto local = local_.find(route))
+        return {local->internal ? "internal" : "etcd", local->address};
+    const auto native = native_.find(route);
+    return {"native", native ? native->address : ""};
+}
+
 std::string LoadMeter::client_name(const LoadSample& sample) const {
-    const std::optional<int> local = local_.find(sample.route);
-    const int socket = local ? *local : native_.find(sample.route).value_or(-1);
-    const std::string address = socket < 0 ? "" : peer_address(socket);
-    const char* const protocol = !local ? "native" : socket < 0 ? "internal" : "etcd";
-    return protocol + ('\t' + std::string(sample.user)) + '\t' + address;
+    const RequestSender sender = sender_of(sample.route);
+    return sender.protocol + '\t' + std::string(sample.user) + '\t' + sender.address;
 }
 
 void LoadMeter::add(const LoadSample& sample, Moment now) {

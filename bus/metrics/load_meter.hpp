@@ -9,6 +9,7 @@
 
 #include "bus/metrics/client_sockets.hpp"
 #include "messages/load_sample.hpp"
+#include "messages/mark_facts.hpp"
 #include "messages/types.hpp"
 
 namespace raftbus {
@@ -59,6 +60,8 @@ public:
     // The client port notes its routes in the first table, and local clients in the second.
     ClientSockets& native_sockets() { return native_; }
     ClientSockets& local_sockets() { return local_; }
+    // The result has no user.
+    RequestSender sender_of(std::string_view route) const;
 
     void add(const LoadSample& sample, Moment now);
     // The tables of the result have only the largest names.

@@ -127,10 +127,11 @@ void SystemContext::trace_message(TraceKind kind, const Envelope& envelope,
     shared_.tracing.offer(self_.actor, message.type(), term_of(message), envelope.request, publish);
 }
 
-void SystemContext::mark(RequestId request, std::string_view text, std::string_view keys) {
+void SystemContext::mark(RequestId request, std::string_view text, const MarkFacts& facts) {
     if (parts_.trace == nullptr) return;
-    if (keeps_marks())
-        shared_.marks.add({now_, cause_.message, request, std::string(text), std::string(keys)});
+    RecentMarks& marks =
+        !facts.error.empty() && keeps(shared_.failures) ? shared_.failures : shared_.marks;
+    if (keeps(marks)) marks.add({now_, cause_.message, request, std::string(text), facts});
     const auto publish = [&](std::uint64_t query, std::uint64_t sequence) {
         TraceEvent event = new_event(TraceKind::mark, sequence);
         event.other = self_;
@@ -139,7 +140,7 @@ void SystemContext::mark(RequestId request, std::string_view text, std::string_v
         event.cause = cause_.message;
         event.request = request;
         event.text = text;
-        if (shared_.tracing.wants_keys(query)) event.keys = keys;
+        if (shared_.tracing.wants_keys(query)) event.facts = facts;
         parts_.trace->publish(query, event);
     };
     shared_.tracing.offer(self_.actor, kMarkType, Term(), request, publish);

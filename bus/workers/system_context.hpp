@@ -54,17 +54,20 @@ public:
     }
     void add_load(const LoadSample& sample) override { shared_.load.add(sample, now_); }
     bool traced() const override {
-        return shared_.tracing.taps_of(self_.actor, kMarkType) != 0 || keeps_marks();
+        return shared_.tracing.taps_of(self_.actor, kMarkType) != 0 || keeps(shared_.marks);
     }
-    void mark(RequestId request, std::string_view text, std::string_view keys) override;
+    bool traces_failures() const override { return traced() || keeps(shared_.failures); }
+    RequestSender sender_of(std::string_view route) const override {
+        return shared_.load.sender_of(route);
+    }
+    void mark(RequestId request, std::string_view text, const MarkFacts& facts) override;
 
 protected:
     void post(Address to, AnyMessage&& message, const Cause& cause) override;
 
 private:
-    bool keeps_marks() const {
-        return self_.actor == ActorName::gateway && parts_.trace != nullptr &&
-               shared_.marks.wants(now_);
+    bool keeps(const RecentMarks& marks) const {
+        return self_.actor == ActorName::gateway && parts_.trace != nullptr && marks.wants(now_);
     }
     TraceEvent new_event(TraceKind kind, std::uint64_t sequence) const;
     void trace_message(TraceKind kind, const Envelope& envelope, const AnyMessage& message);

@@ -81,17 +81,24 @@ std::string message_explanation(MessageType type, std::size_t columns) {
 std::string mark_explanation(std::string_view name, std::size_t columns) {
     if (name == kReplyMark)
         return message_title({name, "gateway", "client",
-                              "Answers a client's request. A trace shows the size of the reply."},
+                              "Answers a client's request. A trace shows the revision or the "
+                              "error, and the size of the reply."},
+                             columns);
+    if (name == kOtherRequestMark)
+        return message_title({name, "client", "gateway",
+                              "A request whose operation cannot be read, or a call that the etcd "
+                              "port has answered by itself."},
                              columns);
     if (name == kMarkEventType)
         return message_title({name, "gateway", "trace",
                               "Notes that a client's request has arrived or was answered. A trace "
                               "shows it under the request's name, such as Set, or as Reply."},
                              columns);
-    return message_title({name, "client", "gateway",
-                          "A client's request of this name. A trace shows its keys and the size of "
-                          "its value. The manual describes its fields in reference/protocol.md."},
-                         columns);
+    return message_title(
+        {name, "client", "gateway",
+         "A client's request of this name. A trace shows its sender, its keys and the size of "
+         "its value. The manual describes its fields in reference/protocol.md."},
+        columns);
 }
 
 }  // namespace

@@ -11,6 +11,8 @@
 #include "cli/observe/checkpoint.hpp"
 #include "cli/observe/recordings.hpp"
 #include "cli/runner.hpp"
+#include "messages/text.hpp"
+#include "observe/trace/brief.hpp"
 #include "observe/trace/draw.hpp"
 #include "observe/trace/filter.hpp"
 #include "recording/data/log_replay.hpp"
@@ -52,12 +54,25 @@ std::string breakpoint_for(const Turn& turn) {
     return "tbreak '" + handler_of(turn) + "'";
 }
 
-// The words of --break: each has to be among those of the turn's line.
-bool turn_matches(const std::vector<std::string>& wanted, std::string line) {
+// Returns the type of the message that the step delivers or sends; empty if it has none.
+std::string_view message_type_in(const recording::Step& step) {
+    if (const auto* sent = std::get_if<recording::Sent>(&step))
+        return name_of(sent->message.type());
+    const auto* turn = std::get_if<Turn>(&step);
+    const auto* delivery = turn ? std::get_if<Delivery>(&turn->given) : nullptr;
+    return delivery ? name_of(delivery->message.type()) : "";
+}
+
+// The words of --break: each has to be among those that any view prints for the turn.
+bool turn_matches(const std::vector<std::string>& wanted, std::string_view type,
+                  const std::string& line) {
+    std::string forms = line + " " + with_paper_names(type, line);
+    for (const std::string& field : brief_fields(type, line)) forms.append(" ") += field;
+    std::string bare = forms;
     std::ranges::replace_if(
-        line, [](char c) { return std::string_view("(){}[],").find(c) != std::string_view::npos; },
+        bare, [](char c) { return std::string_view("(){}[],").find(c) != std::string_view::npos; },
         ' ');
-    const std::vector<std::string> words = split(line, ' ');
+    const std::vector<std::string> words = split(forms + " " + bare, ' ');
     return std::ranges::all_of(wanted, [&](const std::string& pattern) {
         return std::ranges::any_of(
             words, [&](const std::string& word) { return matches_glob(word, pattern); });
@@ -111,7 +126,8 @@ public:
     // For the replay that is then named in `played`.
     recording::Played::Watch watch() {
         return {[this](const Turn& turn) { return before(turn); },
-                [this](std::string_view step) { show(step); }};
+                [this](std::string_view step) { show(step); },
+                std::bind_front(&Player::show_mark, this)};
     }
     const recording::Played* played = nullptr;
     std::string broke;  // the line of the turn that has matched
@@ -123,8 +139,8 @@ private:
         chosen_ = actor_.empty() || actor_ == to_string(turn.actor);
         if (!chosen_ || (!verbose_ && break_.empty())) return true;
         const std::string line = turn_line(node_, *played) + bodies_text(turn);
-        if (verbose_) output_.out << line << '\n';
-        if (break_.empty() || !turn_matches(break_, line)) return true;
+        if (verbose_) output_.out << details_for(output_, message_type_in(turn), line) << '\n';
+        if (break_.empty() || !turn_matches(break_, message_type_in(turn), line)) return true;
         broke = line;
         if (!debugged_) return false;
         output_.note(line);
@@ -135,7 +151,17 @@ private:
     void show(std::string_view step) {
         if (!verbose_ || !chosen_) return;
         const recording::Step done = *recording::decode_step(step);
-        output_.out << "    " << escaped(recording::to_text(done)) << bodies_text(done) << '\n';
+        output_.out << "    "
+                    << details_for(output_, message_type_in(done),
+                                   escaped(recording::to_text(done)))
+                    << bodies_text(done) << '\n';
+    }
+    void show_mark(RequestId request, std::string_view text, const MarkFacts& facts) {
+        if (!verbose_ || !chosen_) return;
+        TraceEvent mark{
+            .type = std::string(kMarkEventType), .text = std::string(text), .facts = facts};
+        if (!values_) hide_keys(mark.text, mark.facts);
+        output_.out << "    * " << whole_text(mark) << "  " << to_text(request) << '\n';
     }
     std::string bodies_text(const recording::Step& step) const {
         constexpr std::size_t kBytesMax = 4 << 10;  // of each
@@ -218,7 +244,9 @@ void print_end(const Session& session, NodeId node, const Player& player,
     std::string next = player.broke;
     if (next.empty() && replay.stopped()) next = turn_line(node, replay);
     record.emplace_back("next", replay.stopped() ? Value(next) : Value());
-    if (replay.stopped()) text += "\nstopped before " + next;
+    if (replay.stopped())
+        text += "\nstopped before " +
+                details_for(session.output, message_type_in(replay.last_turn()), next);
     print_record(session.output, record, text);
 }
 

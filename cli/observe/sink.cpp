@@ -10,6 +10,7 @@
 #include "observe/trace/path.hpp"
 #include "toolkit/display.hpp"
 #include "toolkit/json.hpp"
+#include "toolkit/terminal/flow.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -40,6 +41,7 @@ TraceSink::TraceSink(Session& session, std::uint64_t most)
       left_(session.options.number("count").value_or(most)) {
     if (session.options.on("values")) values_.emplace(*session.client);
     if (session.options.given("write")) file_.emplace(session.options.text("write"));
+    if (session.options.on("errors")) failed_.emplace();
     const bool by_type = session.options.given("type");
     const bool hides_housekeeping = filter_.hides_heartbeats() && !by_type;
     if (brief_) {
@@ -49,7 +51,8 @@ TraceSink::TraceSink(Session& session, std::uint64_t most)
         if (by_type && filter_.hides_heartbeats() && !filter_.wants_mark("Status") &&
             !filter_.wants_mark("KeepAlive"))
             polls_.emplace();
-        if (view_ == "text") repeated_.emplace();
+        if (view_ != "path") repeated_.emplace();
+        if (view_ != "path") folding_.emplace();
         if (view_ != "path")
             output_.note(
                 hides_housekeeping
@@ -68,9 +71,14 @@ TraceSink::TraceSink(Session& session, std::uint64_t most)
 void TraceSink::add(const OrderedEvent& ordered) {
     const TraceEvent& event = ordered.event;
     if (full()) return;
+    constexpr std::size_t kUnprintedMax = 50'000;
+    if (view_ == "text" && to_draw_.size() >= kUnprintedMax) flush();
     if (ordered.lost_before > 0)
         note_gap(event, fmt::format("{} events were dropped", ordered.lost_before));
+    // A gap without a time stands for a node that could not be traced.
+    set_silent(event.node, event.type == kGapType && !event.wall);
     if (event.type == kGapType) return note_gap(event, event.text);
+    now_ = event.wall;
     ++since_progress_[event.node];
     if (event.type == kTraceProgress) {
         since_progress_[event.node] = 0;
@@ -78,12 +86,54 @@ void TraceSink::add(const OrderedEvent& ordered) {
             note_gap(event, event.text);
         return;
     }
-    if (!passes(event)) return;
+    // The text of an older release's reply has only a size, and no longer changes.
+    if (failed_ && is_reply(event) && event.text.starts_with("Reply (") &&
+        older_.insert(event.node).second)
+        output_.note(to_text(event.node) +
+                     " runs an older release, so --errors misses its requests");
+    failed_ ? add_failure(failed_->add(event)) : offer(event);
+}
+
+void TraceSink::set_silent(NodeId node, bool silent) {
+    if (silent)
+        silent_.insert(node);
+    else
+        silent_.erase(node);
+}
+
+// Many steps would separate a request from its failure, so a line with the cause precedes them.
+void TraceSink::add_failure(const std::vector<TraceEvent>& events) {
+    constexpr std::size_t kLinesWithoutHeadlineMax = 6;
+    if (events.empty()) return;
+    if (folding_ && folding_->repeats(events.back())) return offer(events.back());
+    const std::size_t before = to_draw_.size();
+    for (const TraceEvent& event : events) offer(event);
+    if (view_ != "text" || to_draw_.size() <= before + kLinesWithoutHeadlineMax) return;
+    const TraceEvent& reply = events.back();
+    headlines_[printed_ + before] = hanging_paragraph(
+        "",
+        fmt::format("{} failed with {}{}{}", short_request_text(reply.request), reply.facts.error,
+                    reply.facts.explanation.empty() ? "" : ": ",
+                    with_readable_utf8(reply.facts.explanation)),
+        brief_columns(output_));
+}
+
+void TraceSink::offer(const TraceEvent& event) {
+    if (full() || !passes(event)) return;
+    const bool is_ladder = view_ == "ladder";
+    if (is_ladder && event.kind != TraceKind::mark && event.other.node == event.node) {
+        has_shown_ = true;
+        return;
+    }
+    if (repeated_ && repeated_->includes(event)) {
+        if (drawn_.erase(key_of(event.message)) > 0) to_draw_.push_back(event);
+        return;
+    }
+    const bool may_fold = event.kind != TraceKind::mark || (failed_ && is_reply(event));
+    if (folding_ && may_fold && folding_->absorbs(event, printed_ + to_draw_.size())) return;
+    if (is_ladder && event.kind == TraceKind::sent) drawn_.insert(key_of(event.message));
     --left_;
-    if (!values_) return show(event);
-    TraceEvent with_values = event;
-    with_values.text += values_->of(event);
-    show(with_values);
+    show(event);
 }
 
 bool TraceSink::passes(const TraceEvent& event) {
@@ -92,23 +142,50 @@ bool TraceSink::passes(const TraceEvent& event) {
     // These two must see the mark that begins a request, even if the filter rejects it.
     if (polls_ && event.kind == TraceKind::mark && polls_->includes(event)) return false;
     const bool is_side_step = side_steps_ && side_steps_->includes(event);
-    if (!filter_.wants(event)) return false;
+    if (!filter_.wants(event)) {
+        if (silent_.contains(peer_in(event)))
+            return filter_.wants_as_witness(event, /*with_heartbeats=*/true);
+        // These forms join the two events of a message, so a peer's event adds no second line.
+        if (!(brief_ || view_ == "ladder") ||
+            !filter_.wants_as_witness(event, /*with_heartbeats=*/false))
+            return false;
+    }
     if (housekeeping_ && housekeeping_->includes(event)) return false;
-    return !is_side_step && !(repeated_ && repeated_->includes(event));
+    return !is_side_step;
 }
 
-void TraceSink::show(const TraceEvent& event) {
-    const bool first = !std::exchange(has_shown_, true);
-    if (file_)
-        file_->add(event);
-    else if (view_ != "text")
-        to_draw_.push_back(event);
-    else if (output_.format == Format::json)
+void TraceSink::show(TraceEvent event) {
+    constexpr std::size_t kBegunMax = 10'000;
+    has_shown_ = true;
+    if (values_) event.text += values_->of(event);
+    if (file_) return file_->add(std::move(event));
+    if (output_.format == Format::json) {
         output_.out << to_json(event_record(event)) << '\n';
-    else if (brief_)
-        output_.out << (first ? brief_heading(output_) : "") << brief_line(output_, event);
+        return;
+    }
+    // A failure names its request and sender only if no earlier line has done that.
+    if (begun_.size() == kBegunMax) begun_.clear();
+    if (event.kind == TraceKind::mark && !is_reply(event)) begun_.insert(event.request);
+    if (is_reply(event) && begun_.erase(event.request) > 0) event.facts.subject.clear();
+    if (brief_ || view_ != "text")
+        to_draw_.push_back(std::move(event));
     else
         output_.out << event_line(output_, event) << '\n';
+}
+
+void TraceSink::show_counts(const std::vector<Folding::Count>& counts) {
+    for (const auto& [last, line, suffix] : counts)
+        (line >= printed_ ? to_draw_.at(line - printed_) : to_draw_.emplace_back(last)).text +=
+            suffix;
+}
+
+void TraceSink::print_lines() {
+    show_counts(folding_->take_due(now_));
+    for (const TraceEvent& event : std::exchange(to_draw_, {})) {
+        if (printed_ == 0) output_.out << brief_heading(output_);
+        if (const auto headline = headlines_.extract(printed_++)) output_.out << headline.mapped();
+        output_.out << brief_line(output_, event);
+    }
 }
 
 void TraceSink::note_gap(const TraceEvent& at, const std::string& text) {
@@ -118,6 +195,7 @@ void TraceSink::note_gap(const TraceEvent& at, const std::string& text) {
 }
 
 void TraceSink::flush() {
+    if (brief_ && view_ == "text") print_lines();
     if (file_) file_->flush();
     output_.out.flush();
 }
@@ -128,11 +206,12 @@ void TraceSink::finish(std::uint64_t rate) {
             note_gap({.node = node},
                      "it reached --rate in the last second; later events of that second are not "
                      "counted");
-    if (brief_ && !has_shown_ && view_ != "path") output_.note("no event matched");
+    if (brief_ && !has_shown_ && view_ != "path")
+        output_.note(failed_ ? "no failed request matched" : "no event matched");
+    if (folding_) show_counts(folding_->take_all());
     if (view_ == "ladder") {
-        const auto time = [](const TraceEvent& event) { return time_of_day(event.wall); };
         const std::string ladder =
-            brief_ ? draw_brief_diagram(output_, to_draw_) : draw_diagram(output_, to_draw_, time);
+            brief_ ? draw_brief_diagram(output_, to_draw_) : draw_ladder(output_, to_draw_);
         if (brief_ && has_shown_ && ladder.empty())
             output_.note("a ladder shows messages between nodes, but no such message matched");
         output_.out << ladder;

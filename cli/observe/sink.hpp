@@ -1,15 +1,17 @@
 // SPDX-License-Identifier: MPL-2.0
 // sink: what becomes of ordered events: they are filtered, counted, and then shown or written.
 //
-// Owns: the options --view, --write, --count and --all. Must not know: whether the events are live,
-// recorded, or from a file.
+// Owns: the options --view, --write, --count, --errors and --all. Must not know: whether the events
+// are live, recorded, or from a file.
 #pragma once
 
 #include "cli/observe/values.hpp"
 #include "cli/verb.hpp"
 #include "observe/trace/brief.hpp"
+#include "observe/trace/failed_requests.hpp"
 #include "observe/trace/file.hpp"
 #include "observe/trace/filter.hpp"
+#include "observe/trace/folding.hpp"
 #include "observe/trace/housekeeping.hpp"
 #include "observe/trace/merge.hpp"
 
@@ -32,13 +34,20 @@ public:
     void add(const OrderedEvent& ordered);
     TraceWriter* file() { return file_ ? &*file_ : nullptr; }  // null without --write
     bool full() const { return left_ == 0; }
+    // While a node of --node is silent, the events of its peers stand in for its own.
+    void set_silent(NodeId node, bool silent);
+    // Prints what has been added. Repetitions that come later are counted on a line of their own.
     void flush();
     // Draws the views that need all events. `rate`: that the nodes were held to.
     void finish(std::uint64_t rate = 0);
 
 private:
+    void add_failure(const std::vector<TraceEvent>& events);
+    void offer(const TraceEvent& event);
     bool passes(const TraceEvent& event);
-    void show(const TraceEvent& event);
+    void show(TraceEvent event);
+    void show_counts(const std::vector<Folding::Count>& counts);
+    void print_lines();
     RequestId drawn_request() const;
     void draw_request();
     void note_gap(const TraceEvent& at, const std::string& text);
@@ -53,7 +62,16 @@ private:
     std::optional<Housekeeping> polls_;  // It sees only marks, also those that the filter rejects.
     std::optional<SideSteps> side_steps_;
     std::optional<RepeatedMessages> repeated_;
-    bool has_shown_ = false;  // At least one event has passed.
+    std::optional<Folding> folding_;
+    std::optional<FailedRequests> failed_;
+    std::set<NodeId> silent_;
+    std::set<NodeId> older_;      // The replies of these nodes show no outcome.
+    std::set<RequestId> begun_;   // These requests were shown, and have no reply yet.
+    std::set<MessageKey> drawn_;  // A ladder has these messages, and awaits their arrival.
+    std::map<std::size_t, std::string> headlines_;  // Each precedes the line with that number.
+    std::size_t printed_ = 0;                       // The number of lines before those in to_draw_.
+    WallTime now_;                                  // The time of the latest event.
+    bool has_shown_ = false;                        // At least one event has passed.
     std::uint64_t left_;
     std::optional<EntryValues> values_;
     std::optional<TraceWriter> file_;

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <csignal>
+#include <filesystem>
 
 #include "cli/observe/recordings.hpp"
 #include "cli/observe/sink.hpp"
@@ -28,6 +29,7 @@ constexpr std::uint64_t kDefaultRate = 2'000;
 constexpr auto kReorderWindow = 100ms;
 constexpr auto kTraceSurveyPatience = 300ms;
 constexpr auto kSurveyEvery = 2s;  // while some member's trace endpoint is unknown
+constexpr auto kSilentAfter = 3s;  // A node reports its progress every second.
 constexpr Duration kAround = 50ms;
 
 // Sends a query to the nodes that the options name.
@@ -35,13 +37,22 @@ class TracedNodes {
 public:
     TracedNodes(Session& session, TraceQuery query) : session_(session) {
         const auto began = Clock::now();
-        // The mark that names a key may be on any node.
-        if (!session.options.given("key")) wanted_ = TraceFilter::from(session.options).nodes();
+        const TraceFilter filter = TraceFilter::from(session.options);
+        wanted_ = filter.nodes();
         views = survey(*session.client, std::min<Duration>(session.client->timeout(), 2s));
         for (const NodeId node : wanted_)
             if (std::ranges::count(views, node.value, &NodeView::node) == 0)
                 refuse("--node", to_text(node), "is not a member",
                        "raftbus members lists the members");
+        // The marks of a request may be on any node. Peers stand in for a node that is silent, and
+        // any node can fall silent during a live trace.
+        const auto is_silent = [&](const NodeView& view) {
+            return view.trace().empty() &&
+                   wanted_.contains(NodeId(static_cast<NodeId::rep>(view.node)));
+        };
+        if (filter.follows_marks() || !query.past_us || session.options.text("view") == "ladder" ||
+            std::ranges::any_of(views, is_silent))
+            wanted_.clear();
         if (query.past_us) query.past_us += (Clock::now() - began) / 1us;
         past_us = query.past_us;
         source.emplace(*session.client, query);
@@ -127,11 +138,21 @@ void trace_live(Session& session) {
                         endless ? "" : fmt::format("after {} events or ", kDefaultCount)));
 
     TraceMerge merge(kReorderWindow);
+    std::map<NodeId, Clock::time_point> heard;
+    for (const NodeId node : nodes.connected) heard[node] = Clock::now();
     const auto deadline = span ? Clock::now() + *span : Clock::time_point::max();
     while (!sink.full() && Clock::now() < deadline && interrupt_pending() == 0) {
         nodes.look_for_the_missing();
-        for (TraceEvent& event : nodes.source->receive(50ms))
+        for (TraceEvent& event : nodes.source->receive(50ms)) {
+            heard[event.node] = Clock::now();
             merge.add(std::move(event), Clock::now());
+        }
+        for (const NodeId node : filter.nodes())
+            if (heard.contains(node) && Clock::now() > heard[node] + kSilentAfter) {
+                heard.erase(node);
+                sink.add(
+                    trace_gap(node, "it has fallen silent; the following events are its peers'"));
+            }
         for (const OrderedEvent& ordered : merge.take_ready(Clock::now())) sink.add(ordered);
         sink.flush();
     }
@@ -150,7 +171,8 @@ using EventsByNode = std::map<NodeId, std::vector<TraceEvent>>;
 // `complete` has the nodes whose events end with a Progress event.
 void add_past_marks(Session& session, const TracedNodes& nodes, const std::set<NodeId>& complete,
                     EventsByNode& events) {
-    const bool needed = session.options.given("key") || session.options.given("type");
+    const bool needed =
+        TraceFilter::from(session.options).follows_marks() || session.options.given("type");
     // Marks contain keys, and a written recording is meant to be attached to a bug report.
     if (session.options.given("write") && !needed) return;
     std::vector<NodeView> asked = nodes.views;
@@ -162,7 +184,7 @@ void add_past_marks(Session& session, const TracedNodes& nodes, const std::set<N
         std::string lack = answer.error;
         if (lack.empty()) {
             if (!insert_past_marks(events[NodeId(static_cast<NodeId::rep>(node))], answer.value,
-                                   nodes.past_us))
+                                   nodes.past_us, session.options.on("errors")))
                 lack = "it has not kept all of them";
             if (!answer.value["with_keys"].is_true()) lack = "it hides keys without a quorum";
         }
@@ -242,12 +264,32 @@ void trace_around(Session& session) {
                       "the request is too old, or was sent in a batch under another request's ID");
 }
 
+// Returns how many events of the file precede the silence of each node of --node.
+std::map<NodeId, std::uint64_t> silences_in(const Session& session, const std::string& path) {
+    std::map<NodeId, std::uint64_t> silences;
+    // A pipe cannot be read twice.
+    if (std::error_code unknown;
+        !session.options.given("node") || !std::filesystem::is_regular_file(path, unknown))
+        return silences;
+    for (const NodeId node : TraceFilter::from(session.options).nodes()) silences[node] = 0;
+    TraceReader file(path);
+    for (std::uint64_t count = 1; const auto event = file.next(); ++count)
+        if (event->type != kGapType && silences.contains(event->node))
+            silences[event->node] = count;
+    return silences;
+}
+
 void trace_read(Session& session) {
     const std::string& path = session.options.words[1];
     TraceReader file(path);
     TraceSink sink(session);
-    for (auto event = file.next(); event && !sink.full(); event = file.next())
+    const auto silences = silences_in(session, path);
+    std::uint64_t count = 0;
+    for (auto event = file.next(); event && !sink.full(); event = file.next(), ++count) {
+        for (const auto& [node, from] : silences)
+            if (count >= from) sink.set_silent(node, true);
         sink.add({std::move(*event)});
+    }
     if (!sink.full() && file.broke_off())
         session.output.note(path + " is truncated; the rest cannot be read");
     sink.finish();
@@ -297,14 +339,14 @@ struct TraceAction {
     void (*run)(Session&);
 };
 constexpr std::string_view kOnlyNodes =
-    "for rate count view write actor type term key request heartbeats values all";
+    "for rate count view write actor type term key prefix errors request heartbeats values all";
 constexpr TraceAction kTraceActions[] = {
     {"live", "", "", trace_live},
     {"record", "", "", trace_live},
     {"last", "[TIME]", "for rate values", trace_last},
     {"around", "REQUEST", "for rate values", trace_around},
     {"read", "FILE", "for rate values", trace_read},
-    {"diff", "FILE FILE", "for rate count view write values", trace_diff},
+    {"diff", "FILE FILE", "for rate count view write values errors", trace_diff},
     {"check", "[FILE]", kOnlyNodes, trace_check},
     {"why", "leader|term|commit|refused|slow [REQUEST]", kOnlyNodes, trace_why}};
 
@@ -351,7 +393,8 @@ std::vector<OptionSpec> trace_options() {
     std::vector<OptionSpec> options = trace_filter_specs();
     options.insert(
         options.end(),
-        {{.name = "all",
+        {{.name = "errors", .help = "show only failed requests, with their steps"},
+         {.name = "all",
           .help = "show everything: both events of each message, all fields, and housekeeping"},
          {.name = "count",
           .value = "N",
@@ -360,8 +403,9 @@ std::vector<OptionSpec> trace_options() {
          {.name = "for", .value = "TIME", .help = "stop after this time, for example 10s"},
          {.name = "rate",
           .value = "N",
-          .help = "maximum events per second from each node; excess events are only counted "
-                  "(default 2000; unlimited with 0, with --key, or with a short --request)"},
+          .help =
+              "maximum events per second from each node; excess events are only counted "
+              "(default 2000; unlimited with 0, --key, --prefix, --errors, or a short --request)"},
          {.name = "view",
           .value = "VIEW",
           .help = "text, ladder (one column per node), tree (by cause), path (where one --request "
@@ -388,7 +432,9 @@ Verb trace_verb() {
         .details =
             "On a terminal, prints each step once: time, request, nodes, receiving actor, and the "
             "message with the fields of the Raft paper. raftbus help messages explains the "
-            "messages. Every name in a trace works in the filters. Nodes must run with --trace.\n"
+            "messages. A request shows its sender, and a reply its revision or its error. A "
+            "repeated message becomes one counted line. Every name in a trace works in the "
+            "filters. Nodes must run with --trace.\n"
             "With --all or -o text, and in a pipe, prints one line per event with all fields: "
             "time, "
             "node, actor, direction (-> sent, <- handled, * a note by the actor), the other actor, "
@@ -397,9 +443,10 @@ Verb trace_verb() {
             "gateway's notes and with --values.\n"
             "Housekeeping (heartbeats, status requests, reports, digest checks, the replication of "
             "tick entries, and on a terminal the opening of sessions) is hidden unless you give "
-            "--all, --heartbeats, --type, --key or --request.\n"
+            "--all, --heartbeats, --type, --key, --prefix, --errors or --request.\n"
             "live (the default): stream events as they happen. The nodes apply all filters except "
-            "--key.\n"
+            "--node, --key, --prefix and --errors. For a node that is frozen or dead, --node shows "
+            "what its peers saw.\n"
             "last [TIME]: show the events that running nodes recorded in the last TIME (default "
             "5s). Recorded messages have no fields except the term.\n"
             "around REQUEST: show recorded events from 50 ms before a request to 50 ms after it.\n"
@@ -415,8 +462,8 @@ Verb trace_verb() {
         .examples = {{{"raftbus trace why leader", "explain the last election"},
                       {"raftbus trace last 1m --type '*Vote*' --view ladder",
                        "show a recent election as a diagram"},
-                      {"raftbus trace --key colour -o json",
-                       "stream the events for one key as JSON"}}},
+                      {"raftbus trace last 1m --errors",
+                       "show the requests that have just failed"}}},
         .words_max = 3,
         .offline =
             [](const Options& options) {

@@ -4,17 +4,21 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <set>
 #include <streambuf>
 
 #include "messages/protocol/field.hpp"
+#include "messages/protocol/traced_keys.hpp"
 #include "messages/text.hpp"
 #include "observe/trace/brief.hpp"
 #include "observe/trace/draw.hpp"
 #include "observe/trace/merge.hpp"
+#include "observe/trace/names.hpp"
 #include "observe/trace/path.hpp"
 #include "observe/trace/source.hpp"
+#include "observe/trace/stall.hpp"
 #include "toolkit/client/survey.hpp"
 #include "toolkit/display.hpp"
 
@@ -30,8 +34,7 @@ constexpr auto kQuiet = 50ms;                // then no more events of the reque
 constexpr auto kGatherMost = 1s;
 constexpr std::size_t kTracedRequestsMax = 8;
 
-std::vector<NodeView> connect_to_traces(Client& client, TraceSource& source) {
-    std::vector<NodeView> views = survey(client, kSurveyPatience);
+std::vector<NodeView> connect_to_traces(std::vector<NodeView> views, TraceSource& source) {
     std::erase_if(views, [](const NodeView& view) { return view.trace().empty(); });
     if (views.empty()) {
         throw Failure(Exit::refused, "no node publishes a trace",
@@ -56,14 +59,14 @@ void wait_until_heard(const Output& output, TraceSource& source,
     }
 }
 
-// All events until no more of the request arrive.
+// Returns all events until no more of the request arrive. Without an ID, any request counts.
 std::vector<TraceEvent> gather(TraceSource& source, RequestId request) {
     TraceMerge merge(0ms);
     const auto deadline = Clock::now() + kGatherMost;
     auto last_heard = Clock::now();
     while (Clock::now() < deadline && Clock::now() < last_heard + kQuiet) {
         for (TraceEvent& event : source.receive(10ms)) {
-            if (event.request == request) last_heard = Clock::now();
+            if (request ? event.request == request : bool(event.request)) last_heard = Clock::now();
             merge.add(std::move(event), Clock::now());
         }
     }
@@ -72,7 +75,33 @@ std::vector<TraceEvent> gather(TraceSource& source, RequestId request) {
     return events;
 }
 
+// Only a reply tells a client the ID of its request. Without one, this function looks among the
+// unsuccessful requests with the same operation and key, and then among the openings of sessions.
+// It returns the attempt that came farthest, or 0.
+RequestId find_attempt(const std::vector<TraceEvent>& events, const Value& request) {
+    const std::string_view key = request[Field::key].text();
+    std::map<RequestId, std::size_t> attempts, sessions;  // Each has its number of events.
+    for (const TraceEvent& event : events) {
+        if (event.kind == TraceKind::mark && event.facts.sender.protocol != "etcd") {
+            const std::string& keys = event.facts.keys;
+            if (same_name(step_name(event), request[Field::op].text()) &&
+                (key.empty() || keys.empty() || traced_keys_include(keys, key)))
+                attempts[event.request] = 0;
+            if (same_name(step_name(event), "SESSION")) sessions[event.request] = 0;
+        }
+        for (auto* candidates : {&attempts, &sessions}) {
+            if (is_reply(event) && event.facts.error.empty()) candidates->erase(event.request);
+            if (candidates->contains(event.request)) ++candidates->at(event.request);
+        }
+    }
+    if (attempts.empty()) attempts = sessions;
+    const auto farthest =
+        std::ranges::max_element(attempts, {}, [](const auto& one) { return one.second; });
+    return farthest == attempts.end() ? RequestId() : farthest->first;
+}
+
 std::string outcome_text(const Reply& reply) {
+    if (reply.body.empty()) return "failed";
     if (!reply.ok()) return escaped(reply.error());
     const Value& found = reply.body[Field::found];
     if (!found.empty() && !found.is_true()) return "not found";
@@ -90,6 +119,7 @@ std::string leader_text(const std::vector<NodeView>& views) {
         std::max_element(views.begin(), views.end(), [](const auto& a, const auto& b) {
             return (*a.status)[Field::term].number() < (*b.status)[Field::term].number();
         });
+    if ((*newest->status)[Field::leader].number() == 0) return "no leader";
     return fmt::format("leader n{} term {}", (*newest->status)[Field::leader].number(),
                        (*newest->status)[Field::term].number());
 }
@@ -97,9 +127,9 @@ std::string leader_text(const std::vector<NodeView>& views) {
 void print_as_json(const Output& output, const Reply& reply, const TracePath& path) {
     Value::List events;
     for (const TraceEvent& event : path.events) events.push_back(event_record(event));
-    print_json(
-        output,
-        Value::Map{{"reply", reply.body}, {"took_us", reply.took.count()}, {"events", events}});
+    Value::Map record{{"reply", reply.body}, {"took_us", reply.took.count()}, {"events", events}};
+    if (path.stalled) record.emplace_back("waiting_for", awaited_by(path));
+    print_json(output, record);
 }
 
 void print_briefly(const Output& output, const std::string& outcome, const std::string& origin,
@@ -124,27 +154,44 @@ public:
     void prepare(Value::Map& request) override {
         // A command asks for the status only to learn what the cluster supports.
         const Value::Map::value_type status("op", "STATUS");
-        awaits_reply_ = traced_ < kTracedRequestsMax && std::ranges::count(request, status) == 0;
-        if (!awaits_reply_) return;
+        if (traced_ >= kTracedRequestsMax || std::ranges::count(request, status) > 0) return;
         if (!source_) {
-            views_ = connect_to_traces(client_, source_.emplace(client_));
+            members_ = survey(client_, kSurveyPatience);
+            views_ = connect_to_traces(members_, source_.emplace(client_));
             wait_until_heard(output_, *source_, views_);
         }
         request.emplace_back("trace", true);
+        awaited_ = request;
+        sent_ = Clock::now();
     }
 
     void replied(const Reply& reply) override {
-        if (!awaits_reply_) return;
-        if (const auto id = request_from_text(reply.body[Field::request].text()))
-            print(reply, *id);
-        else if (reply.ok())
-            output_.note("the node did not return the request's trace ID");
+        const Value request = std::exchange(awaited_, {});
+        if (request.empty()) return;
+        RequestId id = request_from_text(reply.body[Field::request].text()).value_or(RequestId());
+        const std::vector<TraceEvent> events = gather(*source_, id);
+        if (!id && !reply.ok()) id = find_attempt(events, request);
+        const TracePath path = id ? trace_path(events, id) : TracePath();
+        if (id)
+            print(reply, id, path);
+        else
+            output_.note(reply.ok() ? "the node did not return the request's trace ID"
+                                    : "no traced node has seen the request");
+        if (std::ranges::count(path.hops, "Session", &Hop::type) > 0 && !reply.ok())
+            output_.note("the write itself was not sent, because it needs that session");
+        for (const NodeView& member : members_)
+            if (!member.status && (path.stalled || !id))
+                output_.note(fmt::format("n{}: not traced: {}", member.node, member.reason));
         if (++traced_ == kTracedRequestsMax) source_.reset();
     }
 
+    // The command has failed, perhaps without a reply to its last request.
+    void on_failure() {
+        replied({.took = std::chrono::duration_cast<Duration>(Clock::now() - sent_)});
+    }
+
 private:
-    void print(const Reply& reply, RequestId id) {
-        const TracePath path = trace_path(gather(*source_, id), id);
+    void print(const Reply& reply, RequestId id, const TracePath& path) {
         const std::string outcome =
             fmt::format("{} in {} ms", outcome_text(reply), milliseconds_text(reply.took));
         const std::string origin = fmt::format("request {}   {}", to_text(id), leader_text(views_));
@@ -160,9 +207,11 @@ private:
     Client& client_;
     const Output& output_;
     std::optional<TraceSource> source_;
+    std::vector<NodeView> members_;
     std::vector<NodeView> views_;  // The nodes that publish a trace.
     std::size_t traced_ = 0;
-    bool awaits_reply_ = false;  // The current request is traced.
+    Value awaited_;  // The traced request that has no reply yet, if there is one.
+    Clock::time_point sent_;
 };
 
 class DiscardingBuffer final : public std::streambuf {
@@ -173,12 +222,16 @@ class DiscardingBuffer final : public std::streambuf {
 
 Exit run_traced(const Verb& verb, Session& session) {
     RequestTracer tracer(*session.client, session.output);
-    if (session.output.format != Format::json) return verb.run(session);
     DiscardingBuffer buffer;
     std::ostream discarded(&buffer);
     Output quiet{discarded, session.output.err, Format::json, /*format_given=*/true};
     Session quiet_session{session.options, quiet, session.client, session.runner};
-    return verb.run(quiet_session);
+    try {
+        return verb.run(session.output.format == Format::json ? quiet_session : session);
+    } catch (const Failure&) {
+        tracer.on_failure();
+        throw;
+    }
 }
 
 }  // namespace raftbus::cli

@@ -144,6 +144,7 @@ private:
     }
 
     void refuse(std::string_view reason) {
+        exchange_.trace_failure({Code::cancelled, std::string(reason)});
         exchange_.send(WatchResponse{.header = exchange_.header(),
                                      .watch_id = kNoWatch,
                                      .created = true,

@@ -51,6 +51,7 @@ void Exchange::start() {
 
 void Exchange::refuse(const RpcStatus& status) {
     if (!open()) return;
+    trace_end(status);
     std::exchange(responder_, nullptr)->refuse(status);
     close(status.code);
 }
@@ -72,6 +73,7 @@ void Exchange::receive(std::string_view request) {
 
 void Exchange::deliver(std::string_view request) {
     if (!open() || !on_request) return;
+    if (traced_ == Traced::failure) traced_ = Traced::request;
     // JSON is longer by a third, because it encodes keys and values in base64.
     const std::size_t bytes_max = translator_.options().request_bytes_max;
     if (request.size() > (call_.format == Format::json ? bytes_max / 3 * 4 : bytes_max))
@@ -182,8 +184,28 @@ void Exchange::on_admitted(ListQueue::Ticket ticket) {
 
 void Exchange::finish(const RpcStatus& status) {
     if (!open()) return;
+    trace_end(status);
     std::exchange(responder_, nullptr)->finish(reword ? reword(status) : status);
     close(status.code);
+}
+
+void Exchange::trace_failure(const RpcStatus& status) {
+    if (std::exchange(traced_, Traced::request) != Traced::failure)
+        translator_.native().trace_failure(call_.route, call_.method->grpc_name, status);
+}
+
+void Exchange::trace_else_branch() {
+    if (std::exchange(traced_, Traced::failure) != Traced::failure)
+        translator_.native().trace(call_.route, call_.method->grpc_name,
+                                   client::summary_of_else_branch(0));
+}
+
+// Probes and scrapes are no requests of clients.
+void Exchange::trace_end(const RpcStatus& status) {
+    if (call_.method->is_page()) return;
+    if (status.code != Code::ok) return trace_failure(status);
+    if (traced_ == Traced::nothing)
+        translator_.native().trace(call_.route, call_.method->grpc_name, {});
 }
 
 void Exchange::abandon() {
@@ -203,7 +225,15 @@ OnReply Exchange::while_open(OnReply on_reply) {
     return [self = weak_from_this(), on_reply = std::move(on_reply)](const ValueView& reply) {
         const auto exchange = self.lock();
         if (!exchange || !exchange->open()) return;
-        exchange->admitted_ = exchange->admitted_ || succeeded(reply);
+        const bool ok = succeeded(reply);
+        exchange->admitted_ = exchange->admitted_ || ok;
+        if (!ok) {
+            exchange->traced_ = Traced::failure;
+        } else if (exchange->call_.method->streams()) {
+            exchange->traced_ = Traced::request;
+        } else if (const ValueView& held = reply[Field::succeeded]; !held.empty()) {
+            if (!held.is_true()) exchange->traced_ = Traced::failure;
+        }
         on_reply(reply);
     };
 }
@@ -273,6 +303,7 @@ void Exchange::send_native(NativeRequest request, OnReply on_reply, OnReply on_a
             first(reply);
             second(reply);
         };
+    if (traced_ == Traced::nothing) traced_ = Traced::request;
     translator_.native().send(call_.route, std::move(request), std::move(on_reply));
 }
 

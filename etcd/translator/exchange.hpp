@@ -92,12 +92,16 @@ public:
     }
     template <class Message>
     void send(const Message& response) {
+        if constexpr (requires { response.succeeded; })
+            if (!response.succeeded) trace_else_branch();
         send_bytes(encode(response));
     }
     void send_bytes(std::string message);
     void send_part(std::string part, std::uint64_t message_bytes);
     // Sends one protobuf message that consists of these parts, none of which is empty.
     void send_parts(std::vector<std::string> parts);
+    // Traces the failure of one request of a stream that continues. finish() traces all others.
+    void trace_failure(const RpcStatus& status);
     // Does nothing if the exchange has ended.
     void finish(const RpcStatus& status = {});
     template <class Message>
@@ -160,6 +164,8 @@ private:
     void send_native(NativeRequest request, OnReply on_reply, OnReply on_any_reply);
     void await_budget(std::function<void()> then);
     void pause_events();
+    void trace_else_branch();
+    void trace_end(const RpcStatus& status);
     void close(Code code);
     OnReply while_open(OnReply on_reply);
 
@@ -171,6 +177,9 @@ private:
     bool started_ = false, requests_ended_ = false, supervised_ = false;
     bool admitted_ = false;          // A native request of the call has succeeded.
     std::size_t request_bytes_ = 0;  // The size of the last request.
+    // What the trace shows of the latest request, through the native requests that it has caused.
+    enum class Traced : std::uint8_t { nothing, request, failure };
+    Traced traced_ = Traced::nothing;
     ListQueue::Ticket ticket_;
     std::function<void()> on_admitted_, on_read_;
     std::vector<std::string> held_;  // These requests arrived before start().

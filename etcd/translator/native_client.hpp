@@ -12,6 +12,7 @@
 #include <string>
 
 #include "bus/client_port/local_route.hpp"
+#include "etcd/api/rpc_status.hpp"
 #include "etcd/translator/budget.hpp"
 #include "etcd/translator/event_decoder.hpp"
 #include "messages/bytes.hpp"
@@ -36,6 +37,14 @@ public:
     void cancel(const LocalRoute& route, std::uint64_t id);
     void set_flow(const LocalRoute& route, LocalFlow flow) {
         gateway_.set_flow(route.number, flow);
+    }
+
+    // These two methods add a call to the trace whose outcome no native reply shows.
+    void trace(const LocalRoute& route, std::string_view path, client::ReplySummary outcome) {
+        gateway_.trace(route, {std::string(path), std::move(outcome)});
+    }
+    void trace_failure(const LocalRoute& route, std::string_view path, const RpcStatus& status) {
+        trace(route, path, {0, std::string(name_of(status.code)), status.message});
     }
 
     bool idle() const { return pending_.empty(); }

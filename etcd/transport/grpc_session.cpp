@@ -194,6 +194,8 @@ private:
         respond();
     }
     void finish(const RpcStatus& status) override {
+        if (!is_grpc_ || !call_.method)
+            translator().native().trace_failure(call_.route, path_, status);
         status_ = status;
         respond();
     }

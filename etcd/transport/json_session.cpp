@@ -94,18 +94,21 @@ private:
         if (!context_.translator.serves()) close_after_response();
         // Any web page could otherwise make its visitor's browser write to a port on loopback.
         if (head.find("origin") != nullptr)
-            return fail(own_error(Code::permission_denied, "requests from web pages are refused"));
+            return fail(own_error(Code::permission_denied, "requests from web pages are refused"),
+                        head.path());
         if (context_.only_pages && !is_page)
             return fail(
-                own_error(Code::not_found, "this URL serves only probes and /metrics as HTTP/1.1"));
+                own_error(Code::not_found, "this URL serves only probes and /metrics as HTTP/1.1"),
+                head.path());
         if (!method) {
             RpcStatus unknown = unimplemented(head.target);
             if (!head.path().starts_with("/v3")) unknown.code = Code::not_found;
-            return fail(unknown);
+            return fail(unknown, head.path());
         }
         if (is_page ? head.method != "GET" && head.method != "HEAD" : head.method != "POST")
             return fail(own_error(Code::unimplemented, is_page ? "this path takes only GET"
-                                                               : "this path takes only POST"));
+                                                               : "this path takes only POST"),
+                        head.path());
         accept_body();
         call_.method = method;
         call_.streams = method->streams();
@@ -172,11 +175,11 @@ private:
 
     bool is_open() const { return call_.exchange && call_.exchange->open(); }
 
-    void fail(const RpcStatus& status) {
-        if (is_open())
-            call_.exchange->finish(status);
-        else if (!answered())
-            finish(status);
+    void fail(const RpcStatus& status, std::string_view path = {}) {
+        if (is_open()) return call_.exchange->finish(status);
+        if (answered()) return;
+        context_.translator.native().trace_failure(context_.route, path, status);
+        finish(status);
     }
 
     void send(std::string message) override {

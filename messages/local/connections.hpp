@@ -42,7 +42,7 @@ struct Stopped {
 
 // ---- clients' messages
 
-// Why a client's message has no body.
+// Why a client's message is no request.
 enum class ClientFault : std::uint8_t {
     none,
     no_body,      // no empty frame, no body after it, or more than one frame after it
@@ -51,6 +51,7 @@ enum class ClientFault : std::uint8_t {
     route_bytes,  // more than kRouteBytesMax before the body
     routing_id,   // it has a key, but not a routing id that the node gave it
     parcel,       // its body begins like a parcel, but is malformed
+    answered,     // A translator has answered the client. The body is a client::AnsweredCall.
 };
 // One request of a client, or one reply. `route` is every frame up to and including the first empty
 // one, packed; the reply carries it unchanged.

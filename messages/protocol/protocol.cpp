@@ -27,16 +27,6 @@ constexpr std::array<OpInfo, sizeof...(T)> rows_of(const std::variant<T...>&) {
     return {kInfo<T>...};
 }
 
-// Turns "NO-OP" into "NoOp".
-std::string camel_case(std::string_view name) {
-    std::string text;
-    for (std::size_t i = 0; i < name.size(); ++i)
-        if (name[i] != '-')
-            text +=
-                i == 0 || name[i - 1] == '-' ? name[i] : static_cast<char>(std::tolower(name[i]));
-    return text;
-}
-
 struct Line {
     // By default, a line has the operation's name, its keys or node, and the size of its value.
     template <class T>
@@ -86,6 +76,15 @@ struct Line {
 };
 
 }  // namespace
+
+std::string camel_case(std::string_view name) {
+    std::string text;
+    for (std::size_t i = 0; i < name.size(); ++i)
+        if (name[i] != '-')
+            text +=
+                i == 0 || name[i - 1] == '-' ? name[i] : static_cast<char>(std::tolower(name[i]));
+    return text;
+}
 
 std::string operation_names() {
     return joined_names(kOperations.rows);

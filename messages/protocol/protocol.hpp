@@ -565,6 +565,8 @@ struct Failure {
 
 // ---- words
 
+// Turns "NO-OP" into "NoOp", which is the name in traces.
+std::string camel_case(std::string_view name);
 // The names that clients may send, for error messages: "SET, GET, ...".
 std::string operation_names();
 // The names that a transaction may contain: "SET, DELETE, ... or APPEND".

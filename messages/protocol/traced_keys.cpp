@@ -16,8 +16,13 @@ constexpr std::size_t kTracedKeysBytesMax = 24 << 10;
 
 // The results compare as the bytes do.
 std::string bound_in_hex(std::string_view bytes) {
-    std::string text;
-    for (const unsigned char byte : bytes) text += hex(byte).substr(14);
+    constexpr std::string_view kDigits = "0123456789abcdef";
+    std::string text(2 * bytes.size(), '0');
+    char* digit = text.data();
+    for (const unsigned char byte : bytes) {
+        *digit++ = kDigits[byte >> 4];
+        *digit++ = kDigits[byte & 15];
+    }
     return text;
 }
 
@@ -35,6 +40,12 @@ std::string range_item(const client::KeyUse& use) {
            bound_in_hex(end.value_or(""));
 }
 
+std::string_view take_traced_item(std::string_view& encoded) {
+    const std::string_view item = encoded.substr(0, encoded.find(' '));
+    encoded.remove_prefix(std::min(item.size() + 1, encoded.size()));
+    return item;
+}
+
 }  // namespace
 
 std::string encode_traced_keys(std::span<const client::KeyUse> uses) {
@@ -44,14 +55,19 @@ std::string encode_traced_keys(std::span<const client::KeyUse> uses) {
         text += use.extent == client::KeyUse::Extent::key ? hash_item(use.key) : range_item(use);
         text += ' ';
     }
+    for (const client::KeyUse& use : uses) {
+        if (use.extent != client::KeyUse::Extent::key) continue;
+        const std::size_t kept = std::min(kTracedBoundBytesMax, kTracedKeysBytesMax / uses.size());
+        text += use.key.size() > kept ? '~' : '=';
+        text.append(bound_in_hex(use.key.substr(0, kept))) += ' ';
+    }
     return text;
 }
 
 bool traced_keys_include(std::string_view encoded, std::string_view key) {
     const std::string hash = hash_item(key), in_hex = bound_in_hex(key);
     while (!encoded.empty()) {
-        const std::string_view item = encoded.substr(0, encoded.find(' '));
-        encoded.remove_prefix(std::min(item.size() + 1, encoded.size()));
+        const std::string_view item = take_traced_item(encoded);
         if (item == hash) return true;
         const std::size_t dots = item.find("..");
         if (dots == std::string_view::npos) continue;
@@ -59,6 +75,24 @@ bool traced_keys_include(std::string_view encoded, std::string_view key) {
         if (start <= in_hex && (end.empty() || in_hex < end)) return true;
     }
     return false;
+}
+
+std::optional<bool> traced_keys_touch_prefix(std::string_view encoded, std::string_view prefix) {
+    const std::string in_hex = bound_in_hex(prefix);
+    const bool only_hashed = encoded.find('#') != std::string_view::npos &&
+                             encoded.find_first_of("=~") == std::string_view::npos;
+    while (!encoded.empty()) {
+        const std::string_view item = take_traced_item(encoded);
+        const bool shortened = item.starts_with('~');
+        if ((shortened || item.starts_with('=')) && item.substr(1).starts_with(in_hex)) return true;
+        if (shortened && in_hex.starts_with(item.substr(1))) return true;
+        const std::size_t dots = item.find("..");
+        if (dots == std::string_view::npos) continue;
+        const std::string_view start = item.substr(0, dots), end = item.substr(dots + 2);
+        if ((start <= in_hex || start.starts_with(in_hex)) && (end.empty() || in_hex < end))
+            return true;
+    }
+    return only_hashed ? std::nullopt : std::optional(false);
 }
 
 }  // namespace raftbus

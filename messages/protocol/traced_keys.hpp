@@ -3,9 +3,11 @@
 //
 // The form is text of bounded size, with a space after each item. A single key is `#` and its
 // FNV-1a hash. A range is its two bounds in hex with `..` between them; an empty end is unbounded.
-// A range that exceeds a bound is widened, so a key is never missed.
+// A range that exceeds a bound is widened, so a key is never missed. For `--prefix`, each single
+// key also appears in hex: whole after `=`, or its first bytes after `~`.
 #pragma once
 
+#include <optional>
 #include <span>
 #include <string>
 
@@ -17,5 +19,7 @@ namespace raftbus {
 std::string encode_traced_keys(std::span<const client::KeyUse> uses);
 
 bool traced_keys_include(std::string_view encoded, std::string_view key);
+// Returns nullopt if the answer depends on a key that an older release has only hashed.
+std::optional<bool> traced_keys_touch_prefix(std::string_view encoded, std::string_view prefix);
 
 }  // namespace raftbus

@@ -101,7 +101,8 @@ struct HttpPorts::Servers {
             login.emplace(client, server_key, logged_in_users_max(), sampler->trends());
         else
             site.emplace(feed, page::Offer{.mode = server_key.empty() ? "node" : "locked"});
-        if (server_key.empty()) gatherer.emplace(feed, std::vector{client});
+        if (server_key.empty())
+            gatherer.emplace(feed, page::Gatherer::Keys::hidden, std::vector{client});
         const auto answer = [this, &observed, remote](const http::Request& request) {
             const bool of_node = request.path == "/metrics" || request.path == "/status";
             if (remote && of_node)

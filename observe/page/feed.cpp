@@ -8,7 +8,9 @@
 #include "observe/health/busiest.hpp"
 #include "observe/health/diagnosis.hpp"
 #include "observe/trace/draw.hpp"
+#include "observe/trace/names.hpp"
 #include "os/clock.hpp"
+#include "toolkit/display.hpp"
 #include "toolkit/json.hpp"
 #include "toolkit/options.hpp"
 
@@ -68,7 +70,8 @@ Value event_row(const TraceEvent& event) {
                        to_text(event.other),
                        message_name(event.message),
                        message_name(event.cause),
-                       event.text};
+                       with_readable_utf8(whole_text(event)),
+                       event.request ? short_request_text(event.request) : ""};
 }
 
 }  // namespace

@@ -5,6 +5,8 @@
 
 #include "messages/text.hpp"
 #include "observe/trace/draw.hpp"
+#include "observe/trace/housekeeping.hpp"
+#include "observe/trace/names.hpp"
 #include "observe/trace/source.hpp"
 #include "os/clock.hpp"
 #include "os/thread.hpp"
@@ -56,6 +58,7 @@ private:
             if (tells_of_elections(name) == elections && !serves_only_polling(name))
                 query.types.emplace_back(name);
         }
+        if (!elections) query.types.emplace_back(kMarkEventType);
         return query;
     }
 
@@ -71,7 +74,7 @@ private:
 void drop_frames_of_polls(std::vector<TraceEvent>& events) {
     std::set<MessageKey> shown, causes;
     for (const TraceEvent& event : events) {
-        if (event.type == "RepliesTaken") continue;
+        if (event.type == "RepliesTaken" || event.kind == TraceKind::mark) continue;
         if (event.cause) causes.insert(key_of(event.cause));
         if (event.type != "ClientReplies") shown.insert(key_of(event.message));
     }
@@ -84,9 +87,10 @@ void drop_frames_of_polls(std::vector<TraceEvent>& events) {
 
 }  // namespace
 
-Gatherer::Gatherer(Feed& feed, std::vector<std::string> endpoints, auth::ClientKey key,
+Gatherer::Gatherer(Feed& feed, Keys keys, std::vector<std::string> endpoints, auth::ClientKey key,
                    SharedContext context)
     : feed_(feed),
+      keys_(keys),
       client_(std::move(endpoints), kFrameEvery, std::move(key), std::move(context)),
       thread_([this](const std::stop_token& stop) {
           enter_thread("raftbus-page");
@@ -110,6 +114,7 @@ void Gatherer::sample(Looker& looker) {
 
 void Gatherer::gather(Looker& looker, const std::stop_token& stop) {
     Tap elections(client_, true), others(client_, false);
+    Housekeeping polls;
     while (feed_.is_read() && !stop.stop_requested()) {
         const Moment next = steady_now() + kFrameEvery;
         const WallTime at = wall_now();
@@ -117,6 +122,12 @@ void Gatherer::gather(Looker& looker, const std::stop_token& stop) {
         Happenings happenings;
         elections.drain(looks.back(), happenings);
         others.drain(looks.back(), happenings);
+        std::erase_if(happenings.events, [&](const TraceEvent& event) {
+            return event.kind == TraceKind::mark && polls.includes(event);
+        });
+        for (TraceEvent& event : happenings.events)
+            if (event.kind == TraceKind::mark && keys_ == Keys::hidden)
+                hide_keys(event.text, event.facts);
         drop_frames_of_polls(happenings.events);
         feed_.trends().add(at, looks.back());
         feed_.add(at, looks, happenings);

@@ -2,7 +2,7 @@
 // gatherer: fills a feed from a real cluster, as a client and tracer of all its nodes.
 //
 // Owns: a thread, which takes only one sample for the charts every ten seconds while nobody reads
-// the feed; how many events are shown. Must not know: any key, so it asks for no marks.
+// the feed; how many events are shown.
 #pragma once
 
 #include <thread>
@@ -16,7 +16,10 @@ public:
     // That it has open at a time.
     static constexpr std::uint64_t files_max(std::uint64_t members) { return 48 + 8 * members; }
 
-    Gatherer(Feed& feed, std::vector<std::string> endpoints, auth::ClientKey key = {},
+    // Whether the feed's readers may see the keys of requests.
+    enum class Keys : std::uint8_t { hidden, shown };
+
+    Gatherer(Feed& feed, Keys keys, std::vector<std::string> endpoints, auth::ClientKey key = {},
              SharedContext context = started_context());
 
 private:
@@ -24,6 +27,7 @@ private:
     void sample(Looker& looker);
 
     Feed& feed_;
+    const Keys keys_;
     const Client client_;
     std::jthread thread_;
 };

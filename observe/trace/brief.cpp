@@ -30,7 +30,7 @@ struct BriefField {
     FieldForm form = FieldForm::plain;
 };
 
-// A line has the fields in this order.
+// A line has the fields in this order. observe/page/web/listing.js has the same names.
 constexpr BriefField kBriefFields[] = {
     {"*", "term", "term"},
     {"*Vote", "last", "lastLog", FieldForm::entry_id},
@@ -60,19 +60,25 @@ constexpr std::size_t kBriefRequestColumns = 8;
 constexpr std::size_t kBriefNodesColumns = 6;
 constexpr std::size_t kBriefActorColumns = 13;
 
+// Removes "b=[2, 3]" from the front of "b=[2, 3] c=4", and returns it.
+std::string_view take_field(std::string_view& text) {
+    std::size_t end = 0;
+    for (int depth = 0; end < text.size() && (depth > 0 || text[end] != ' '); ++end) {
+        if (std::string_view("([{").find(text[end]) != std::string_view::npos) ++depth;
+        if (std::string_view(")]}").find(text[end]) != std::string_view::npos) --depth;
+    }
+    const std::string_view word = text.substr(0, end);
+    text.remove_prefix(std::min(end + 1, text.size()));
+    return word;
+}
+
 // Returns the values in "a=1 b=[2, 3]" by their names.
 std::map<std::string_view, std::string_view> fields_by_name(std::string_view text) {
     std::map<std::string_view, std::string_view> fields;
     while (!text.empty()) {
-        std::size_t end = 0;
-        for (int depth = 0; end < text.size() && (depth > 0 || text[end] != ' '); ++end) {
-            if (std::string_view("([{").find(text[end]) != std::string_view::npos) ++depth;
-            if (std::string_view(")]}").find(text[end]) != std::string_view::npos) --depth;
-        }
-        const std::string_view word = text.substr(0, end);
+        const std::string_view word = take_field(text);
         if (const std::size_t equals = word.find('='); equals != std::string_view::npos)
             fields.emplace(word.substr(0, equals), word.substr(equals + 1));
-        text.remove_prefix(std::min(end + 1, text.size()));
     }
     return fields;
 }
@@ -119,6 +125,22 @@ std::vector<std::string> words_of_field(const BriefField& field, std::string_vie
     return {fmt::format("{}={}", field.name, value)};
 }
 
+// Unlike words_of_field(), this function omits no part of the value.
+std::string renamed_field(std::string_view type, std::string_view word) {
+    const std::size_t equals = word.find('=');
+    const auto* field = std::ranges::find_if(kBriefFields, [&](const BriefField& one) {
+        return one.field == word.substr(0, equals) && matches_glob(type, one.types);
+    });
+    if (equals == std::string_view::npos || field == std::end(kBriefFields))
+        return std::string(word);
+    const std::string_view value = word.substr(equals + 1);
+    if (field->form == FieldForm::entries) return fmt::format("{}={}", field->name, value);
+    std::vector<std::string> words = words_of_field(*field, value);
+    if (words.empty() || field->form == FieldForm::snapshot || value.starts_with(Conflict::kName))
+        words.emplace_back(word);
+    return fmt::format("{}", fmt::join(words, " "));
+}
+
 std::string nodes_text(const Output& output, NodeId from, NodeId to) {
     if (from == to) return to_text(to);
     return to_text(from) + (output.unicode ? "→" : "->") + to_text(to);
@@ -139,7 +161,7 @@ std::string brief_time(WallTime wall) {
 }
 
 std::vector<std::string> brief_fields(std::string_view type, std::string_view details) {
-    // The option --values appends " | 6 set colour = red" for each entry.
+    // The option --values appends " | 6 set colour = red" for each entry, and folding a count.
     const std::size_t values = std::min(details.find(" | "), details.size());
     auto fields = fields_by_name(details.substr(0, values));
     std::vector<std::string> words;
@@ -151,6 +173,18 @@ std::vector<std::string> brief_fields(std::string_view type, std::string_view de
     }
     if (values < details.size()) words.emplace_back(details.substr(values + 1));
     return words;
+}
+
+std::string with_paper_names(std::string_view type, std::string_view details) {
+    const std::size_t values = std::min(details.find(" | "), details.size());
+    std::vector<std::string> words;
+    for (std::string_view rest = details.substr(0, values); !rest.empty();)
+        words.push_back(renamed_field(type, take_field(rest)));
+    return fmt::format("{}{}", fmt::join(words, " "), details.substr(values));
+}
+
+std::string details_for(const Output& output, std::string_view type, std::string_view details) {
+    return output.out_terminal ? with_paper_names(type, details) : std::string(details);
 }
 
 std::vector<std::string> brief_mark_words(std::string_view details) {
@@ -167,9 +201,13 @@ std::vector<std::string> brief_mark_words(std::string_view details) {
 }
 
 std::vector<std::string> brief_words(const TraceEvent& event) {
-    if (event.kind != TraceKind::mark) return brief_fields(event.type, details_of(event));
+    if (event.kind != TraceKind::mark)
+        return brief_fields(event.type, " " + std::string(details_of(event)));
     const std::size_t details = std::min(step_name(event).size() + 1, event.text.size());
-    return brief_mark_words(with_readable_utf8(std::string_view(event.text).substr(details)));
+    std::vector<std::string> words =
+        brief_mark_words(with_readable_utf8(std::string_view(event.text).substr(details)));
+    for (const std::string& word : fact_words(event)) words.push_back(with_readable_utf8(word));
+    return words;
 }
 
 std::string brief_heading(const Output& output) {
@@ -221,6 +259,7 @@ bool RepeatedMessages::includes(const TraceEvent& event) {
 }
 
 bool SideSteps::includes(const TraceEvent& event) {
+    if (!event.facts.error.empty()) return false;
     if (with_sessions_ && event.kind == TraceKind::mark && step_name(event) == "Session") {
         if (sessions_.size() == kSessionsMax) sessions_.clear();
         sessions_.insert(event.request);

@@ -25,9 +25,13 @@ std::string brief_time(WallTime wall);
 
 // Returns the main fields among a message's details, such as {"term=7", "voteGranted=yes"}.
 std::vector<std::string> brief_fields(std::string_view type, std::string_view details);
+// Returns all of the details, with the paper's names for the fields that have one.
+std::string with_paper_names(std::string_view type, std::string_view details);
+// Does that for a terminal. A pipe keeps the names that programs read.
+std::string details_for(const Output& output, std::string_view type, std::string_view details);
 // Splits a mark's details where a line may break, which is never inside a key.
 std::vector<std::string> brief_mark_words(std::string_view details);
-// Returns one of those two for the event.
+// Returns the main fields of a message, or the details and the facts of a mark.
 std::vector<std::string> brief_words(const TraceEvent& event);
 
 // The heading for brief_line() with a depth of 0.

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <list>
 #include <map>
 #include <set>
 
@@ -27,6 +28,30 @@ bool is_arrival(const TraceEvent& event) {
     return event.kind == TraceKind::handled && event.other.node != event.node;
 }
 
+// Returns the marks, and one event of each message between nodes. That is its arrival if there is
+// one, with the text of its sending, which may have a count.
+std::vector<TraceEvent> ladder_rows(const std::vector<TraceEvent>& events) {
+    std::list<TraceEvent> rows;
+    std::map<std::pair<MessageKey, std::string>, std::list<TraceEvent>::iterator> under_way;
+    for (const TraceEvent& event : events) {
+        if (event.kind != TraceKind::mark && event.other.node == event.node) continue;
+        const auto row = rows.insert(rows.end(), event);
+        const std::pair message(key_of(event.message), event.type);
+        if (event.kind == TraceKind::sent) {
+            under_way[message] = row;
+        } else if (const auto sent = under_way.extract(message)) {
+            row->text = sent.mapped()->text;
+            rows.erase(sent.mapped());
+        }
+    }
+    return {rows.begin(), rows.end()};
+}
+
+std::string ladder_legend(const std::vector<TraceEvent>& rows) {
+    const bool needed = std::ranges::count(rows, TraceKind::sent, &TraceEvent::kind) > 0;
+    return needed ? "? marks a message whose arrival was not traced\n" : "";
+}
+
 class Diagram {
 public:
     // With `labelled`, the arrows carry the names of the messages.
@@ -36,7 +61,7 @@ public:
           gap_(labelled ? 8 : 3) {
         std::set<NodeId> nodes;
         for (const TraceEvent& event : events) {
-            nodes.insert({event.node, sender_of(event)});
+            nodes.insert({receiver_of(event), sender_of(event)});
             if (labelled) gap_ = std::max(gap_, event.type.size() + 3);
         }
         if (!labelled) gap_ = std::max(gap_, to_text(*nodes.rbegin()).size());
@@ -52,8 +77,12 @@ public:
     }
 
     std::string row(const TraceEvent& event) const {
+        const std::string details =
+            event.kind == TraceKind::mark
+                ? with_readable_utf8(whole_text(event)) + "  " + to_text(event.request)
+                : details_for(output_, event.type, details_of(event));
         return fmt::format("{}  {}\n", lanes(event, event.type),
-                           output_.painted(details_of(event), Colour::dim));
+                           output_.painted(details, Colour::dim));
     }
 
     std::string brief_row(const TraceEvent& event) const {
@@ -72,14 +101,19 @@ public:
 
 private:
     static NodeId sender_of(const TraceEvent& event) {
-        return event.kind == TraceKind::mark ? event.node : event.other.node;
+        return event.kind == TraceKind::handled ? event.other.node : event.node;
+    }
+    static NodeId receiver_of(const TraceEvent& event) {
+        return event.kind == TraceKind::sent ? event.other.node : event.node;
     }
 
     std::string lanes(const TraceEvent& event, const std::string& label) const {
-        const std::size_t from = columns_.at(sender_of(event)), to = columns_.at(event.node);
+        const std::size_t from = columns_.at(sender_of(event)),
+                          to = columns_.at(receiver_of(event));
         std::string text;
         for (std::size_t column = 0; column < columns_.size(); ++column) {
-            text += node_stroke(column, from, to);
+            text +=
+                column == to && event.kind == TraceKind::sent ? "?" : node_stroke(column, from, to);
             if (column + 1 < columns_.size()) text += gap(column, from, to, label);
         }
         return text;
@@ -120,30 +154,37 @@ private:
     std::size_t gap_;  // between two columns
 };
 
+std::string draw_labelled(const Output& output, const std::vector<TraceEvent>& rows,
+                          const TimeText& time) {
+    if (rows.empty()) return {};
+    const Diagram diagram(output, rows, /*labelled=*/true);
+    std::string text = diagram.head(width(time(rows.front())) + 2);
+    for (const TraceEvent& event : rows)
+        text += fmt::format("{}  {}", time(event), diagram.row(event));
+    return text + ladder_legend(rows);
+}
+
 }  // namespace
 
 std::string draw_diagram(const Output& output, const std::vector<TraceEvent>& events,
                          const TimeText& time) {
     std::vector<TraceEvent> arrivals;
     std::copy_if(events.begin(), events.end(), std::back_inserter(arrivals), is_arrival);
-    if (arrivals.empty()) return {};
-    const Diagram diagram(output, arrivals, /*labelled=*/true);
-    std::string text = diagram.head(width(time(arrivals.front())) + 2);
-    for (const TraceEvent& event : arrivals)
-        text += fmt::format("{}  {}", time(event), diagram.row(event));
-    return text;
+    return draw_labelled(output, arrivals, time);
+}
+
+std::string draw_ladder(const Output& output, const std::vector<TraceEvent>& events) {
+    return draw_labelled(output, ladder_rows(events),
+                         [](const TraceEvent& event) { return time_of_day(event.wall); });
 }
 
 std::string draw_brief_diagram(const Output& output, const std::vector<TraceEvent>& events) {
-    std::vector<TraceEvent> rows;
-    std::ranges::copy_if(events, std::back_inserter(rows), [](const TraceEvent& event) {
-        return event.kind == TraceKind::mark || is_arrival(event);
-    });
+    const std::vector<TraceEvent> rows = ladder_rows(events);
     if (rows.empty()) return {};
     const Diagram diagram(output, rows, /*labelled=*/false);
     std::string text = diagram.head(brief_time(rows.front().wall).size() + 1);
     for (const TraceEvent& event : rows) text += diagram.brief_row(event);
-    return text;
+    return text + ladder_legend(rows);
 }
 
 }  // namespace raftbus::cli

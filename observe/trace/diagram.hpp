@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
-// diagram: messages between nodes as a sequence diagram: a column per node, a line per message that
-// arrived, the earliest at the top.
+// diagram: messages between nodes as a sequence diagram: a column per node, a line per message,
+// the earliest at the top.
 #pragma once
 
 #include <functional>
@@ -20,8 +20,10 @@ using TimeText = std::function<std::string(const TraceEvent&)>;
 std::string draw_diagram(const Output& output, const std::vector<TraceEvent>& events,
                          const TimeText& time);
 
-// The form for terminals. The columns are narrow, the messages with their main fields are on the
-// right, and the requests of clients have rows too.
+// These two forms also have rows for the requests of clients, and for the messages whose arrival is
+// not among the events. The second one is for terminals: its columns are narrow, and the messages
+// with their main fields are on the right.
+std::string draw_ladder(const Output& output, const std::vector<TraceEvent>& events);
 std::string draw_brief_diagram(const Output& output, const std::vector<TraceEvent>& events);
 
 }  // namespace raftbus::cli

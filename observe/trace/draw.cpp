@@ -3,10 +3,14 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <ctime>
 
 #include "messages/text.hpp"
+#include "observe/trace/brief.hpp"
+#include "observe/trace/names.hpp"
 #include "toolkit/display.hpp"
+#include "toolkit/options.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -94,9 +98,10 @@ std::string event_line(const Output& output, const TraceEvent& event, std::strin
         "{} n{} {} {} {}", time, event.node.value, output.painted(actor, colour_of(event.actor)),
         arrow(output, event.kind), padded(other_name(event), kOtherColumns));
     if (event.kind == TraceKind::mark) {
-        line += fmt::format(" {}", with_readable_utf8(event.text));
+        line += fmt::format(" {}", with_readable_utf8(whole_text(event)));
     } else {
-        line += fmt::format(" {} {}", output.painted(event.type, Colour::bold), details_of(event));
+        line += fmt::format(" {} {}", output.painted(event.type, Colour::bold),
+                            details_for(output, event.type, details_of(event)));
     }
     if (event.kind == TraceKind::handled && event.took_us != kTookUnknown) {
         line += output.painted(
@@ -107,8 +112,36 @@ std::string event_line(const Output& output, const TraceEvent& event, std::strin
     return line;
 }
 
+std::vector<std::string> fact_words(const TraceEvent& event) {
+    const MarkFacts& facts = event.facts;
+    if (!is_reply(event)) return words_of(facts.sender);
+    std::vector<std::string> words;
+    if (!facts.subject.empty()) {
+        words = words_of(facts.sender);
+        words.insert(words.begin(), "to " + facts.subject);
+    }
+    if (!facts.explanation.empty())
+        std::ranges::move(split('"' + facts.explanation + '"', ' '), std::back_inserter(words));
+    return words;
+}
+
+std::string whole_text(const TraceEvent& event) {
+    std::string text = event.text;
+    for (const std::string& word : fact_words(event)) text.append(" ") += word;
+    return text;
+}
+
+Value::Map fact_fields(const MarkFacts& facts) {
+    Value::Map fields{{"protocol", facts.sender.protocol}, {"client", facts.sender.address},
+                      {"user", facts.sender.user},         {"error", facts.error},
+                      {"explanation", facts.explanation},  {"subject", facts.subject}};
+    std::erase_if(fields, [](const auto& field) { return field.second.text().empty(); });
+    if (facts.revision != 0) fields.emplace_back("revision", facts.revision);
+    return fields;
+}
+
 Value event_record(const TraceEvent& event) {
-    return Value::Map{
+    Value::Map record{
         {"node", std::uint64_t(event.node.value)},
         {"sequence", event.sequence},
         {"wall_us", event.wall.value},
@@ -124,6 +157,8 @@ Value event_record(const TraceEvent& event) {
         {"bytes", event.bytes},
         {"took_us", event.took_us == kTookUnknown ? Value() : Value(event.took_us)},
         {"text", event.text}};
+    std::ranges::move(fact_fields(event.facts), std::back_inserter(record));
+    return record;
 }
 
 }  // namespace raftbus::cli

@@ -25,6 +25,14 @@ std::string event_line(const Output& output, const TraceEvent& event);
 // The same, with `time` at its front instead of the time of day.
 std::string event_line(const Output& output, const TraceEvent& event, std::string_view time);
 
+// Returns what follows a mark's text in every view: the sender of a request, or the cause of a
+// failure. A line may break between two words.
+std::vector<std::string> fact_words(const TraceEvent& event);
+// Returns the event's text, followed by those words.
+std::string whole_text(const TraceEvent& event);
+
+// Returns the facts that the event has, except its keys, under their names in JSON.
+Value::Map fact_fields(const MarkFacts& facts);
 Value event_record(const TraceEvent& event);
 
 // The colour of an actor, the same everywhere.

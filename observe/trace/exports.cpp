@@ -84,7 +84,7 @@ std::string tree_of(const std::vector<TraceEvent>& events, LineOf line_of) {
 
 std::string mermaid_text(std::string_view text) {
     std::string safe;
-    for (const char c : shortened(text, 60))
+    for (const char c : shortened(text, 100))
         safe += std::string_view("#;:%<>&$`").find(c) == std::string_view::npos
                     ? std::string(1, c)
                     : fmt::format("#{};", int{c});
@@ -119,7 +119,7 @@ public:
                                 flow);
         protozero::pbf_writer annotation(instant, kAnnotations);
         annotation.add_string(kAnnotationName, "text");
-        annotation.add_string(kStringValue, event.text);
+        annotation.add_string(kStringValue, whole_text(event));
     }
 
     std::string bytes;
@@ -151,7 +151,7 @@ std::string as_tree(const std::vector<TraceEvent>& events) {
         return fmt::format("{} {}{} {}{}: {}\n", time_of_day(one.first->wall),
                            std::string(2 * std::min(depth, kDepthMax), ' '), branches ? '+' : ' ',
                            to_text(one.from()), one.is_mark() ? "" : " -> " + to_text(one.to()),
-                           one.first->text);
+                           whole_text(*one.first));
     });
 }
 
@@ -169,7 +169,10 @@ std::string as_mermaid(const std::vector<TraceEvent>& events) {
     std::string lines;
     for (std::size_t place = 0; place < all.size(); ++place) {
         const Traced& one = all[place];
-        const std::string from = to_text(one.from()), text = mermaid_text(one.first->text);
+        const std::string from = to_text(one.from()),
+                          text = mermaid_text(
+                              one.is_mark() ? whole_text(*one.first)
+                                            : with_paper_names(one.first->type, one.first->text));
         if (place == 400 || lines.size() > 45'000) {
             lines += fmt::format("Note over {}: {} more are left out\n", to_text(*actors.begin()),
                                  all.size() - place);
@@ -200,8 +203,8 @@ std::string as_shiviz(const std::vector<TraceEvent>& events) {
                 clock[other] = std::max(clock[other], count);
         ++clock[host];
         if (handling_of.contains(&event)) under_way[handling_of[&event]] = clock;
-        text += fmt::format("{} {}\n{} {}\n", event_record(event)["kind"].text(), event.text, host,
-                            to_json(Value::Map(clock.begin(), clock.end())));
+        text += fmt::format("{} {}\n{} {}\n", event_record(event)["kind"].text(), whole_text(event),
+                            host, to_json(Value::Map(clock.begin(), clock.end())));
     }
     return text;
 }
@@ -234,7 +237,7 @@ std::string as_otlp(const std::vector<TraceEvent>& events, RequestId request) {
             {"endTimeUnixNano", fmt::format("{}000", std::max(began, clock.us(*one.last)))},
             {"attributes", Value::List{otlp_attribute("raftbus.from", to_text(one.from())),
                                        otlp_attribute("raftbus.to", to_text(one.to())),
-                                       otlp_attribute("raftbus.text", one.first->text)}}});
+                                       otlp_attribute("raftbus.text", whole_text(*one.first))}}});
     };
     add(1, 0, to_text(request), {&events.front(), &events.back(), {}});
     const std::vector<Traced> all = messages_in(events);

@@ -6,11 +6,13 @@
 #include "messages/crc32c.hpp"
 #include "messages/msgpack/reader.hpp"
 #include "messages/protocol/value_codec.hpp"
+#include "observe/trace/draw.hpp"
 #include "toolkit/display.hpp"
 #include "toolkit/failure.hpp"
 #include "toolkit/files.hpp"
 #include "toolkit/ids.hpp"
 #include "toolkit/input/file_kind.hpp"
+#include "toolkit/json.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -20,6 +22,25 @@ constexpr std::string_view kTraceFormat = "raftbus-trace";
 constexpr std::uint64_t kTraceVersion = 3;  // 1 has no recordings, 2 none of data actors
 constexpr std::string_view kMarkKeysType = "MarkKeys";
 constexpr std::size_t kRecordingPieceBytes = 256 << 10;
+// The `sequence` of a MarkKeys event tells what its text is.
+constexpr std::uint64_t kHoldsKeys = 0, kHoldsFacts = 1;
+
+// A node writes printable ASCII, but the file may be anybody's.
+std::string stored_text(std::string_view text) {
+    const bool plain = std::ranges::all_of(text, [](char c) { return c >= ' ' && c <= '~'; });
+    return plain ? std::string(text) : escaped(text);
+}
+
+MarkFacts stored_facts(std::string_view json) {
+    const Result<Value> fields = from_json(json);
+    if (!fields) return {};
+    const auto text = [&](const char* name) { return stored_text((*fields)[name].text()); };
+    return {.sender = {text("protocol"), text("client"), text("user")},
+            .revision = (*fields)["revision"].number(),
+            .error = text("error"),
+            .explanation = text("explanation"),
+            .subject = text("subject")};
+}
 
 }  // namespace
 
@@ -36,14 +57,21 @@ TraceWriter::TraceWriter(std::string path) : path_(std::move(path)) {
     flush();
 }
 
-// Released readers expect a fixed number of fields, so the keys precede their mark as an event.
+// Released readers expect a fixed number of fields, so the facts precede their mark as events.
+// Those readers skip all MarkKeys events, and take the text of the last one for the keys.
 void TraceWriter::add(TraceEvent event) {
-    if (!event.keys.empty())
+    const auto precede = [&](std::uint64_t content, const std::string& text) {
         file_ << encode_trace({.node = event.node,
+                               .sequence = content,
                                .wall = event.wall,
                                .actor = event.actor,
                                .type = std::string(kMarkKeysType),
-                               .text = std::exchange(event.keys, {})});
+                               .text = text});
+    };
+    if (const MarkFacts facts = std::exchange(event.facts, {}); facts != MarkFacts()) {
+        precede(kHoldsFacts, to_json(fact_fields(facts)));
+        precede(kHoldsKeys, facts.keys);
+    }
     file_ << encode_trace(event);
 }
 
@@ -120,10 +148,13 @@ std::map<Whose, Recording> TraceReader::recordings() {
 }
 
 std::optional<TraceEvent> TraceReader::next() {
-    std::string keys;
+    MarkFacts facts;
     std::optional<TraceEvent> event = next_stored();
-    for (; event && event->type == kMarkKeysType; event = next_stored()) keys = event->text;
-    if (event) event->keys = std::move(keys);
+    for (; event && event->type == kMarkKeysType; event = next_stored()) {
+        if (event->sequence == kHoldsFacts) facts = stored_facts(event->text);
+        if (event->sequence == kHoldsKeys) facts.keys = event->text;
+    }
+    if (event) event->facts = std::move(facts);
     return event;
 }
 
@@ -133,10 +164,7 @@ std::optional<TraceEvent> TraceReader::next_stored() {
     Result<TraceEvent> event = decode_trace(bytes);
     if (!event) return std::nullopt;
     file_.skip(bytes.size());
-    // A node writes printable ASCII, but the file may be anybody's.
-    for (std::string* text : {&event->type, &event->text})
-        if (std::ranges::any_of(*text, [](unsigned char c) { return c < ' ' || c > '~'; }))
-            *text = escaped(*text);
+    for (std::string* text : {&event->type, &event->text}) *text = stored_text(*text);
     return std::move(*event);
 }
 

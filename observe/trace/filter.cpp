@@ -67,13 +67,30 @@ bool shows_key(const TraceEvent& mark, const std::string& shown) {
     return rest == key || rest.starts_with(key + " (");
 }
 
+bool touches_prefix(const TraceEvent& mark, const std::string& prefix) {
+    const std::optional<bool> touches =
+        mark.facts.keys.empty() ? std::nullopt : traced_keys_touch_prefix(mark.facts.keys, prefix);
+    if (touches == true) return true;
+    // The text decides for a prefix that was copied with its escapes, and for an older release.
+    const bool copied = prefix.find('\\') != std::string::npos;
+    const std::size_t space = mark.text.find(' ');
+    if ((touches.has_value() && !copied) || is_reply(mark) || space == std::string::npos)
+        return false;
+    return with_readable_utf8(mark.text.substr(space + 1))
+        .starts_with(
+            with_readable_utf8(copied ? prefix : client::printable(prefix, prefix.size())));
+}
+
 bool names_key(const TraceEvent& mark, const std::string& key) {
+    if (is_reply(mark) && mark.facts.keys.empty()) return false;
+    // A trace shows a prefix as "user/*".
+    if (key.ends_with('*') && touches_prefix(mark, key.substr(0, key.size() - 1))) return true;
     // A key that was copied from a trace may have escapes, or be shortened.
     const bool copied = key.find('\\') != std::string::npos || key.ends_with("...");
     if (copied && shows_key(mark, key)) return true;
     // The marks of older releases have only their text, which no longer changes.
-    return mark.keys.empty() ? shows_key(mark, client::printable(key))
-                             : traced_keys_include(mark.keys, key);
+    return mark.facts.keys.empty() ? shows_key(mark, client::printable(key))
+                                   : traced_keys_include(mark.facts.keys, key);
 }
 
 }  // namespace
@@ -86,6 +103,14 @@ bool matches_glob(std::string_view text, std::string_view pattern) {
     }
     if (text.empty() || (pattern.front() != '?' && pattern.front() != text.front())) return false;
     return matches_glob(text.substr(1), pattern.substr(1));
+}
+
+NodeId peer_in(const TraceEvent& event) {
+    if (event.kind == TraceKind::mark) return {};
+    if (event.other.node != event.node) return event.other.node;
+    if (event.type != PeerLost::kName && event.type != PeerUp::kName) return {};
+    // The peer is the only field of these two messages.
+    return NodeId(static_cast<NodeId::rep>(node_from(event.text.substr(event.text.find('=') + 1))));
 }
 
 const std::vector<OptionSpec>& trace_filter_specs() {
@@ -103,6 +128,9 @@ const std::vector<OptionSpec>& trace_filter_specs() {
          .value = "KEY",
          .help =
              "show only requests that read or write this key, also in a range or a transaction"},
+        {.name = "prefix",
+         .value = "PREFIX",
+         .help = "show only requests that read or write a key with this prefix"},
         {.name = "request",
          .value = "ID",
          .help = "show only this request, for example n1-42 or n1-7f3a-42"},
@@ -126,15 +154,17 @@ TraceFilter TraceFilter::from(const Options& options) {
     for (const std::string& type : split_list(options.text("type"))) filter.add_type(type);
     filter.term_ = Term(options.number("term").value_or(0));
     filter.key_ = options.text("key");
+    if (options.given("prefix")) filter.prefix_ = options.text("prefix");
+    filter.only_errors_ = options.on("errors");
     if (options.given("request"))
         filter.request_ = RequestName::parse("--request", options.text("request"));
-    filter.by_request_ = options.given("request") || options.given("key");
+    filter.by_request_ = options.given("request") || options.given("key") || filter.prefix_;
     const bool type_asks = std::ranges::any_of(filter.types_, [](const std::string& type) {
         const auto matches = [&](std::string_view beat) { return matches_glob(beat, type); };
         return type != "*" && std::ranges::any_of(kHeartbeats, matches);
     });
-    filter.heartbeats_ =
-        options.on("heartbeats") || options.on("all") || type_asks || filter.by_request_;
+    filter.heartbeats_ = options.on("heartbeats") || options.on("all") || type_asks ||
+                         filter.by_request_ || filter.only_errors_;
     return filter;
 }
 
@@ -181,6 +211,16 @@ bool TraceFilter::wants(const TraceEvent& event) {
     return wants_type(event.type, bool(event.request));
 }
 
+bool TraceFilter::wants_as_witness(const TraceEvent& event, bool with_heartbeats) const {
+    const TraceEvent there{.node = peer_in(event), .actor = event.other.actor};
+    if (nodes_.empty() || !is_at_any(nodes_, there) || !is_at_any(actors_, there)) return false;
+    if (by_request_ && !request_.matches(event.request) && !requests_.contains(event.request))
+        return false;
+    if (term_ && event.term != term_) return false;
+    return (with_heartbeats && types_.empty() && marks_.empty()) ||
+           wants_type(event.type, bool(event.request));
+}
+
 bool TraceFilter::wants_mark(std::string_view name) const {
     return wants_type(kMarkEventType, true) ||
            std::ranges::any_of(marks_, std::bind_front(same_name, name));
@@ -194,12 +234,14 @@ bool TraceFilter::wants_type(std::string_view type, bool of_request) const {
            std::ranges::any_of(types_, std::bind_front(matches_glob, type));
 }
 
-// Only the gateway that took a request knows its key.
+// Only the gateway that took a request knows its key and its outcome.
 TraceQuery TraceFilter::query() const {
-    if (!key_.empty()) return {};
+    if (follows_marks()) return {};
     TraceQuery query{.term = term_, .request = request_.whole().value_or(RequestId())};
     for (const Place& place : actors_)
         if (place.actor) query.actors.emplace_back(to_string(*place.actor));
+    // Heartbeats may be the only sign of a node that is frozen.
+    if (!nodes_.empty() && types_.empty() && marks_.empty()) return query;
     for (const std::string& type : type_names())
         if (wants_type(type, true) || (type == kMarkEventType && !marks_.empty()))
             query.types.push_back(type);
@@ -207,7 +249,9 @@ TraceQuery TraceFilter::query() const {
 }
 
 bool TraceFilter::of_wanted_request(const TraceEvent& event) {
-    if (!key_.empty() && event.kind == TraceKind::mark && event.request && names_key(event, key_)) {
+    if (event.kind == TraceKind::mark && event.request &&
+        ((!key_.empty() && names_key(event, key_)) ||
+         (prefix_ && touches_prefix(event, *prefix_)))) {
         requests_.insert(event.request);
     }
     return request_.matches(event.request) || requests_.contains(event.request);

@@ -71,7 +71,8 @@ bool Housekeeping::includes(const TraceEvent& event) {
         return std::ranges::any_of(kHousekeepingTypes, [&](std::string_view pattern) {
             return matches_glob(event.type, pattern);
         });
-    if (event.text != "Status" && event.text != "KeepAlive") return polls_.erase(event.request) > 0;
+    if (event.text != "Status" && event.text != "KeepAlive")
+        return polls_.erase(event.request) > 0 && event.facts.error.empty();
     if (polls_.size() == kPollsMax) polls_.erase(polls_.begin());
     polls_.insert(event.request);
     return true;

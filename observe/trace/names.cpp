@@ -26,14 +26,6 @@ std::string folded_name(std::string_view name) {
     return folded;
 }
 
-// Turns "NO-OP" into "NoOp".
-std::string mark_name_of(std::string_view operation) {
-    std::string name;
-    for (const std::string& word : split(operation, '-'))
-        name += word.front() + folded_name(word.substr(1));
-    return name;
-}
-
 }  // namespace
 
 std::string_view step_name(const TraceEvent& event) {
@@ -44,7 +36,8 @@ std::string_view step_name(const TraceEvent& event) {
 std::vector<std::string> mark_names() {
     std::vector<std::string> names;
     for (const client::OpInfo& operation : client::kOperations.rows)
-        if (!operation.has(client::kInternal)) names.push_back(mark_name_of(operation.name));
+        if (!operation.has(client::kInternal)) names.push_back(client::camel_case(operation.name));
+    names.emplace_back(kOtherRequestMark);
     names.emplace_back(kReplyMark);
     return names;
 }

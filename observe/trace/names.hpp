@@ -12,13 +12,17 @@
 namespace raftbus::cli {
 
 inline constexpr std::string_view kMarkEventType = "Mark";
-// The name of the mark that ends a request.
-inline constexpr std::string_view kReplyMark = "Reply";
 
 // Returns the message's type, or for a mark the first word of its text, such as Set or Reply.
 std::string_view step_name(const TraceEvent& event);
 
-// Returns the names that marks have: one for each operation of the client protocol, and Reply.
+// Returns true for the mark that ends a request.
+inline bool is_reply(const TraceEvent& event) {
+    return event.kind == TraceKind::mark && step_name(event) == kReplyMark;
+}
+
+// Returns the names that marks have: one for each operation of the client protocol, Request and
+// Reply.
 std::vector<std::string> mark_names();
 
 // Compares two names, ignoring case, blanks, hyphens and underscores: NO-OP is NoOp.

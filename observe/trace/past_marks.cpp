@@ -15,8 +15,8 @@ bool mark_precedes(const TraceEvent& mark, const TraceEvent& event) {
 
 }  // namespace
 
-bool insert_past_marks(std::vector<TraceEvent>& events, const Value& answer,
-                       std::uint64_t past_us) {
+bool insert_past_marks(std::vector<TraceEvent>& events, const Value& answer, std::uint64_t past_us,
+                       bool only_failures) {
     CHECK(!events.empty() && events.back().type == kTraceProgress);
     const std::int64_t begin_us =
         events.back().steady_us - static_cast<std::int64_t>(std::min(past_us, kIndexEnd));
@@ -37,7 +37,8 @@ bool insert_past_marks(std::vector<TraceEvent>& events, const Value& answer,
         all.push_back(std::move(event));
     }
     events = std::move(all);
-    const auto complete_since_us = static_cast<std::int64_t>(answer["complete_since_us"].number());
+    const auto complete_since_us = static_cast<std::int64_t>(
+        answer[only_failures ? "failures_complete_since_us" : "complete_since_us"].number());
     return complete_since_us <= std::max<std::int64_t>(begin_us, 0);
 }
 

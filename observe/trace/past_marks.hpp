@@ -11,7 +11,9 @@ namespace raftbus::cli {
 
 // `events` are one node's answer to a query for the last `past_us`, and end with its Progress
 // event. `answer` is that node's answer to the question `marks`. Inserts the marks of the same
-// period, and renumbers the events. Returns false if the node has not kept all of those marks.
-bool insert_past_marks(std::vector<TraceEvent>& events, const Value& answer, std::uint64_t past_us);
+// period, and renumbers the events. Returns false if the node has not kept all of those marks, or
+// with `only_failures` all failures.
+bool insert_past_marks(std::vector<TraceEvent>& events, const Value& answer, std::uint64_t past_us,
+                       bool only_failures);
 
 }  // namespace raftbus::cli

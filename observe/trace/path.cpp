@@ -8,9 +8,13 @@
 #include <map>
 #include <set>
 
+#include "messages/protocol/errors.hpp"
+#include "messages/text.hpp"
 #include "observe/trace/brief.hpp"
 #include "observe/trace/clock.hpp"
 #include "observe/trace/draw.hpp"
+#include "observe/trace/names.hpp"
+#include "observe/trace/stall.hpp"
 #include "toolkit/display.hpp"
 #include "toolkit/terminal/flow.hpp"
 
@@ -120,7 +124,8 @@ private:
         return hop;
     }
 
-    Hop hop_of_mark(const TraceEvent& event) const {
+    Hop hop_of_mark(TraceEvent event) const {
+        event.facts.subject.clear();  // The path begins with the request.
         Hop hop{.message = event.message,
                 .cause = event.message,
                 .node = event.node,
@@ -131,6 +136,8 @@ private:
         const std::size_t space = std::min(event.text.find(' '), event.text.size());
         hop.type = event.text.substr(0, space);
         hop.details = with_readable_utf8(event.text.substr(std::min(space + 1, event.text.size())));
+        for (const std::string& word : fact_words(event))
+            hop.facts.push_back(with_readable_utf8(word));
         hop.at_us = clock_.us(event);
         hop.step_us = since_cause_us(hop);
         return hop;
@@ -225,13 +232,24 @@ std::string_view crossing_sign(const Output& output, const Hop& hop) {
     return !hop.crosses() ? " " : output.unicode ? "↪" : ">";
 }
 
+// A line has the receiver's node, which does not tell the replies of two followers apart.
+std::string replier_of(const Hop& hop) {
+    return hop.crosses() && hop.type.ends_with("Reply") ? "from " + to_text(hop.from) : "";
+}
+
 std::string line_of(const Output& output, const Hop& hop, bool first, const std::string& note) {
     const std::string step = first ? "" : "+" + ms(hop.step_us);
     const std::string_view crossing = crossing_sign(output, hop);
+    const std::string replier = replier_of(hop);
+    const std::string details =
+        hop.mark ? fmt::format("{} {}", hop.details, fmt::join(hop.facts, " "))
+                 : details_and_note((replier.empty() ? "" : replier + " ") +
+                                        details_for(output, hop.type, hop.details),
+                                    note);
     return without_trailing_blanks(
         fmt::format("{:>8}  {:<7}{}  n{} {} {} {}", ms(hop.at_us), step, crossing, hop.node.value,
                     output.painted(padded(to_string(hop.actor), 14), colour_of(hop.actor)),
-                    padded(hop.type, kTypeColumns), details_and_note(hop.details, note)));
+                    padded(hop.type, kTypeColumns), details));
 }
 
 // Beyond this width, the delays would be too far from their messages.
@@ -258,10 +276,15 @@ std::string brief_line_of(const Output& output, const Hop& hop, bool first, std:
                                    output.painted(hop.type, Colour::bold));
     const std::size_t name_column = width(place) + width(actor) + 1;
     std::size_t taken = name_column + width(hop.type);
-    if (hop.mark)
-        return line +
-               flowed(brief_mark_words(hop.details), {columns, taken, "  ", name_column + 2}) +
-               "\n";
+    if (hop.mark) {
+        std::vector<std::string> words = brief_mark_words(hop.details);
+        words.insert(words.end(), hop.facts.begin(), hop.facts.end());
+        return line + flowed(words, {columns, taken, "  ", name_column + 2}) + "\n";
+    }
+    if (const std::string replier = replier_of(hop); !replier.empty()) {
+        line += " " + replier;
+        taken += 1 + replier.size();
+    }
     while (taken + 1 + width(note) > columns && note.find(", ") != std::string_view::npos)
         note.remove_prefix(note.find(", ") + 2);
     for (const std::string& field : brief_fields(hop.type, hop.details)) {
@@ -283,6 +306,28 @@ void remove_minor_hops(std::vector<Hop>& hops) {
     });
     if (hops.size() > kRowsMax)
         std::erase_if(hops, [&](const Hop& hop) { return is_optional(hop) && !hop.crosses(); });
+}
+
+// A stalled request may send the same message again and again. Leaves the first one, and returns
+// the count of each message that is left.
+std::vector<std::size_t> fold_hops(std::vector<Hop>& hops) {
+    std::vector<Hop> firsts;
+    std::vector<std::size_t> counts;
+    for (const Hop& hop : hops) {
+        const auto first = std::ranges::find_if(firsts, [&](const Hop& one) {
+            return !hop.mark && one.type == hop.type && one.from == hop.from &&
+                   one.node == hop.node &&
+                   brief_fields(one.type, one.details) == brief_fields(hop.type, hop.details);
+        });
+        if (first != firsts.end()) {
+            ++counts[first - firsts.begin()];
+            continue;
+        }
+        firsts.push_back(hop);
+        counts.push_back(1);
+    }
+    hops = std::move(firsts);
+    return counts;
 }
 
 // The longest single step on the way to the reply.
@@ -336,6 +381,7 @@ std::string not_waited_for(const TracePath& path) {
 
 // The last acknowledgement on the way to the reply, which committed the entry. Null for a read.
 const Hop* completing_quorum(const TracePath& path) {
+    if (path.stalled) return nullptr;
     const Hop* last = nullptr;
     for (const Hop& hop : path.hops) {
         const bool acknowledges = hop.type == "Appended" || hop.type == "AppendEntriesReply";
@@ -358,6 +404,7 @@ void remove_earlier_hops(std::vector<Hop>& hops) {
 
 std::vector<std::string> summaries_of(const TracePath& path) {
     std::vector<std::string> summaries{slowest_step(path), not_waited_for(path)};
+    if (path.stalled) summaries = {"it was waiting for " + awaited_by(path)};
     if (path.clocks_shifted_us > 0)
         summaries.push_back(
             fmt::format("the nodes' clocks differ by up to {} ms; times are corrected",
@@ -380,6 +427,17 @@ TracePath trace_path(const std::vector<TraceEvent>& events, RequestId request) {
     mark_waited_for(path.hops, reply_among(path.hops, request.node));
     remove_earlier_hops(path.hops);
     path.total_us = path.hops[reply_among(path.hops, request.node)].at_us;
+    const auto reply = std::ranges::find_if(path.events, is_reply);
+    if (reply != path.events.end()) {
+        path.stalled = reply->facts.error == to_string(client::ErrorCode::timeout) ||
+                       reply->facts.error == to_string(client::ErrorCode::no_leader);
+    } else if (std::ranges::none_of(path.hops, [&](const Hop& hop) {
+                   return hop.node == request.node &&
+                          (hop.type == OutcomesReady::kName || hop.type == StateRead::kName);
+               })) {
+        path.stalled = true;
+        path.total_us = path.hops.back().at_us;
+    }
     return path;
 }
 
@@ -405,10 +463,14 @@ std::string draw_brief_path(const Output& output, const TracePath& path) {
     std::vector<Hop> hops = path.hops;
     std::erase_if(hops, [&](const Hop& hop) { return hop.at_us > path.total_us; });
     remove_minor_hops(hops);
-    for (const Hop& hop : hops) {
+    const std::vector<std::size_t> counts =
+        path.stalled ? fold_hops(hops) : std::vector<std::size_t>(hops.size(), 1);
+    for (std::size_t i = 0; i < hops.size(); ++i) {
+        const Hop& hop = hops[i];
         const bool completes = quorum != nullptr && !hop.mark && hop.message == quorum->message;
-        text += brief_line_of(output, hop, &hop == &hops.front(),
-                              note_of(hop, completes, output.unicode), columns);
+        const std::string note = counts[i] > 1 ? fmt::format("{} times", counts[i])
+                                               : note_of(hop, completes, output.unicode);
+        text += brief_line_of(output, hop, i == 0, note, columns);
     }
     for (const std::string& summary : summaries_of(path))
         text += hanging_paragraph(" ", summary, columns);

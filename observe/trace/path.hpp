@@ -24,10 +24,11 @@ struct Hop {
     NodeId from;        // the sender's node
     std::string type;   // the message's name; for a mark, its first word
     std::string details;
-    std::int64_t at_us = 0;       // when it was sent, since the request's first event
-    std::int64_t step_us = 0;     // since its cause was handled: the sender's own time
-    std::int64_t transit_us = 0;  // until it was handled: queue, or network
-    std::int64_t worked_us = 0;   // from its handling to the first message sent in response
+    std::vector<std::string> facts = {};  // Of a mark: the sender, or the cause of a failure.
+    std::int64_t at_us = 0;               // when it was sent, since the request's first event
+    std::int64_t step_us = 0;             // since its cause was handled: the sender's own time
+    std::int64_t transit_us = 0;          // until it was handled: queue, or network
+    std::int64_t worked_us = 0;           // from its handling to the first message sent in response
     bool handled = false;
     bool waited_for = false;  // on the chain of causes that ends in the reply
     bool mark = false;
@@ -37,7 +38,8 @@ struct Hop {
 struct TracePath {
     std::vector<TraceEvent> events;  // those of the request, and the causes that led to them
     std::vector<Hop> hops;           // in the order of at_us
-    std::int64_t total_us = 0;       // to the reply's sending
+    std::int64_t total_us = 0;       // to the reply's sending, or else to the last hop
+    bool stalled = false;  // The request has no reply, or has failed while it was waiting.
     std::int64_t clocks_shifted_us =
         0;  // by how much the most deviating node's clock was corrected
 };
@@ -45,7 +47,8 @@ struct TracePath {
 // `events` may include those of other requests, in any order.
 TracePath trace_path(const std::vector<TraceEvent>& events, RequestId request);
 
-// One line per hop up to the reply, the slowest step, and what was not waited for.
+// One line per hop up to the reply, and then either the slowest step and what was not waited for,
+// or what a stalled request was waiting for.
 std::string draw_path(const Output& output, const TracePath& path);
 // The form for terminals (brief.hpp). It omits minor steps and fields, but no part of a key.
 std::string draw_brief_path(const Output& output, const TracePath& path);

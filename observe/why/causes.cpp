@@ -106,7 +106,8 @@ void explain_wait(const Evidence& evidence, const Clue& request, Chain& chain) {
 // Returns "n1-7f3a-42 for colour".
 std::string request_text(const Clue& clue) {
     return (clue.request ? to_text(clue.request) : "a request") +
-           (clue.keys.empty() ? "" : " for " + clue.keys) + (clue.request ? "" : " on arrival");
+           (clue.keys.empty() ? "" : " for " + clue.keys) +
+           (clue.sender.empty() ? "" : " " + clue.sender) + (clue.request ? "" : " on arrival");
 }
 
 std::string refusal_line(const Clue& refusal) {

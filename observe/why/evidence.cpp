@@ -52,6 +52,7 @@ std::optional<Clue> clue_from(NodeId node, const Value& entry, Moment came) {
     if (reason != std::end(kIncidentReasonNames))
         clue.reason = Incident::Reason(reason - kIncidentReasonNames);
     clue.keys = with_readable_utf8(with_control_escapes(entry[Field::keys].text()));
+    clue.sender = with_control_escapes(entry["sender"].text());
     for (const Value& voter : entry["voters"].list())
         clue.voters.emplace_back(NodeId::rep(voter.number()));
     if (entry["code"] == Value()) read_codes_from_text(clue);

@@ -53,7 +53,7 @@ public:
         if (watch_.step) watch_.step(bytes_of(Logged{level, last_line}));
     }
     bool traced() const override { return false; }
-    void mark(RequestId, std::string_view, std::string_view) override {}
+    void mark(RequestId, std::string_view, const MarkFacts&) override {}
 
     WallTime time;
     std::set<TimerId> due;

@@ -33,6 +33,21 @@ TEST(TracedKeys, ARangeMatchesTheKeysInIt) {
     EXPECT_FALSE(includes({{range, "", ""}}, "a"));
 }
 
+TEST(TracedKeys, APrefixMatchesTheKeysAndRangesThatTouchIt) {
+    const auto touches = [](const KeyUse& use, std::string_view wanted) {
+        return traced_keys_touch_prefix(encode_traced_keys({&use, 1}), wanted) == true;
+    };
+    const std::string long_key(3'000, 'k');
+    EXPECT_TRUE(touches({key, "app/a"}, "app/"));
+    EXPECT_FALSE(touches({key, "app"}, "app/"));
+    EXPECT_TRUE(touches({key, long_key}, long_key));
+    EXPECT_TRUE(touches({prefix, "a"}, "app/"));
+    EXPECT_TRUE(touches({prefix, "app/a/"}, "app/"));
+    EXPECT_FALSE(touches({range, "a", "app/"}, "app/"));
+    EXPECT_FALSE(touches({range, "app0", "b"}, "app/"));
+    EXPECT_FALSE(traced_keys_touch_prefix("#0123456789abcdef ", "app/").has_value());
+}
+
 TEST(TracedKeys, TheLargestTransactionIsBoundedAndMissesNoKey) {
     std::vector<std::string> names;
     names.reserve(client::kTxnPartsMax);
@@ -52,7 +67,7 @@ TEST(TracedKeys, OnlyAnEventWithKeysHasTheAdditionalField) {
     constexpr char kArrayOf15 = '\x9f';
     TraceEvent event{.type = "Mark", .text = "Get a"};
     EXPECT_EQ(encode_trace(event).front(), kArrayOf15);
-    event.keys = "- ";
+    event.facts.keys = "- ";
     EXPECT_EQ(decode_trace(encode_trace(event)).value(), event);
 }
 

@@ -107,7 +107,7 @@ TEST(TracePath, DrawsTheWayOfAWrite) {
     0.35  +0.04     n2 storage        Append                                                          queued 0.01, synced 1.47
     1.73  +1.62     n1 replicator     Appended                                                        queued 0.01
     1.83  +1.47     n2 replicator     Appended                                                        queued 0.01
-    1.88  +0.04  ↪  n1 replicator     AppendEntriesReply                                              wire 0.11, ← quorum
+    1.88  +0.04  ↪  n1 replicator     AppendEntriesReply   from n2                                    wire 0.11, ← quorum
     2.02  +0.03     n1 state_machine  Apply                                                           queued 0.01
     2.13  +0.10     n1 gateway        OutcomesReady                                                   queued 0.01
     2.29  +0.15     n1 gateway        Reply                (19 B)

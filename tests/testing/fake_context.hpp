@@ -38,7 +38,7 @@ public:
     }
     void log(LogLevel, std::string_view text) override { logged.emplace_back(text); }
     bool traced() const override { return false; }
-    void mark(RequestId, std::string_view, std::string_view) override {}
+    void mark(RequestId, std::string_view, const MarkFacts&) override {}
 
     // Lets `step` pass without firing timers.
     void pass(Duration step) { now_ += step; }

@@ -22,7 +22,7 @@ public:
     using FakeContext::FakeContext;
     bool traced() const override { return true; }
     Cause cause() const override { return {handling, {}}; }
-    void mark(RequestId request, std::string_view text, std::string_view) override {
+    void mark(RequestId request, std::string_view text, const MarkFacts&) override {
         marks.emplace_back(request, text);
     }
 

@@ -30,8 +30,11 @@ GatewayAccess::GatewayAccess(Context& context, const GatewayOptions& options, In
       watches_(watches),
       confirm_(context, confirm) {
     replies.charge_by([this](auth::Caller caller, std::uint64_t bytes) { charge(caller, bytes); });
-    replies.name_users_by(
-        [this](auth::Caller caller) { return std::string_view(holder(caller).name); });
+    replies.marks().know_users(
+        {.identify = [this](std::string_view credential) { return identify(credential); },
+         .name = [this](auth::Caller caller) { return std::string_view(holder(caller).name); },
+         // Without a quorum, the node cannot know whether a tracer's credential was revoked.
+         .may_see_keys = [this] { return !keys.has_file() || keys.recent(); }});
 }
 
 // While no login is required, tokens are ignored, and so are certificates on a node without keys.
@@ -265,6 +268,8 @@ void GatewayAccess::hold(const Arrival& arrival, auth::Caller caller, Moment dea
         in_flight_.add({.route = frame.route,
                         .id = std::string(arrival.decoded.id),
                         .op = client::kOp<client::Status>,  // needs nothing so far
+                        .trace = arrival.asks_for_name(),
+                        .request = arrival.name,
                         .bytes = bytes,
                         .deadline = deadline,
                         .caller = caller,
@@ -285,7 +290,7 @@ std::optional<GatewayAccess::Released> GatewayAccess::release() {
         account(first.caller).held_bytes -= first.frame.body->size();
         held_bytes_ -= first.frame.body->size();
         if (const auto request = in_flight_.take(first.key))
-            return Released{std::move(first.frame), request->deadline};
+            return Released{std::move(first.frame), request->deadline, request->request};
     }
     return std::nullopt;
 }
@@ -341,7 +346,7 @@ Failure GatewayAccess::unauthorized(auth::Caller caller, std::string_view needs)
 }
 
 void GatewayAccess::refuse(const Arrival& arrival, const Failure& failure) {
-    replies_.refuse(arrival.frame.route, arrival.decoded.id, failure);
+    replies_.refuse(arrival, failure);
 }
 
 }  // namespace raftbus

@@ -43,9 +43,7 @@ public:
     // Identifies the caller in a command, so that every node can check its permissions.
     Author author(auth::Caller caller) const;
 
-    struct Arrival {
-        const ClientFrame& frame;
-        const client::Decoded& decoded;
+    struct Arrival : ArrivedRequest {
         Moment deadline;
         bool released = false;  // it was held, and the keyring is confirmed since
     };
@@ -65,6 +63,7 @@ public:
     struct Released {
         ClientFrame frame;
         Moment deadline;
+        RequestId name;
     };
     // The oldest held request whose confirmation has come. It is no longer in flight.
     std::optional<Released> release();

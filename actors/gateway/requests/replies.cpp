@@ -5,11 +5,25 @@
 #include <utility>
 
 #include "messages/check.hpp"
+#include "messages/trace.hpp"
 
 namespace raftbus {
 namespace {
 constexpr std::size_t kReservedMax = 64 << 10;
+
+std::string sender_text(const RequestSender& sender) {
+    std::string text;
+    for (const std::string& word : words_of(sender)) text.append(text.empty() ? "" : " ") += word;
+    return text;
 }
+
+void note_refusal(Context& context, Incident incident, const std::string& message) {
+    constexpr std::size_t kMessageMax = 500;  // it may quote the request
+    incident.kind = Incident::refused;
+    context.note(incident, incident.code + ": " + message.substr(0, kMessageMax));
+}
+
+}  // namespace
 
 client::Failure state_damaged(const std::string& what) {
     return {.code = client::ErrorCode::damaged,
@@ -20,14 +34,27 @@ client::Failure state_damaged(const std::string& what) {
             .reason = Incident::Reason::state_wrong};
 }
 
-void Replies::refuse(const SharedBytes& route, std::string_view id, const client::Failure& failure,
-                     const KeySummary& keys) {
+void Replies::refuse(const ArrivedRequest& request, const client::Failure& failure) {
+    const SharedBytes& route = request.frame.route;
+    const std::string code(to_string(failure.code));
+    const std::string name = request.asks_for_name() ? to_text(request.name) : std::string();
+    KeySummary keys;
+    if (const auto* valid = std::get_if<client::Request>(&request.decoded.outcome))
+        keys.describe(valid->operation);
     tally_.add(std::nullopt, failure.code, Duration(0));
-    note_refusal(failure, nullptr, keys);
+    if (worth_a_note(next_refusal_note_[failure.code], !name.empty()))
+        note_refusal(context_,
+                     {.request = request.name,
+                      .code = code,
+                      .reason = failure.reason,
+                      .keys = keys.text(),
+                      .sender = sender_text(marks_.sender_of(request.frame))},
+                     failure.message);
     const std::size_t begin = bytes_.size();
-    client::append_reply(bytes_, {id, {}}, failure);
+    client::append_reply(bytes_, {request.decoded.id, name}, failure);
     const std::size_t size = bytes_.size() - begin;
     CHECK(size > 0);
+    if (context_.traces_failures()) marks_.refused(request, {0, code, failure.message}, size);
     if (const double weight = sampler_.weight_of(size, context_.now()); weight > 0)
         add_load(route, {}, keys.first(), weight, weight * static_cast<double>(size));
     if (unread_.beyond(route.view(), size)) return bytes_.resize(begin);
@@ -35,40 +62,66 @@ void Replies::refuse(const SharedBytes& route, std::string_view id, const client
     unread_.given(route.view(), size);
 }
 
-void Replies::add_load(const SharedBytes& route, auth::Caller caller,
-                       std::optional<std::string_view> key, double requests, double bytes) {
-    context_.add_load({route.view(), caller ? user_name_(caller) : "", key, requests, bytes});
+void Replies::settle(RequestKey key, const client::ReplySummary& outcome) {
+    const std::optional<InFlightRequest> request = in_flight_.take(key);
+    if (request && context_.traced()) marks_.ended(*request, in_flight_.keys(key), outcome, 0);
 }
 
-bool Replies::worth_a_note(Moment& next, const InFlightRequest* request) const {
+void Replies::trace_answered(const ClientFrame& frame, RequestId name) {
+    const client::AnsweredCall call = client::decode_answered(frame.body.value().view());
+    const std::string& error = call.reply.error;
+    RequestSender sender = marks_.sender_of(frame);
+    sender.address = call.address;
+    if (error.empty() ? context_.traced() : context_.traces_failures())
+        marks_.answered(name, sender, call);
+    if (error.empty() || error == to_string(client::ErrorCode::condition_failed)) return;
+    if (worth_a_note(next_call_note_, false))
+        note_refusal(context_, {.request = name, .code = error, .sender = sender_text(sender)},
+                     client::printable(call.reply.explanation, call.reply.explanation.size()));
+}
+
+void Replies::mark_last_reply(const InFlightRequest& request, const KeySummary& keys) {
+    const Frame& last = frames_.back();
+    const std::string_view reply =
+        last.whole.empty() ? std::string_view(bytes_).substr(last.begin) : last.whole.view();
+    marks_.ended(request, keys, client::summarize_reply(reply), reply.size());
+}
+
+void Replies::add_load(const SharedBytes& route, auth::Caller caller,
+                       std::optional<std::string_view> key, double requests, double bytes) {
+    context_.add_load({route.view(), marks_.user_name(caller), key, requests, bytes});
+}
+
+bool Replies::worth_a_note(Moment& next, bool named) const {
     constexpr Duration kNoteEvery = std::chrono::milliseconds(200);
-    if (context_.now() < next) return request && request->trace;
+    if (context_.now() < next) return named;
     next = context_.now() + kNoteEvery;
     return true;
 }
 
-void Replies::note_refusal(const client::Failure& failure, const InFlightRequest* request,
+void Replies::note_failure(const client::Failure& failure, const InFlightRequest& request,
                            const KeySummary& keys) {
-    constexpr std::size_t kMessageMax = 500;                          // it may quote the request
     if (failure.code == client::ErrorCode::condition_failed) return;  // an answer like any other
-    if (!worth_a_note(next_refusal_note_[failure.code], request)) return;
-    Incident incident{.kind = Incident::refused,
-                      .code = std::string(to_string(failure.code)),
-                      .reason = failure.reason,
-                      .keys = keys.text()};
-    if (request)
-        incident.took = context_.now() - request->taken, incident.request = request->request;
-    context_.note(incident, incident.code + ": " + failure.message.substr(0, kMessageMax));
+    if (!worth_a_note(next_refusal_note_[failure.code], request.trace)) return;
+    note_refusal(context_,
+                 {.took = context_.now() - request.taken,
+                  .request = request.request,
+                  .code = std::string(to_string(failure.code)),
+                  .reason = failure.reason,
+                  .keys = keys.text(),
+                  .sender = sender_text(marks_.sender_of(request.route, request.caller))},
+                 failure.message);
 }
 
 void Replies::note_slow(const InFlightRequest& request, const KeySummary& keys) {
-    if (!worth_a_note(next_slow_note_, &request)) return;
+    if (!worth_a_note(next_slow_note_, request.trace)) return;
     const std::string op(info_of(request.op).name);
     context_.note({.kind = Incident::slow_request,
                    .took = context_.now() - request.taken,
                    .request = request.request,
                    .code = op,
-                   .keys = keys.text()},
+                   .keys = keys.text(),
+                   .sender = sender_text(marks_.sender_of(request.route, request.caller))},
                   op + "; other requests in flight: " + std::to_string(in_flight_.size()));
 }
 

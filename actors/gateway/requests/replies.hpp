@@ -17,6 +17,7 @@
 #include "actors/context.hpp"
 #include "actors/gateway/requests/in_flight.hpp"
 #include "actors/gateway/requests/load_sampler.hpp"
+#include "actors/gateway/requests/request_marks.hpp"
 #include "actors/gateway/requests/request_tally.hpp"
 #include "actors/gateway/requests/unread_replies.hpp"
 #include "messages/protocol/replies.hpp"
@@ -52,6 +53,14 @@ std::size_t long_bytes(const Reply&) {
     return 0;
 }
 
+inline bool counts_as_failure(const client::TxnReply& reply) {
+    return client::took_else_branch(reply.answer.reply.view());
+}
+template <class Reply>
+constexpr bool counts_as_failure(const Reply&) {
+    return std::is_same_v<Reply, client::Failure>;
+}
+
 // The reply to every request that needs the state, from a node whose state cannot be read.
 // `what` is damaged; empty: it is not told.
 client::Failure state_damaged(const std::string& what = {});
@@ -59,7 +68,7 @@ client::Failure state_damaged(const std::string& what = {});
 class Replies {
 public:
     Replies(Context& context, InFlight& in_flight, const UnreadLimits& limits)
-        : context_(context), in_flight_(in_flight), unread_(limits) {}
+        : context_(context), in_flight_(in_flight), unread_(limits), marks_(context) {}
 
     // Answers the request, which is then no longer in flight. Does nothing if it was answered
     // before: its deadline may have passed while some part was still working on it.
@@ -85,16 +94,27 @@ public:
                      weight * static_cast<double>(request->bytes + size));
         if (took >= SlowRequest::kLeast && on_slow_)
             on_slow_({request->request, request->op, request->taken, took}, keys);
-        if constexpr (std::is_same_v<Reply, client::Failure>) note_refusal(reply, &*request, keys);
+        if constexpr (std::is_same_v<Reply, client::Failure>) note_failure(reply, *request, keys);
         if (took >= kSlowFrom) note_slow(*request, keys);
-        if (context_.traced())
-            context_.mark(request->request, "Reply (" + std::to_string(size) + " B)", {});
+        if (!(counts_as_failure(reply) ? context_.traces_failures() : context_.traced())) return;
+        // A long list is not parsed again for the revision at its end.
+        if constexpr (requires {
+                          reply.answer.items;
+                          reply.at;
+                      })
+            marks_.ended(*request, keys, {reply.at.value}, size);
+        else
+            mark_last_reply(*request, keys);
     }
 
-    // Answers a request that was never in flight. `id` as in client::ReplyHead. A long refusal is
-    // dropped if the client has too many unread replies.
-    void refuse(const SharedBytes& route, std::string_view id, const client::Failure& failure,
-                const KeySummary& keys = KeySummary());
+    // Answers a request that is not in flight. A long refusal is dropped if the client has too many
+    // unread replies.
+    void refuse(const ArrivedRequest& request, const client::Failure& failure);
+    // Ends a request whose reply, if it has one, travels in the stream of its client's watches.
+    void settle(RequestKey key, const client::ReplySummary& outcome);
+    // Traces a frame with ClientFault::answered.
+    void trace_answered(const ClientFrame& frame, RequestId name);
+    RequestMarks& marks() { return marks_; }
 
     // Counts a message of a watch on that key, prefix or range in the load statistics.
     void count_event(const SharedBytes& route, auth::Caller caller, std::string_view key,
@@ -102,8 +122,6 @@ public:
         if (const double weight = sampler_.weight_of(bytes, context_.now()); weight > 0)
             add_load(route, caller, key, 0, weight * static_cast<double>(bytes));
     }
-    using UserName = std::function<std::string_view(auth::Caller)>;
-    void name_users_by(UserName name) { user_name_ = std::move(name); }
 
     // Is told the size of each reply to a client that has a name.
     using Charge = std::function<void(auth::Caller, std::uint64_t bytes)>;
@@ -131,14 +149,14 @@ private:
     };
     static constexpr std::size_t kLong = 16 << 10;  // bytes of a reply that gets its own memory
 
-    // For the journal: a few a second, and each one whose client has asked for its name. `request`:
-    // null if it was refused on arrival.
-    void note_refusal(const client::Failure& failure, const InFlightRequest* request,
+    void mark_last_reply(const InFlightRequest& request, const KeySummary& keys);
+    // For the journal: a few a second, and each one whose client has asked for its name.
+    void note_failure(const client::Failure& failure, const InFlightRequest& request,
                       const KeySummary& keys);
     void note_slow(const InFlightRequest& request, const KeySummary& keys);
     void add_load(const SharedBytes& route, auth::Caller caller,
                   std::optional<std::string_view> key, double requests, double bytes);
-    bool worth_a_note(Moment& next, const InFlightRequest* request) const;
+    bool worth_a_note(Moment& next, bool named) const;
 
     // Returns the reply's size in bytes.
     template <class Reply>
@@ -166,13 +184,14 @@ private:
     std::vector<Frame> frames_;
     UnreadReplies unread_;
     Charge charge_;
-    UserName user_name_;
+    RequestMarks marks_;
     LoadSampler sampler_;  // It influences no message, so no picture has it.
     OwnFailure on_own_failure_;
     SlowRequest::Listener on_slow_;
     RequestTally tally_;
     std::map<client::ErrorCode, Moment> next_refusal_note_;
     Moment next_slow_note_;
+    Moment next_call_note_;  // It influences no message either.
     RAFTBUS_STATE(bytes_, frames_, unread_, tally_, next_refusal_note_, next_slow_note_);
 };
 

@@ -3,8 +3,6 @@
 
 #include <algorithm>
 
-#include "messages/protocol/traced_keys.hpp"
-
 namespace raftbus {
 namespace {
 
@@ -43,7 +41,7 @@ std::string keys_text(std::span<const KeyUse> uses, bool has_more) {
 
 }  // namespace
 
-void mark_request(Context& context, RequestId request, const client::Operation& operation) {
+std::string mark_text_of(const client::Operation& operation) {
     std::string text = client::to_text(operation);
     if (const auto* txn = std::get_if<client::Txn>(&operation)) {
         const FirstKeys first(operation);
@@ -58,9 +56,7 @@ void mark_request(Context& context, RequestId request, const client::Operation& 
         const FirstKeys first(operation);
         text = "Get " + keys_text(first.shown(), first.has_more());
     }
-    std::vector<KeyUse> uses;
-    client::for_each_key(operation, [&](const KeyUse& use) { uses.push_back(use); });
-    context.mark(request, text, encode_traced_keys(uses));
+    return text;
 }
 
 void KeySummary::describe(const client::Operation& operation) {

@@ -9,8 +9,8 @@
 
 namespace raftbus {
 
-// Adds the mark that begins a request to the trace.
-void mark_request(Context& context, RequestId request, const client::Operation& operation);
+// Returns the text of the mark that begins a request, such as "Set colour (3 B)".
+std::string mark_text_of(const client::Operation& operation);
 
 // A copy of the first keys of a request, which outlives the request's frame. Every request has one,
 // so it has a fixed size and allocates nothing. Written keys come first, and no key comes twice.
@@ -27,6 +27,8 @@ public:
     std::optional<std::string_view> first() const;
     // Returns "colour, user/* and more"; empty if the request has no keys.
     std::string text() const;
+    // The result points into the summary.
+    std::vector<client::KeyUse> uses() const;
 
 private:
     // The byte after those that are shown makes the text end in dots.
@@ -37,7 +39,6 @@ private:
     void describe_other(const client::Operation& operation);
     void describe_many(const client::Operation& operation);
     void append(const client::KeyUse& use);
-    std::vector<client::KeyUse> uses() const;
 
     // Each use is its extent, the sizes of its key and its end, and then their bytes.
     std::array<char, 222> bytes_;

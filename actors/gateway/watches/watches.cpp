@@ -74,6 +74,7 @@ void GatewayWatches::add(RequestKey key, const client::Watch& watch) {
     watched.range = watch.range;
     if (watch.end) watched.end = SharedBytes::copy(*watch.end);
     watched.request = key;
+    watched.name = request->request;
     watched.caller = request->caller;
     ++by_name_[watched.caller.holder];
     bytes_ += bytes_of(watched);
@@ -183,8 +184,8 @@ void GatewayWatches::cancel(RequestKey key) {
     const auto id = client->second.ids.find(request->id);
     if (id == client->second.ids.end()) return none();
     const Watched watched = remove(watches_.find(id->second));
-    if (watched.request) (void)in_flight_.take(*watched.request);  // one reply answers both
-    (void)in_flight_.take(key);
+    if (watched.request) replies_.settle(*watched.request, {});  // one reply answers both
+    replies_.settle(key, {});
     say(watched, client::CancelledReply{});
 }
 
@@ -200,7 +201,7 @@ void GatewayWatches::keep_alive(RequestKey key, bool with_progress) {
     std::string bytes;
     client::append_reply(bytes, {request->id, {}}, reply);
     streams_.add(request->route, SharedBytes::own(std::move(bytes)));
-    (void)in_flight_.take(key);
+    replies_.settle(key, {reply.revision->value});
 }
 
 // Returns nullopt unless all of the client's watches have reached the same revision of the present.
@@ -268,8 +269,8 @@ bool GatewayWatches::take(const Watching& watching) {
     watched.checked = true;
     if (!watched.request) return true;  // it was left behind, and continues
     unanswered_.erase(*watched.request);
-    const auto request = in_flight_.take(*std::exchange(watched.request, std::nullopt));
-    CHECK(request.has_value(), "a watch whose request has expired is gone");
+    CHECK(in_flight_.has(*watched.request), "a watch whose request has expired is gone");
+    replies_.settle(*std::exchange(watched.request, std::nullopt), {watching.after.value});
     say(watched, client::WatchingReply{watching.after, watching.incarnation});
     return true;
 }
@@ -397,6 +398,17 @@ void GatewayWatches::end(ByNumber::iterator at, const Failure& failure, EndedBy 
     Failure last = failure;
     last.seq = watched.seq + 1;
     say(watched, last);
+    if (!context_.traces_failures()) return;
+    client::Watch asked{
+        .key = watched.key.view(), .prefix = watched.prefix, .range = watched.range};
+    if (watched.end) asked.end = watched.end->view();
+    KeySummary keys;
+    keys.describe(asked);
+    replies_.marks().ended({.route = watched.route,
+                            .op = client::kOp<client::Watch>,
+                            .request = watched.name,
+                            .caller = watched.caller},
+                           keys, {0, std::string(to_string(failure.code)), failure.message}, 0);
 }
 
 GatewayWatches::Watched GatewayWatches::remove(ByNumber::iterator at, EndedBy by) {
@@ -487,7 +499,8 @@ void GatewayWatches::on_gone(const SharedBytes& route) {
         if (client == clients_.end()) return;
         CHECK(!client->second.ids.empty(), "a client without watches is forgotten");
         const Watched watched = remove(watches_.find(client->second.ids.begin()->second));
-        if (watched.request) (void)in_flight_.take(*watched.request);
+        if (watched.request)
+            replies_.settle(*watched.request, {0, "DISCONNECTED", "the client has left"});
     }
 }
 

@@ -113,6 +113,7 @@ private:
         std::optional<SharedBytes> end;
         auth::Caller caller;
         std::optional<RequestKey> request;  // until the watch has begun
+        RequestId name;                     // It appears only in marks, so no picture has it.
         std::optional<Duration> progress;   // how often the client wants to be told it
         std::optional<Duration> keepalive;  // how often the client promised a sign of life
         LogIndex from;  // as the client asked, or where it was left behind; 0: from now on

@@ -203,7 +203,7 @@ class Traces(Scene):
     @staticmethod
     def without_nodes(lines):
         """Which nodes take part, and the delays, depend on the races of the run."""
-        return [re.sub(r"n\d→|[↪│├┤┼─►◄●]| (wire|queued) .*", "", line) for line in lines]
+        return [re.sub(r"n\d→|[↪│├┤┼─►◄●?]| (wire|queued) .*", "", line) for line in lines]
 
     def terminal(self, command):
         endpoints = ",".join(node.client for node in self.cluster.nodes.values())

@@ -61,7 +61,7 @@ class Traces(OnTerminal):
                              {"Set": 1, "Propose": 1, "Append": 3, "AppendEntries": 2, "Appended": 3,
                               "AppendEntriesReply": 2, "Apply": 3, "Applied": 3, "OutcomesReady": 1, "Reply": 1}, text)
             fields = {step["name"]: " ".join(step["fields"].split()) for step in steps}
-            self.assertEqual(fields["Set"], "colour (4 B)")
+            self.assertRegex(fields["Set"], r"^colour \(4 B\) from 127\.0\.0\.1:\d+$")
             self.assertRegex(fields["AppendEntries"],
                              rf"^term=(\d+) entries=\[{index}\] prevLogIndex={index - 1} "
                              r"prevLogTerm=\1 leaderCommit=\d+$")

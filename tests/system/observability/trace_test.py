@@ -82,7 +82,7 @@ class Trace(unittest.TestCase):
         ladder = self.trace("last", "10m", "--view", "ladder")
         self.assertRegex(ladder.stdout, r"[-─]RequestVote[-─]")
         self.assertIn(f"n{self.leader}: not traced", ladder.stderr)
-        self.trace("--node", self.leader, exits=3)
+        self.assertIn(f"n{self.leader}.", self.trace("--node", self.leader, "-n", 5).stdout)
         self.assertIn("is not a member", self.trace("--node", 9, exits=2).stderr)
 
     def test_a_trace_context_reaches_watchers_now_and_from_the_past(self):

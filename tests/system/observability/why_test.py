@@ -125,9 +125,9 @@ class Why(unittest.TestCase):
         self.why("commit", "none", "no entry has waited")
         self.fault(one, sync_us=1_500_000)
         request = self.cluster.ask(one, "SET", key="k", value="v", trace=True)["request"]
-        self.why(f"slow {request}", "slow-disk", f"^{request} for k took .* SET.* < a sync of the disk of n{one} took")
+        self.why(f"slow {request}", "slow-disk", f"^{request} for k from [0-9.:]+ took .* SET.* < a sync of the disk of n{one} took")
         short = "{0}-{2}".format(*request.split("-"))
-        self.why(f"slow {short}", "slow-disk", f"^{request} for k took")
+        self.why(f"slow {short}", "slow-disk", f"^{request} for k from [0-9.:]+ took")
         self.fault(one, sync_us=0)
 
         self.fault(leader, sync_us=4_000_000)
