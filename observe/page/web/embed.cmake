@@ -4,7 +4,7 @@ set(script "")
 # The scripts share one scope. A script runs after those whose names it uses at its top level.
 foreach(name dom dialogs theme format bytes diff server router login cluster actions
              chart charts overview pager history editor keys leases
-             timeline recording pictures panels player main)
+             timeline recording pictures listing panels player main)
     file(READ ${CMAKE_CURRENT_LIST_DIR}/${name}.js part)
     string(APPEND script "${part}")
 endforeach()

@@ -28,10 +28,11 @@ function drawStory(story, goTo) {
     html("time", {}, timeText(line.at)), html(line.message && line.message.type !== "Lead" ? "span" : "b", {}, line.text))));
 }
 
-function messageRow(message, chosen, choose, depth = 0) {
-  const route = crosses(message) ? `n${nodeOf(message.from)} → n${nodeOf(message.to)}` : `${message.from} → ${message.to.split(".")[1]}`;
+function messageRow(message, chosen, choose, depth = 0, count = 1) {
+  const route = message.mark ? message.from :
+    crosses(message) ? `n${nodeOf(message.from)} → n${nodeOf(message.to)}` : `${message.from} → ${message.to.split(".")[1]}`;
   return listRow({ onclick: () => choose(message), "aria-current": message === chosen, "data-id": message.id, style: `padding-left: ${4 + 12 * depth}px` },
-    html("time", {}, timeText(message.at)), `${route} `, html("b", {}, message.type), message.text.slice(message.type.length, 200));
+    html("time", {}, timeText(message.at)), `${route} `, html("b", {}, message.type), count > 1 ? ` (${figure(count)} times)` : "", detailsOf(message));
 }
 
 function drawCauses(tree, chosen, choose) {

@@ -3,7 +3,7 @@
 
 /** @type {Record<string, (message: RaftMessage) => boolean>} */
 const FILTERS = {
-  peers: message => crosses(message) && kindOf(message) !== "beats",
+  peers: message => !!message.mark || crosses(message) && kindOf(message) !== "beats",
   votes: message => kindOf(message) === "votes" || message.type === "Lead",
   all: () => true,
 };
@@ -171,12 +171,11 @@ class Player {
   }
 
   #drawMessages() {
-    const { messages, frames } = this.#timeline, wanted = FILTERS[control("filter").value], rows = [];
+    const { messages, frames } = this.#timeline, wanted = FILTERS[control("filter").value];
     show("hidden", this.#file ? "" : `${figure(frames.reduce((sum, frame) => sum + frame.not_shown, 0))} not shown`);
     // A list that moves could not be clicked.
     if (this.#mode === "follows" && $("messages").matches(":hover, :focus-within")) return;
-    for (let i = this.#passed() - 1; i >= 0 && rows.length < 40; --i)
-      if (wanted(messages[i])) rows.unshift(messageRow(messages[i], this.#chosen, this.#choose));
-    showNewestLast("messages", rows);
+    const lines = foldedLines(messages.slice(0, this.#passed()).filter(wanted), 40, this.#chosen);
+    showNewestLast("messages", lines.map(({ message, count }) => messageRow(message, this.#chosen, this.#choose, 0, count)));
   }
 }

@@ -25,6 +25,13 @@ function* msgpackValues(buffer) {
   while (offset < buffer.byteLength) yield value();
 }
 
+// What follows a mark's text, as fact_words() in observe/trace/draw.cpp has it.
+function factsText(json) {
+  const { protocol, client, user, subject, explanation } = JSON.parse(json);
+  return [subject && `to ${subject}`, protocol === "internal" && "from this node", client && `from ${client}`, user && `user=${user}`,
+    protocol === "etcd" && "via etcd", explanation && `"${explanation}"`].filter(Boolean).map(word => ` ${word}`).join("");
+}
+
 // {events, as in a frame; gaps, as sentences}
 function readRecording(buffer) {
   const events = [], gaps = [], values = msgpackValues(buffer);
@@ -33,11 +40,16 @@ function readRecording(buffer) {
     if (format !== "raftbus-trace" || version > 3) return { events, gaps };
     const address = ([node, actor]) => `n${+node}.${actors[actor]}`;
     const name = ([sender, number]) => number ? `${address(sender)}#${number}` : "";
+    let facts = "";
     for (const value of values) {
       if (!Array.isArray(value)) continue;  // for raftbus replay
-      const [node, , at, , kind, actor, other, type, , id, cause, , , , text] = value;
+      const [node, sequence, at, , kind, actor, other, type, , id, cause, [origin, number], , , text] = value;
       if (type === "Gap") gaps.push(`n${node}: ${text}.`);
-      else if (type !== "MarkKeys") events.push([+at, kind, address([node, actor]), address(other), name(id), name(cause), String(text)]);
+      else if (type !== "MarkKeys") {
+        const request = number ? `n${+origin}-${number % 2 ** 32}` : "";
+        events.push([+at, kind, address([node, actor]), address(other), name(id), name(cause), text + facts, request]);
+        facts = "";
+      } else if (sequence === 1) facts = factsText(text);
     }
   } catch {
     gaps.unshift("The file is truncated; the rest cannot be read.");

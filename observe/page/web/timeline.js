@@ -24,7 +24,7 @@ function countUntil(items, at) {
 // Changes the sender's state by what the message says about it.
 function applyMessage(nodes, message) {
   const node = nodes.find(each => each.node === nodeOf(message.from));
-  if (!node) return;
+  if (!node || message.mark) return;
   const term = +fieldOf(message, "term");
   const raise = (name, to) => { if (to > (node[name] ?? 0)) node[name] = to; };
   const become = role => { if (term >= (node.term ?? 0)) Object.assign(node, { role, term }); };
@@ -102,15 +102,18 @@ class Timeline {
   // A message is sent, and then handled; either event may be missing. A restarted node reuses ids.
   addEvents(events) {
     const fresh = [];
-    for (const [at, kind, actor, other, id, cause, text] of events) {
-      if (kind === MARK) continue;
+    for (const [at, kind, actor, other, id, cause, text, request = ""] of events) {
+      if (kind === MARK) {
+        fresh.push({ at, id: `${request}@${at}`, from: actor, to: actor, cause, text, request, type: text.split(" ", 1)[0], mark: true });
+        continue;
+      }
       const known = this.#byId.get(id);
       if (known?.awaits === kind && known.text === text) {
         Object.assign(known, { awaits: null }, kind === SENT && { at });
         continue;
       }
       const [from, to] = kind === SENT ? [actor, other] : [other, actor];
-      fresh.push({ at, id, from, to, cause, text, type: text.split(" ", 1)[0], awaits: 1 - kind });
+      fresh.push({ at, id, from, to, cause, text, request, type: text.split(" ", 1)[0], awaits: 1 - kind });
       this.#byId.set(id, fresh.at(-1));
     }
     const byTime = (a, b) => a.at - b.at;

@@ -72,6 +72,13 @@ interface Frame {
 interface RaftMessage {
   at: number;
   type: string;
+  text: string;
+  from: string;
+  to: string;
+  /** The client request that the message serves, or an empty string. */
+  request: string;
+  /** It is true for the arrival of a request, for its reply, and for other notes of an actor. */
+  mark?: boolean;
 }
 
 /** `ttl_ms` is null for a permanent key, and absent if the node is too old to report it. */
