@@ -36,6 +36,11 @@ Ends with the skipped tests, and with a command for each failure that repeats it
 END
 }
 
+# Other systems may lack realpath, so the platform is checked first.
+# shellcheck source=launch/platform.sh
+source "$(dirname -- "$(readlink -f -- "$0" 2>/dev/null || echo "$0")")/../launch/platform.sh"
+require_build_platform || exit 1
+
 cd "$(dirname "$(realpath "${BASH_SOURCE[0]}")")/.."
 # shellcheck source=launch/packages.sh
 source launch/packages.sh
