@@ -12,9 +12,8 @@ setup() {
 
 # files PATTERN...: the tree's files, and new ones that git does not know yet.
 files() {
-    local file
     git -c safe.directory='*' ls-files --cached --others --exclude-standard -- "$@" |
-        while read -r file; do [[ ! -f $file ]] || echo "$file"; done
+        perl -lne 'print if -f'
 }
 
 # none: fails if there is anything on stdin, and prints it.
