@@ -85,23 +85,23 @@ def readme_regions(page: str) -> dict[str, str]:
     def cells(region: str, label: str) -> Row:
         return find(rf"^\| {label}[^|]* \| (.*) \|$", find_region(page, region)[1])[1].split(" | ")
 
-    def cpu_ratio(load: str) -> str:
-        return cells("control-plane", f"{load}: CPU time of the three servers")[2]
+    def cpu_share(load: str) -> str:
+        ratio = float(cells("control-plane", f"{load}: CPU time of the three servers")[2])
+        return f"{100 * ratio:.0f} %"
 
     writes, etcd_writes = map(number_in, cells("native", "durable SET, 256 in flight(?= \\|)"))
     reads, etcd_reads = map(number_in, cells("native", "linearizable GET, 256 in flight(?= \\|)"))
     failover, etcd_failover = map(number_in, cells("native", "failover after kill -9"))
-    count, mean, behind = find(r"of the (\d+) ratios of CPU time is ([\d.]+)\. .* in (\d+) of them", page).groups()
+    count, behind = find(r"of the (\d+) ratios of CPU time is .* in (\d+) of them", page).groups()
     return {
         "advantages":
-            f"- **Throughput:** with its own protocol, raftbus serves {writes:,.0f} durable writes or {reads:,.0f} "
-            f"linearizable reads a second. etcd serves {etcd_writes:,.0f} or {etcd_reads:,.0f}.\n"
-            f"- **Failover:** with that protocol, writes continue {failover:,.0f} ms after the leader is killed. "
-            f"etcd needs {etcd_failover:,.0f} ms.\n"
-            "- **CPU time:** in place of etcd, Kubernetes' updates at full load take "
-            f"{cpu_ratio('leases')} of etcd's CPU time for small objects, and {cpu_ratio('pods')} for large ones.",
+            "| | raftbus | etcd 3.5 |\n| --- | ---: | ---: |\n"
+            f"| Durable writes per second, with each store's own protocol | {writes:,.0f} | {etcd_writes:,.0f} |\n"
+            f"| Linearizable reads per second, with that protocol | {reads:,.0f} | {etcd_reads:,.0f} |\n"
+            f"| Pause of those writes when the leader is killed | {failover:,.0f} ms | {etcd_failover:,.0f} ms |\n"
+            f"| CPU time for Kubernetes' updates at full load, small objects | {cpu_share('leases')} | 100 % |\n"
+            f"| CPU time for Kubernetes' updates at full load, large objects | {cpu_share('pods')} | 100 % |",
         "workloads":
-            f"- At 500 Kubernetes updates a second, `raftbus etcd` needs {cpu_ratio('steady')} of etcd's CPU time.\n"
-            f"- In {count} measurements of lists, watches, leases and other calls, that ratio has a geometric mean of "
-            f"{mean}.\n  raftbus needs [more CPU time than etcd]"
-            f"(docs/reference/performance.md#other-workloads-of-etcd) in {behind} of them."}
+            f"- At 500 Kubernetes updates a second, `raftbus etcd` needs {cpu_share('steady')} of etcd's CPU time.\n"
+            "- raftbus needs [more CPU time than etcd](docs/reference/performance.md#other-workloads-of-etcd) "
+            f"in {behind} of {count} measurements of lists, watches, leases and other calls."}
