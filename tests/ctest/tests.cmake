@@ -7,7 +7,7 @@
 # `tests/run.sh` runs these files, which cover each main use.
 set(main_uses
     cli.bats cluster.bats tidy.bats
-    main_path_test protocol_ops_test watch_test trace_test failover_test restart_test power_cut_test
+    main_path_test protocol_ops_test watch_test trace_test trace_faults_test failover_test restart_test power_cut_test
     etcd_test machine_test)
 # `tests/run.sh quick` runs these beside the unit tests.
 set(quick tidy.bats main_path_test short)
