@@ -215,7 +215,7 @@ TEST_F(Forming, ANewNodeThatIsKeptOutTakesNoPart) {
     EXPECT_TRUE(context_.take<HeartbeatReply>().empty()) << "nor does it follow a leader";
 }
 
-TEST(Votes, CountWithTheDirectoryThatTheVoterIsBoundTo) {
+TEST(BoundVotes, CountWithTheDirectoryThatTheVoterIsBoundTo) {
     Configuration now = configuration_of({{NodeId(1)}, {NodeId(2)}, {NodeId(3)}});
     now.cluster = 77;
     now.version = kKnowsDisks;

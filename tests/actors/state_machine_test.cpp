@@ -463,6 +463,7 @@ TEST_F(StateMachineTest, Reports) {
     StateReport expected{12, LogIndex(2), state.digest(), 2};
     expected.most_work = 2 * Work::kCommand;
     expected.counts.history_first = LogIndex(2);
+    expected.counts.keys_set = 2;
     EXPECT_EQ(node.sent[0].message.get<StateReport>(), expected);
 }
 
