@@ -21,6 +21,12 @@ ReplySummary summarize_reply(std::string_view reply) {
     }
     if (summary.revision == 0) summary.revision = fields[Field::at].number();
     if (denies(Field::succeeded)) return summary_of_else_branch(summary.revision);
+    // A RENEW of several leases succeeds even if some have ended. The list of LEASES has `more`.
+    for (const ValueView& lease : fields[Field::leases].list())
+        if (fields[Field::more].empty() && lease[Field::ttl_ms].number() == 0)
+            return {summary.revision, std::string(to_string(ErrorCode::lease_expired)),
+                    "lease " + std::to_string(lease[Field::lease].number()) +
+                        " has ended, so it was not renewed"};
     if (denies(Field::found)) summary.remark = "found=no";
     if (fields[Field::rejected].is_true()) summary.remark = "rejected=yes";
     return summary;

@@ -72,6 +72,8 @@ class Outcomes(OnTerminal):
             for frames in messages:
                 client.send_frames(*frames)
                 reply = client.receive()
+                if frames[-1].count(b"RENEW") and any(lease["ttl_ms"] == 0 for lease in reply.get("leases", [])):
+                    reply["error"] = "LEASE_EXPIRED"
                 expected.append("CONDITION_FAILED" if reply.get("succeeded") is False else reply.get("error", "OK"))
         address = next(mark["client"] for mark in self.marks() if mark["text"] == "Get first")
         self.assertEqual(self.outcomes_of(address), expected)
@@ -101,6 +103,13 @@ class Outcomes(OnTerminal):
             outcomes = self.outcomes_of("%s:%d" % client.connection.sock.getsockname())
         self.assertEqual([outcome for outcome in outcomes if outcome != "OK"],
                          ["InvalidArgument", "LEASE_EXPIRED", "CONDITION_FAILED", "CONDITION_FAILED"])
+
+    def test_the_renewal_of_an_ended_lease_is_a_failure_in_etcds_api_too(self) -> None:
+        with JsonClient(self.node.node(1).etcd) as client:
+            client.connection.request("POST", "/v3/lease/keepalive", '{"ID": 77}')
+            address = "%s:%d" % client.connection.sock.getsockname()
+            client.connection.getresponse().read()
+            self.assertIn("LEASE_EXPIRED", self.outcomes_of(address))
 
     def test_a_prefix_shows_who_writes_through_both_ports(self) -> None:
         revision = self.done(self.node, "SET", key="app/a", value="1")["revision"]
