@@ -64,9 +64,12 @@ std::string_view message_type_in(const recording::Step& step) {
 }
 
 // The words of --break: each has to be among those that any view prints for the turn.
-bool turn_matches(const std::vector<std::string>& wanted, std::string_view type,
+bool turn_matches(const std::vector<std::string>& wanted, const Turn& turn,
                   const std::string& line) {
+    const std::string_view type = message_type_in(turn);
     std::string forms = line + " " + with_paper_names(type, line);
+    if (const auto* delivery = std::get_if<Delivery>(&turn.given))
+        forms += " from " + to_text(delivery->envelope.from.node);
     for (const std::string& field : brief_fields(type, line)) forms.append(" ") += field;
     std::string bare = forms;
     std::ranges::replace_if(
@@ -140,7 +143,7 @@ private:
         if (!chosen_ || (!verbose_ && break_.empty())) return true;
         const std::string line = turn_line(node_, *played) + bodies_text(turn);
         if (verbose_) output_.out << details_for(output_, message_type_in(turn), line) << '\n';
-        if (break_.empty() || !turn_matches(break_, message_type_in(turn), line)) return true;
+        if (break_.empty() || !turn_matches(break_, turn, line)) return true;
         broke = line;
         if (!debugged_) return false;
         output_.note(line);

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <functional>
 
+#include "messages/protocol/errors.hpp"
 #include "messages/protocol/protocol.hpp"
 #include "messages/protocol/traced_keys.hpp"
 #include "messages/text.hpp"
@@ -171,6 +172,11 @@ TraceFilter TraceFilter::from(const Options& options) {
 // A name selects both the message and the request of that name, such as Append. A pattern selects
 // requests only if it matches no message, so that '*Reply' means the replies between actors.
 void TraceFilter::add_type(const std::string& typed) {
+    const auto is_code = [&](const client::ErrorInfo& error) { return error.name == typed; };
+    if (typed.starts_with('/') || std::ranges::any_of(client::kErrors, is_code)) {
+        marks_.push_back(typed);
+        return;
+    }
     std::vector<std::string> names = type_names();
     const bool is_pattern = typed.find_first_of("*?") != std::string::npos;
     const auto fits = [&](const std::string& name) {
@@ -207,8 +213,11 @@ bool TraceFilter::wants(const TraceEvent& event) {
     if (by_request_ && !of_wanted_request(event)) return false;
     if (!is_at_any(nodes_, event) || !is_at_any(actors_, event)) return false;
     if (term_ && event.term != term_) return false;
-    if (event.type == kMarkEventType) return wants_mark(step_name(event));
-    return wants_type(event.type, bool(event.request));
+    if (event.type != kMarkEventType) return wants_type(event.type, bool(event.request));
+    return wants_mark(step_name(event)) || std::ranges::any_of(marks_, [&](const auto& name) {
+               return name == event.facts.error ||
+                      event.text == fmt::format("{} {}", kOtherRequestMark, name);
+           });
 }
 
 bool TraceFilter::wants_as_witness(const TraceEvent& event, bool with_heartbeats) const {

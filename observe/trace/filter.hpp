@@ -64,7 +64,7 @@ private:
 
     std::vector<Place> nodes_, actors_;  // empty: all
     std::vector<std::string> types_;     // globs; all are wanted if this and marks_ are empty
-    std::vector<std::string> marks_;     // names from mark_names()
+    std::vector<std::string> marks_;     // names from mark_names(), error codes and etcd methods
     Term term_;                          // 0: all
     std::string key_;                    // empty: all
     std::optional<std::string> prefix_;  // nullopt: all

@@ -111,6 +111,16 @@ class Outcomes(OnTerminal):
             client.connection.getresponse().read()
             self.assertIn("LEASE_EXPIRED", self.outcomes_of(address))
 
+    def test_the_filters_accept_printed_codes_methods_and_prefixes(self) -> None:
+        with JsonClient(self.node.node(1).etcd) as client:
+            client.ask("kv/put", key="")
+            client.ask("kv/put", key="leased", lease=7)
+        etcdctl(self.node.etcd_endpoints(), "del", "--prefix", "gone/")
+        for name in "LEASE_EXPIRED", "/etcdserverpb.KV/Put":
+            lines = self.cli(self.node, "trace", "last", "10m", "--type", name).stdout.splitlines()
+            self.assertEqual({name in line for line in lines}, {True}, lines)
+        self.assertIn("Delete gone/*", self.cli(self.node, "trace", "last", "10m", "--key", "gone/*").stdout)
+
     def test_a_prefix_shows_who_writes_through_both_ports(self) -> None:
         revision = self.done(self.node, "SET", key="app/a", value="1")["revision"]
         self.done(self.node, "SET", key="apple", value="1")
@@ -223,11 +233,12 @@ class LostNodes(OnTerminal):
 
     def test_a_replay_accepts_the_fields_of_every_view(self) -> None:
         cluster = self.cluster(*CALM, size=3)
-        follower = cluster.others(cluster.wait_until_ready())[0]
+        leader = cluster.wait_until_ready()
+        follower = cluster.others(leader)[0]
         cluster.wait_until_equal()
         index = self.done(cluster, "SET", at=follower, key="k", value="v")["revision"]
         self.cli(cluster, "trace", "last", "-w", self.file)
-        for field in f"prevLogIndex={index - 1}", f"previous={index - 1}/*", f"entries=[{index}]":
+        for field in f"prevLogIndex={index - 1}", f"previous={index - 1}/*", f"from n{leader} entries=[{index}]":
             with Terminal([PROGRAM, "replay", str(self.file), "--node", str(follower),
                            "--break", f"AppendEntries {field}"]) as terminal:
                 self.assertRegex(terminal.finish()[1], f"stopped before .* prevLogIndex={index - 1} prevLogTerm=")
