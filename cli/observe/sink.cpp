@@ -207,7 +207,10 @@ void TraceSink::finish(std::uint64_t rate) {
                      "it reached --rate in the last second; later events of that second are not "
                      "counted");
     if (brief_ && !has_shown_ && view_ != "path")
-        output_.note(failed_ ? "no failed request matched" : "no event matched");
+        output_.note(
+            failed_
+                ? "no failed request matched; a write that got no session has no key in the trace"
+                : "no event matched");
     if (folding_) show_counts(folding_->take_all());
     if (view_ == "ladder") {
         const std::string ladder =

@@ -9,6 +9,7 @@
 #include <set>
 #include <streambuf>
 
+#include "messages/protocol/errors.hpp"
 #include "messages/protocol/field.hpp"
 #include "messages/protocol/traced_keys.hpp"
 #include "messages/text.hpp"
@@ -101,7 +102,7 @@ RequestId find_attempt(const std::vector<TraceEvent>& events, const Value& reque
 }
 
 std::string outcome_text(const Reply& reply) {
-    if (reply.body.empty()) return "failed";
+    if (reply.body.empty()) return "no reply";
     if (!reply.ok()) return escaped(reply.error());
     const Value& found = reply.body[Field::found];
     if (!found.empty() && !found.is_true()) return "not found";
@@ -114,7 +115,16 @@ std::string outcome_text(const Reply& reply) {
     return text;
 }
 
-std::string leader_text(const std::vector<NodeView>& views) {
+// The survey is older than the request, so it counts only if the path does not show the leader.
+std::string leader_text(const Reply& reply, const TracePath& path,
+                        const std::vector<NodeView>& views) {
+    if (reply.error() == to_string(client::ErrorCode::no_leader)) return "no leader";
+    const auto led =
+        std::find_if(path.events.rbegin(), path.events.rend(), [](const TraceEvent& event) {
+            return event.type == AppendEntries::kName || event.type == Heartbeat::kName;
+        });
+    if (led != path.events.rend())
+        return fmt::format("leader {} term {}", to_text(led->message.sender.node), led->term.value);
     const auto newest =
         std::max_element(views.begin(), views.end(), [](const auto& a, const auto& b) {
             return (*a.status)[Field::term].number() < (*b.status)[Field::term].number();
@@ -165,9 +175,11 @@ public:
         sent_ = Clock::now();
     }
 
-    void replied(const Reply& reply) override {
+    void replied(const Reply& last_attempt) override {
         const Value request = std::exchange(awaited_, {});
         if (request.empty()) return;
+        Reply reply = last_attempt;
+        if (!reply.ok()) reply.took = std::chrono::duration_cast<Duration>(Clock::now() - sent_);
         RequestId id = request_from_text(reply.body[Field::request].text()).value_or(RequestId());
         const std::vector<TraceEvent> events = gather(*source_, id);
         if (!id && !reply.ok()) id = find_attempt(events, request);
@@ -177,6 +189,8 @@ public:
         else
             output_.note(reply.ok() ? "the node did not return the request's trace ID"
                                     : "no traced node has seen the request");
+        if (path.stalled)
+            output_.note("the path shows one attempt; the client retries until --timeout");
         if (std::ranges::count(path.hops, "Session", &Hop::type) > 0 && !reply.ok())
             output_.note("the write itself was not sent, because it needs that session");
         for (const NodeView& member : members_)
@@ -186,15 +200,14 @@ public:
     }
 
     // The command has failed, perhaps without a reply to its last request.
-    void on_failure() {
-        replied({.took = std::chrono::duration_cast<Duration>(Clock::now() - sent_)});
-    }
+    void on_failure() { replied({}); }
 
 private:
     void print(const Reply& reply, RequestId id, const TracePath& path) {
         const std::string outcome =
             fmt::format("{} in {} ms", outcome_text(reply), milliseconds_text(reply.took));
-        const std::string origin = fmt::format("request {}   {}", to_text(id), leader_text(views_));
+        const std::string origin =
+            fmt::format("request {}   {}", to_text(id), leader_text(reply, path, views_));
         if (output_.format == Format::json)
             print_as_json(output_, reply, path);
         else if (prefers_brief(output_))

@@ -85,8 +85,12 @@ public:
         std::stable_sort(hops.begin(), hops.end(),
                          [](const Hop& a, const Hop& b) { return a.at_us < b.at_us; });
         const std::int64_t start = hops.empty() ? 0 : hops.front().at_us;
+        std::int64_t previous_us = 0;
         for (Hop& hop : hops) {
             hop.at_us -= start;
+            if (hop.mark && !hop.cause)
+                hop.step_us = hop.at_us - previous_us;  // A timer caused it.
+            previous_us = hop.at_us;
             hop.step_us = std::min(hop.step_us, hop.at_us);
         }
         return hops;

@@ -222,6 +222,17 @@ class LostNodes(OnTerminal):
         self.assertNotEqual(code, 0)
         self.assertRegex(flat(text), rf"n{leader} gateway Session .*it was waiting for a (quorum|leader)")
 
+    def test_a_write_without_a_leader_shows_its_whole_wait(self) -> None:
+        cluster = self.cluster(size=2)
+        cluster.node(2).kill()
+        eventually(lambda: cluster.ask(1, "STATUS")["leader"] == 0, "n1 knows that it has no leader")
+        text = flat(self.terminal(cluster, "set", "k", "v", "--trace", "-t", "3s").finish()[1])
+        times = re.search(r" in ([\d.]+) ms .*no leader.* ([\d.]+) \+([\d.]+) n1 gateway Reply NO_LEADER", text)
+        self.assertTrue(times, text)
+        total, attempt, step = map(float, times.groups())
+        self.assertTrue(total >= attempt >= step > 0, text)
+        self.assertIn("the path shows one attempt", text)
+
     def test_a_write_without_a_quorum_names_the_nodes_that_have_stored_it(self) -> None:
         cluster = self.enterContext(Cluster(2, ["--election-timeout", "40s-50s"]))
         eventually(lambda: cluster.ask(1, "ELECT").get("leader") == 1, "n1 leads")
