@@ -14,7 +14,6 @@ target_sources(raftbus_cli PRIVATE
     ${CMAKE_CURRENT_BINARY_DIR}/message_texts.cpp ${CMAKE_CURRENT_BINARY_DIR}/build_info.cpp)
 
 add_executable(raftbus main.cpp)
-raftbus_link_hot_first(raftbus)
 target_link_libraries(raftbus PRIVATE raftbus_cli)
 set_target_properties(raftbus PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 
@@ -29,7 +28,6 @@ if(RAFTBUS_SIM)
     raftbus_cold(-Og sim_command)
 
     add_executable(raftbus_sim_program main.cpp)
-    raftbus_link_hot_first(raftbus_sim_program)
     target_link_libraries(raftbus_sim_program PRIVATE $<LINK_LIBRARY:WHOLE_ARCHIVE,raftbus_sim_command>)
     # sim/forward.cpp expects this program to be newer than raftbus.
     add_dependencies(raftbus_sim_program raftbus)
@@ -40,7 +38,6 @@ endif()
 # The same program with hooks for tests/system, which no release contains (docs/internals/development.md). Its
 # test_hooks.cpp comes before the library's, which is compiled alone so that it is not linked.
 add_executable(raftbus_test_program EXCLUDE_FROM_ALL $<TARGET_OBJECTS:raftbus> ../node/test_hooks.cpp)
-raftbus_link_hot_first(raftbus_test_program)
 target_compile_definitions(raftbus_test_program PRIVATE RAFTBUS_TEST_HOOKS)
 target_link_libraries(raftbus_test_program PRIVATE raftbus_cli)
 set_target_properties(raftbus_test_program PROPERTIES

@@ -24,11 +24,3 @@ function(raftbus_cold level)
         target_compile_definitions(raftbus_${layer} PRIVATE RAFTBUS_VERSION="${PROJECT_VERSION}")
     endforeach()
 endfunction()
-
-# raftbus_link_hot_first(program): the linker keeps the first copy of each inline function. Without
-# this order, requests would run the less optimized copies of the cold layers.
-function(raftbus_link_hot_first program)
-    foreach(layer actors storage messages bus recording net translator etcd)
-        target_sources(${program} PRIVATE $<TARGET_OBJECTS:raftbus_${layer}>)
-    endforeach()
-endfunction()
