@@ -39,7 +39,7 @@ NOT_RUN = {
     "needs root": ("sh", r"\bsudo |^docker |cmake --install"),
     "needs other machines": ("sh", r"^(scp|ssh) "),
     "needs another store": ("sh", r"^etcd(ctl|utl) |db\.before-raftbus"),
-    "takes minutes": ("sh", r"cluster\.sh up|tests/run\.sh|bench/(compare\.sh|publish\.py)|build/dev/"),
+    "takes minutes": ("sh", r"cluster\.sh up|tests/run\.sh|bench/(compare\.sh|publish\.py)|build/(dev|daily)/"),
     "a diagram": ("text", "─|--"),
     "a line of the log": ("text", r"\A.*\n\Z"),
     "for another program": ("yaml", "scrape_configs"),
