@@ -6,8 +6,8 @@
 
 # `tests/run.sh` runs these files, which cover each main use.
 set(main_uses
-    cli.bats cluster.bats tidy.bats
-    main_path_test protocol_ops_test watch_test trace_test trace_faults_test failover_test restart_test power_cut_test
+    cli.bats tidy.bats
+    main_path_test launcher_test protocol_ops_test trace_test trace_faults_test failover_test restart_test power_cut_test
     etcd_test machine_test)
 # `tests/run.sh quick` runs these beside the unit tests.
 set(quick tidy.bats main_path_test short)
@@ -19,12 +19,12 @@ set(sanitized etcd_cluster_test etcd_command_test etcd_memory_test etcd_node_tes
     etcd_users_test http_ports_test malformed_test page_history_test page_test restart_test whole_node_test)
 # These take longest, so they begin first.
 set(long library_test clients_test page_test etcd_takeover_test etcd_cluster_test failover_test recipes_test
-    docs_test runbooks_test)
+    docs_test runbooks_test cluster.bats)
 
 # raftbus_check(name suite command...): registers a test, which gets its own range of ports.
 function(raftbus_check name suite)
     add_test(NAME ${name} COMMAND ${ARGN} WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
-    string(REGEX REPLACE "^.*/|[.]timing$" "" file ${name})
+    string(REGEX REPLACE "^.*/" "" file ${name})
     set(labels ${suite})
     if(NOT file IN_LIST main_uses AND NOT suite STREQUAL "sim")
         list(APPEND labels extra)
