@@ -288,11 +288,16 @@ class Cluster:
         self._let_first_entries_arrive()
         return leader
 
+    def has_connected(self):
+        """True once each node of a new cluster has connected to all others. Earlier requests for votes are lost."""
+        return all(node.log.is_file() and node.log.read_bytes().count(b"connected to peer") >= len(self.nodes) - 1
+                   for node in self.nodes.values())
+
     def _start_first_election(self, statuses):
         """Saves a new cluster the wait for the harness's long timeout. All later elections start by themselves."""
         if len(statuses) == len(self.nodes) > 1 and all(status and status["term"] == 0 for status in statuses):
             number = self.numbers()[self._first_port % len(self.nodes)]  # The port is random.
-            if timing.ELECTION_TIMEOUT in self.node(number).process.args:
+            if timing.ELECTION_TIMEOUT in self.node(number).process.args and self.has_connected():
                 self.ask(number, "ELECT", timeout_ms=100)
 
     def _let_first_entries_arrive(self):

@@ -235,6 +235,7 @@ class LostNodes(OnTerminal):
 
     def test_a_write_without_a_quorum_names_the_nodes_that_have_stored_it(self) -> None:
         cluster = self.enterContext(Cluster(2, ["--election-timeout", "40s-50s"]))
+        eventually(cluster.has_connected, "the nodes are connected")
         eventually(lambda: cluster.ask(1, "ELECT").get("leader") == 1, "n1 leads")
         eventually(lambda: cluster.ask(1, "QUOTAS")["ok"], "the cluster has agreed on its version")
         cluster.node(2).process.send_signal(signal.SIGSTOP)
