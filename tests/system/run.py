@@ -88,7 +88,7 @@ def main():
         return 0
     if not os.access(cluster.PROGRAM, os.X_OK):
         sys.exit(f"there is no program at {cluster.PROGRAM}: build it, or set RAFTBUS_BIN")
-    timing.patient = True
+    timing.patient = not any("_soak" in name for name in arguments.names)
     return 0 if run(select(arguments)) else 1
 
 

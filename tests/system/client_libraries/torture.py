@@ -18,6 +18,7 @@ import threading
 import time
 
 from harness.cluster import PATIENCE, Cluster, eventually
+from harness.timing import FREQUENT_ELECTIONS
 
 KILLS = int(os.environ.get("RAFTBUS_CLIENT_KILLS", "50"))
 # Before each kill. With none the cluster is failing over most of the time, and that bounds the rate.
@@ -133,7 +134,7 @@ class Torture:
 
 def torture(command, **how):
     """Runs the driver `command`, with Popen's arguments `how`; returns a line of figures."""
-    with Cluster(options=QUICK_STARTS, spares=1) as cluster:
+    with Cluster(options=QUICK_STARTS + FREQUENT_ELECTIONS, spares=1) as cluster:
         cluster.wait_until_ready()
         with subprocess.Popen([*command, cluster.node(1).client, str(WRITERS)], text=True,
                               stdin=subprocess.PIPE, stdout=subprocess.PIPE, **how) as driver:

@@ -11,6 +11,7 @@ import unittest
 from harness import volatile_disk
 from harness.client import NoAnswer
 from harness.cluster import Cluster, eventually
+from harness.timing import FREQUENT_ELECTIONS
 
 ENOUGH = 150  # acknowledged writes before the cut
 SMALL = ("--segment-bytes", "256K", "--flush-entries", "100", "--log-keep-bytes", "64K", "--disk-reserve", "1M")
@@ -61,7 +62,7 @@ class PowerCut(unittest.TestCase):
         """What was acknowledged and is not there after a cut, or why a node did not come back."""
         known = {}
         with volatile_disk.VolatileDisk(self.program, kind, sector, keep) as disk:
-            cluster = Cluster(options=SMALL)
+            cluster = Cluster(options=[*SMALL, *FREQUENT_ELECTIONS])
             for node in cluster.nodes.values():
                 node.data = disk.path / f"n{node.number}"
                 node.environment = environment or {}

@@ -18,6 +18,7 @@ from harness.cluster import PATIENCE, ROOT, eventually
 from observability.diagnosis_test import ask_node
 from etcd_api.etcd_port import EtcdCluster
 from harness.go_build import build_go
+from harness.timing import FREQUENT_ELECTIONS
 
 SECONDS = float(os.environ.get("RAFTBUS_ETCD_SECONDS", "20"))
 SEED = int(os.environ.get("RAFTBUS_CHAOS_SEED") or random.SystemRandom().randrange(10**9))
@@ -116,7 +117,7 @@ class Chaos(unittest.TestCase):
     def run_clients(self, disturb, **environment):
         program = build_clients()
         options = ["--allow-faults", "--log-keep-entries", "50", "--segment-bytes", "64KiB"]
-        cluster = self.enterContext(EtcdCluster(options=options))
+        cluster = self.enterContext(EtcdCluster(options=[*options, *FREQUENT_ELECTIONS]))
         path = cluster.directory / "records"
         with path.open("w") as output:
             clients = subprocess.Popen([program, str(SEED), *cluster.etcd_endpoints().split(",")],

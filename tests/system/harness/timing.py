@@ -9,10 +9,12 @@ import re
 import unittest.mock
 
 ELECTION_TIMEOUT = "2s-3s"
+# A test of random faults tolerates any election, and its short pauses must cause some.
+FREQUENT_ELECTIONS = ["--election-timeout", "300ms-600ms"]
 # A node derives its election timeout from these options, so a test that sets one gets no default.
 _TIMING_OPTION = re.compile(r"--(election-timeout|heartbeat|lease-duration|storage-stall|config)(=|$)")
 
-# run.py sets this variable. The benchmarks share the harness, and measure the product's defaults.
+# run.py sets this variable. The benchmarks and soak tests share the harness, and keep the product's defaults.
 patient = False
 
 

@@ -12,6 +12,7 @@ from observability.diagnosis_test import ask_node
 from raft.digest_test import diverged, spoil
 from durability.full_disk_test import FullDisks, may_mount
 from harness.secure import SecureCluster
+from harness.timing import about_timing
 
 CALM = ["--allow-faults", "--election-timeout", "1s-2s"]
 
@@ -166,6 +167,7 @@ class Why(unittest.TestCase):
                    "the disk is full")
         self.why("refused", "disk-full", "NO_SPACE.* < the disk of n1 had no space")
 
+    @about_timing
     def test_a_priority(self):
         # n3 must answer within two heartbeats, each time for ten election timeouts, also on a busy machine.
         cluster = Cluster(options=["--election-timeout", "700ms-800ms", "--heartbeat", "300ms"])

@@ -16,6 +16,7 @@ import zmq
 
 from harness.client import Client, NoAnswer
 from harness.cluster import MODULE_ENVIRONMENT, NEWEST, PROGRAM, Cluster, eventually, free_ports
+from harness.timing import about_timing
 
 PAUSES = int(os.environ.get("RAFTBUS_PAUSES", "20"))  # tests/soak.sh has 500
 
@@ -64,6 +65,7 @@ class Writer:
 
 
 class Pauses(unittest.TestCase):
+    @about_timing
     def test_a_follower_that_is_paused_and_resumed_stays_healthy(self):
         with Cluster() as cluster:
             leader = cluster.wait_until_ready()

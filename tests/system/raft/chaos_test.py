@@ -14,6 +14,7 @@ from harness.client import NoAnswer
 from harness.cluster import Cluster
 from harness.history import History, Worker
 from harness.linearizability import GaveUp, is_linearizable
+from harness.timing import FREQUENT_ELECTIONS
 
 SECONDS = float(os.environ.get("RAFTBUS_CHAOS_SECONDS", "40"))
 SEED = os.environ.get("RAFTBUS_CHAOS_SEED") or str(random.SystemRandom().randrange(10**9))
@@ -110,7 +111,7 @@ class Chaos(unittest.TestCase):
     def test_random_faults(self):
         print(f"chaos: {SECONDS:.0f} s, seed {SEED}")
         history = History()
-        with Cluster(options=["--log-keep-entries", "50", "--segment-bytes", "64KiB"]) as cluster:
+        with Cluster(options=["--log-keep-entries", "50", "--segment-bytes", "64KiB", *FREQUENT_ELECTIONS]) as cluster:
             cluster.wait_until_ready()
             self.run_workload(cluster, history)
             cluster.wait_for_leader()

@@ -9,6 +9,7 @@ import unittest
 
 from harness.cluster import Cluster, Node, eventually, free_ports
 from harness.load import Load
+from harness.timing import about_timing
 
 
 class AFreshCluster(unittest.TestCase):
@@ -49,6 +50,7 @@ class ANodeDies(unittest.TestCase):
             self.assertEqual((status["role"], status["term"]), ("leader", term))
             load.check(self)
 
+    @about_timing
     def test_a_preferred_leader_gets_leadership_back(self):
         # A pause of two heartbeats restarts the time for which the node must be healthy.
         quick = ["--heartbeat", "90ms", "--election-timeout", "300ms-400ms"]
@@ -196,6 +198,7 @@ class ALeaderHangs(unittest.TestCase):
             cluster.wait_until_equal()
             load.check(self)
 
+    @about_timing
     def test_a_paused_follower_disturbs_nobody(self):
         with Cluster() as cluster:
             leader = cluster.wait_until_ready()

@@ -19,6 +19,7 @@ import unittest
 
 from harness.client import NoAnswer
 from harness.cluster import NEWEST, PATIENCE, PROGRAM, Cluster, eventually
+from harness.timing import FREQUENT_ELECTIONS
 
 OLD = os.environ.get("RAFTBUS_OLD_BIN")
 MIXED_SECONDS = float(os.environ.get("RAFTBUS_MIXED_SECONDS", "0"))
@@ -80,7 +81,7 @@ class Writer(threading.Thread):
 
 class Upgrade(unittest.TestCase):
     def setUp(self):
-        self.cluster = Cluster(options=SHORT_LOGS)
+        self.cluster = Cluster(options=[*SHORT_LOGS, *FREQUENT_ELECTIONS])
         self.releases = dict.fromkeys(self.cluster.nodes)
         for number in self.releases:
             self.install(number, "old")
