@@ -39,7 +39,7 @@ endforeach()
 # Instrumentation doubles the time to compile a source. The linker keeps the first copy of an inline
 # function, so the instrumented core layers precede the tests' objects.
 if(short_sanitizer_run)
-    set(large actors_test cli_test etcd_test fuzz_test node_test observe_test storage_test toolkit_test)
+    set(large actors_test cli_test fuzz_test node_test observe_test storage_test toolkit_test)
     set(core $<TARGET_FILE:raftbus_actors> $<TARGET_FILE:raftbus_storage> $<TARGET_FILE:raftbus_messages>)
     # The macro keeps Abseil's types equal in instrumented and other sources.
     set_property(TARGET ${large} raftbus_sim raftbus_testing APPEND PROPERTY COMPILE_OPTIONS
