@@ -116,7 +116,7 @@ run_suite() {
     sanitizers)
         build dev test_programs
         build tsan bus_test
-        RAFTBUS_BIN='' run_tests dev
+        RAFTBUS_BIN='' run_tests dev -j "$(($(nproc) + 1))" # Instrumented nodes wait less.
         run_tests tsan -L '^unit$'
         return
         ;;
