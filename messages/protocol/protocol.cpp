@@ -6,7 +6,6 @@
 #include <cctype>
 #include <span>
 
-#include "messages/protocol/key_prefix.hpp"
 #include "messages/protocol/operation_keys.hpp"
 
 namespace raftbus::client {
@@ -100,8 +99,6 @@ std::string to_text(const KeyUse& use) {
     const std::string first = printable(use.key, kShownKeyBytes);
     const bool from_start = use.key.empty() || use.key == std::string_view("\0", 1);
     if (use.extent == KeyUse::Extent::range && from_start && !use.end) return "*";
-    if (use.extent == KeyUse::Extent::range && use.end && use.end == end_of_prefix(use.key))
-        return first + "*";  // etcd's clients send a prefix as such a range.
     if (use.extent == KeyUse::Extent::range)
         return first + ".." + printable(use.end.value_or(""), kShownKeyBytes);
     return use.extent == KeyUse::Extent::prefix ? first + "*" : first;

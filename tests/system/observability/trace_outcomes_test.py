@@ -119,7 +119,7 @@ class Outcomes(OnTerminal):
         for name in "LEASE_EXPIRED", "/etcdserverpb.KV/Put":
             lines = self.cli(self.node, "trace", "last", "10m", "--type", name).stdout.splitlines()
             self.assertEqual({name in line for line in lines}, {True}, lines)
-        self.assertIn("Delete gone/*", self.cli(self.node, "trace", "last", "10m", "--key", "gone/*").stdout)
+        self.assertIn("Delete gone/..gone0", self.cli(self.node, "trace", "last", "10m", "--key", "gone/*").stdout)
 
     def test_a_prefix_shows_who_writes_through_both_ports(self) -> None:
         revision = self.done(self.node, "SET", key="app/a", value="1")["revision"]
