@@ -180,7 +180,6 @@ class Recipes(unittest.TestCase):
         self.check_example("lua", "luajit", EXAMPLES / "client.lua")
 
     def test_go(self):
-        """Go takes half a gigabyte, so cmake/packages-test-extra.txt leaves it out."""
         self.needs(shutil.which("go") and glob.glob(f"{GOPATH}/src/github.com/vmihailenco/msgpack/v5"),
                    "golang-go, golang-github-vmihailenco-msgpack.v5-dev")
         built = str(self.folder / "recipe-go")
