@@ -95,7 +95,8 @@ public:
 
     // True while somebody listens to the trace; otherwise there is no need for marks.
     virtual bool traced() const = 0;
-    // The same for the marks of failures, which a node keeps even if it is too busy for others.
+    // True while the node keeps the marks of failures, which it does even if it is too busy for
+    // other marks.
     virtual bool traces_failures() const { return traced(); }
     // Adds an event of this actor to the trace, under `request`: "Set colour (3 B)".
     virtual void mark(RequestId request, std::string_view text, const MarkFacts& facts) = 0;
