@@ -26,7 +26,7 @@ struct Versions {
 };
 
 // Known by this release.
-inline constexpr Versions kVersions{1, 13};
+inline constexpr Versions kVersions{1, 14};
 // From this version on, the addresses of a member can change.
 inline constexpr std::uint32_t kKnowsUpdate = 2;
 // From this version on, nodes know each other by their data directories
