@@ -18,6 +18,7 @@ from manual.pages import LOCAL_CLUSTER, REVISIONS, blocks_of, missing, pages
 from manual.reader import Reader, file_of
 from harness.secure import SecureCluster
 from harness.terminal import Terminal
+from observability.diagnosis_test import ask_node
 
 RUN_HERE = {"console", "sh", "python"}
 NOTATIONS = {"mermaid", "abnf"}
@@ -241,6 +242,49 @@ class Traces(Scene):
         terminal.finish()
 
 
+class Recipes(Traces):
+    """Stages the problem of each recipe before its command."""
+
+    CLUSTER = functools.partial(Cluster, options=["--allow-faults"])
+
+    def follow(self, block):
+        [(command, _), *_] = block.steps()
+        if command.startswith("holder="):
+            Scene.follow(self, block)
+            assert self.holder.finish()[0] == 74, "the holder has not lost its lock"
+            return
+        stages = {"--errors": self.failed_request, "why slow": self.slow_request, "--key colour": self.overwritten_key,
+                  "--key orders/17": self.call_of_a_library, "get lock/": self.stuck_lock, "why leader": self.election}
+        [stage] = [stage for words, stage in stages.items() if words in command]
+        stage()
+        super().follow(block)
+
+    def failed_request(self):
+        self.cluster.ask(1, "SET", key="price", value="1")
+        self.cluster.ask(1, "SET", key="price", value="3", if_value="2")
+
+    def slow_request(self):
+        ask_node(self.cluster.node(1), ask="faults", sync_us=400_000)
+        self.cluster.ask(1, "SET", key="price", value="2")
+        ask_node(self.cluster.node(1), ask="faults", sync_us=0)
+
+    def overwritten_key(self):
+        for _ in range(3):
+            self.cluster.ask(2, "SET", key="colour", value="red")
+
+    def call_of_a_library(self):
+        self.reader.succeed("""python3 -c 'import raftbus; raftbus.SyncClient().set("orders/17", "paid")'""")
+
+    def stuck_lock(self):
+        command = [PROGRAM, "-e", self.cluster.node(1).client, "lock", "nightly", "--", "sleep", "600"]
+        self.holder = self.stack.enter_context(Terminal(command))
+        eventually(lambda: self.cluster.ask(1, "GET", key="lock/nightly").get("value"), "the lock is held")
+
+    def election(self):
+        self.cluster.node(self.cluster.wait_until_ready()).kill()
+        self.cluster.wait_until_ready()
+
+
 class Backups(Scene):
     def before(self, command):
         if command.startswith("raftbus history "):
@@ -265,6 +309,7 @@ SCENES = {
     "docs/start/migrate/import.md": MovingIn,
 
     "docs/operations/backup.md": Backups,
+    "docs/operations/debugging.md": Recipes,
     "docs/operations/security.md": Security,
     "docs/operations/replay.md": Replay,
     "docs/operations/tracing.md": Traces,

@@ -103,10 +103,10 @@ class Faults(unittest.TestCase):
         eventually(is_refused, "the disk is full")
 
     def test_the_first_screen_names_the_cause(self) -> None:
-        manual = (ROOT / "docs/operations/tracing.md").read_text()
+        manual = (ROOT / "docs/operations/debugging.md").read_text()
         for fault, command, cause in FAULTS:
             with self.subTest(fault), contextlib.ExitStack() as self.repairs:
-                self.assertTrue(f"`raftbus {command}`" in manual, "the manual lacks the command")
+                self.assertRegex(manual, f"raftbus {command}[`\n]")
                 eventually(lambda: (self.ask("STATUS").get("leader") == 1 or self.ask("ELECT").get("leader") == 1) and
                            self.ask("NO-OP")["ok"], "n1 leads")
                 getattr(self, fault)()
