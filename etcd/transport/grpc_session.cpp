@@ -7,7 +7,6 @@
 #include "etcd/translator/exchange.hpp"
 #include "etcd/translator/methods.hpp"
 #include "etcd/transport/output_queue.hpp"
-#include "etcd/transport/ping_pacer.hpp"
 #include "etcd/transport/session.hpp"
 
 namespace raftbus::etcd {
@@ -278,7 +277,6 @@ public:
         nghttp2_session_callbacks_set_send_data_callback(callbacks, on_send_data);
         nghttp2_session_callbacks_set_on_stream_close_callback(callbacks, on_stream_closed);
         nghttp2_option_set_no_closed_streams(options, 1);
-        nghttp2_option_set_no_auto_ping_ack(options, 1);
         // etcd's Go client may put a whole URL into :authority, which HTTP's rules would reject.
         nghttp2_option_set_no_http_messaging(options, 1);
 #ifdef RAFTBUS_NGHTTP2_LIMITS_RESETS
@@ -349,13 +347,6 @@ private:
         connection_.context.on_output();
     }
 
-    // libnghttp2 refuses the answer if the client leaves too many of them unread.
-    void answer_ping(const PingPacer::Payload& ping) {
-        if (nghttp2_submit_ping(connection_.http2, NGHTTP2_FLAG_ACK, ping.data()) != 0)
-            broken_ = true;
-        connection_.context.on_output();
-    }
-
     static GrpcSession& self(void* session) {
         return *static_cast<GrpcSession*>(session);
     }
@@ -392,8 +383,6 @@ private:
         return 0;
     }
     static int on_frame_received(nghttp2_session*, const nghttp2_frame* frame, void* session) {
-        if (frame->hd.type == NGHTTP2_PING && (frame->hd.flags & NGHTTP2_FLAG_ACK) == 0)
-            self(session).pings_->on_ping(std::to_array(frame->ping.opaque_data));
         GrpcStream* const stream = stream_of(session, frame->hd.stream_id);
         if (stream && is_request(*frame)) stream->on_headers_end();
         if (stream && ends_stream(*frame)) stream->on_data_end();
@@ -424,8 +413,6 @@ private:
     GrpcConnection connection_;
     std::string* produced_ = nullptr;  // The argument of produce(), while that method runs.
     std::unordered_map<std::int32_t, std::unique_ptr<GrpcStream>> streams_;
-    const std::shared_ptr<PingPacer> pings_ = std::make_shared<PingPacer>(
-        connection_.context.translator, std::bind_front(&GrpcSession::answer_ping, this));
     std::optional<Moment> leave_by_;  // The second GOAWAY is due then.
     bool broken_ = false;             // libnghttp2 has reported a fatal error.
 };

@@ -2,7 +2,6 @@
 // The etcd port's gRPC session, without a socket.
 #include <gtest/gtest.h>
 
-#include "etcd/transport/ping_pacer.hpp"
 #include "etcd/transport/session.hpp"
 
 namespace raftbus::etcd_session_test {
@@ -81,35 +80,20 @@ struct Pings : ::testing::Test {
     Connection connection;
 };
 
-TEST_F(Pings, OneThatFollowsAnotherWaitsForTheInterval) {
-    EXPECT_EQ(output_for(ping('a')), answer('a'));
-    EXPECT_EQ(output_for(ping('b')), "");
-    EXPECT_EQ(connection.output_after(etcd::PingPacer::kInterval), answer('b'));
-    connection.output_after(etcd::PingPacer::kInterval);
-    EXPECT_EQ(output_for(ping('c')), answer('c'));
+// gRPC's clients size their windows by the round trip of a PING.
+TEST_F(Pings, EachIsAnsweredAtOnce) {
+    for (const char name : {'a', 'b', 'c'}) EXPECT_EQ(output_for(ping(name)), answer(name));
 }
 
 TEST_F(Pings, SeveralAtOnceAreAnsweredInOrder) {
     EXPECT_EQ(output_for(ping('a') + ping('b') + ping('c')),
               answer('a') + answer('b') + answer('c'));
-    EXPECT_EQ(connection.output_after(etcd::PingPacer::kInterval), "");
     EXPECT_EQ(output_for(answer('d')), "");
 }
 
 TEST_F(Pings, AFloodWhoseAnswersAreNotReadEndsTheConnection) {
     for (int i = 0; i < 20'000; ++i) connection.session->receive(ping('a'));
     EXPECT_TRUE(connection.session->ended());
-}
-
-TEST(GrpcSession, MayEndWhileAPingWaits) {
-    SilentGateway gateway;
-    etcd::Translator translator{gateway, {}, Moment()};
-    int outputs = 0;
-    etcd::make_grpc_session({translator, {1}, [&] { ++outputs; }})
-        ->receive(kPreface + Pings::ping('a') + Pings::ping('b'));
-    outputs = 0;
-    translator.advance(translator.now() + etcd::PingPacer::kInterval);
-    EXPECT_EQ(outputs, 0);
 }
 
 TEST(GrpcSession, AnnouncesAStopBeforeItEnds) {
