@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 #include <tuple>
+#include <utility>
 
 #include "messages/protocol/protocol.hpp"
 #include "messages/text.hpp"
@@ -167,13 +168,16 @@ public:
         return std::nullopt;
     }
 
-    Verdict sign(std::span<const NodeId> voters) {
+    Verdict sign(const SignerRetention& retention) {
         if (accounts_.has_signer(change_.signer.key)) return std::nullopt;
-        std::erase_if(accounts_.signers, [&](const Signer& signer) {
-            return signer.node == change_.signer.node ||
-                   std::ranges::count(voters, signer.node) == 0;
+        std::vector<Signer>& signers = accounts_.signers;
+        std::erase_if(signers, [&](const Signer& signer) {
+            return std::ranges::count(retention.nodes, signer.node) == 0;
         });
-        accounts_.signers.push_back(change_.signer);
+        signers.push_back(change_.signer);
+        const NodeId node = change_.signer.node;
+        if (std::cmp_greater(std::ranges::count(signers, node, &Signer::node), retention.per_node))
+            signers.erase(std::ranges::find(signers, node, &Signer::node));
         return std::nullopt;
     }
 
@@ -301,7 +305,7 @@ std::string describe(const AccountChange& change) {
 }
 
 std::optional<Rejection> change_accounts(Accounts& accounts, const AccountChange& change,
-                                         std::span<const NodeId> voters) {
+                                         const SignerRetention& retention) {
     AccountEditor editor(accounts, change);
     switch (change.action) {
         // clang-format off
@@ -316,7 +320,7 @@ std::optional<Rejection> change_accounts(Accounts& accounts, const AccountChange
         case AccountAction::forbid: return editor.forbid();
         case AccountAction::enable: return editor.enable();
         case AccountAction::disable: return editor.disable();
-        case AccountAction::sign: return editor.sign(voters);
+        case AccountAction::sign: return editor.sign(retention);
             // clang-format on
     }
     return Rejection{.message = "unknown action"};

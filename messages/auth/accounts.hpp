@@ -70,7 +70,7 @@ struct Accounts {
     bool required = false;  // Clients without a credential are refused.
     std::vector<Account> users = {};
     std::vector<NamedRole> roles = {};
-    std::vector<Signer> signers = {};  // Each node has at most one.
+    std::vector<Signer> signers = {};  // The oldest comes first.
     std::uint32_t generation = 0;      // No user has a higher one.
     RAFTBUS_FIELDS(Accounts, required, users, roles, signers, generation);
 
@@ -118,9 +118,14 @@ struct Rejection {
     Incident::Reason reason = Incident::Reason::none;
     std::string message;
 };
-// The change must have no fault. After a rejection, the accounts are unchanged. A new signer
-// displaces those of the nodes that are not `voters`, so a removed node's tokens do not last.
+// Selects the signers that remain when another one is added.
+struct SignerRetention {
+    static constexpr std::size_t kPerMember = 4;
+    std::vector<NodeId> nodes = {};  // The signers of other nodes, such as removed ones, go.
+    std::size_t per_node = 1;        // A node keeps this many of its newest signers; at least 1.
+};
+// The change must have no fault. After a rejection, the accounts are unchanged.
 std::optional<Rejection> change_accounts(Accounts& accounts, const AccountChange& change,
-                                         std::span<const NodeId> voters);
+                                         const SignerRetention& retention);
 
 }  // namespace raftbus::auth

@@ -281,7 +281,7 @@ std::optional<Rejection> Keyring::apply(const AccountChange& change, const Occas
     if (change.action == AccountAction::add_user && by_name(change.user))
         return Rejection{Incident::Reason::user_exists, "a user of that name already exists"};
     Content next = content_;
-    if (auto rejection = change_accounts(next.accounts, change, occasion.voters)) return rejection;
+    if (auto rejection = change_accounts(next.accounts, change, occasion.signers)) return rejection;
     if (next == content_) return std::nullopt;
     give_places_to_accounts(next);
     const bool grows = change.action != AccountAction::sign &&

@@ -148,6 +148,7 @@ public:
         WallTime time;
         Caller by;
         std::vector<NodeId> voters;
+        SignerRetention signers = {};
     };
     // False: it was so already. After an error nothing has changed.
     Result<bool> apply(const KeyChange& change, const Occasion& occasion);

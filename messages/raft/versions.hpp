@@ -93,6 +93,9 @@ inline constexpr std::uint32_t kKnowsDeepTransactions = 13;
 // From this version on, a user with a password needs permission to read a key whose revision a SET
 // tests.
 inline constexpr std::uint32_t kKnowsGuardPermissions = 13;
+// From this version on, the keyring keeps several signers of each member, so tokens outlive the
+// process that has issued them.
+inline constexpr std::uint32_t kKnowsEarlierSigners = 14;
 
 // "1", or "1..2".
 inline std::string to_text(const Versions& versions) {

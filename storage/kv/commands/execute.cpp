@@ -67,6 +67,13 @@ std::uint32_t version_for(const Command& command, const Transaction& transaction
     return info_of(command.kind).since ? version_for_numbers(command) : 0;
 }
 
+auth::SignerRetention signer_retention(const Configuration& configuration) {
+    if (configuration.version < kKnowsEarlierSigners) return {.nodes = configuration.voters()};
+    auth::SignerRetention retention{.per_node = auth::SignerRetention::kPerMember};
+    for (const Member& member : configuration.everybody()) retention.nodes.push_back(member.node);
+    return retention;
+}
+
 // This many commands are read before the first of them is carried out: their keys are anywhere in
 // memory, and one wait for all of it is much shorter than one for each.
 constexpr std::uint64_t kReadAhead = 16;
@@ -453,7 +460,8 @@ private:
         const auth::KeyChange change = auth::decode_change(command.value).value();
         const auth::Keyring::Occasion occasion{
             LogIndex(index), command.author.time(), caller_,
-            configuration ? configuration->voters() : std::vector<NodeId>()};
+            configuration ? configuration->voters() : std::vector<NodeId>(),
+            configuration ? signer_retention(*configuration) : auth::SignerRetention()};
         std::optional<auth::Rejection> rejection;
         if (change.action == auth::Action::account)
             rejection = parts_.keyring.apply(change.account, occasion);
