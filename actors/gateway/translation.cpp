@@ -159,7 +159,8 @@ private:
                               .keys_only = scan.keys_only,
                               .reverse = scan.reverse,
                               .with_version = scan.with_version,
-                              .whole = scan.whole});
+                              .whole = scan.whole,
+                              .up_to_limit = scan.up_to_limit});
     }
     TransactionStep step_of(const client::Count& count) {
         return on(count.scan.keys, {StepKind::count});

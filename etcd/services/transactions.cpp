@@ -8,6 +8,7 @@
 #include "etcd/services/selection.hpp"
 #include "etcd/services/txn_check.hpp"
 #include "etcd/services/writes.hpp"
+#include "messages/raft/versions.hpp"
 
 namespace raftbus::etcd {
 namespace {
@@ -31,7 +32,7 @@ bool stops_at_limit(const RangeRequest& range) {
            Selection(range).follows_keys();
 }
 
-void append_read_steps(ListWriter steps, const RangeRequest& range) {
+void append_read_steps(ListWriter steps, const RangeRequest& range, std::uint64_t cluster_version) {
     const Selection selection(range);
     const auto append = [&](NativeFields step) {
         add_keys(steps.add_map(step), range.key, range.range_end);
@@ -44,6 +45,7 @@ void append_read_steps(ListWriter steps, const RangeRequest& range) {
                        {Field::keys_only, !selection.needs_values()}});
     append({{Field::op, "SCAN"},
             {Field::limit, native_number(range.limit)},
+            {Field::whole, cluster_version >= kKnowsWholePages},
             {Field::keys_only, !selection.needs_values()},
             {Field::reverse, selection.reversed()}});
     append({{Field::op, "COUNT"}});
@@ -87,11 +89,21 @@ public:
         native_.add(Field::with_version, true);
         exchange_.ask(std::move(native_), [self = shared_from_this()](const ValueView& reply) {
             self->header_ = self->exchange_.header(reply[Field::revision].number());
-            self->then_(self->response_to(self->txn_, reply));
+            self->respond(self->response_to(self->txn_, reply));
         });
     }
 
 private:
+    // Before kKnowsWholePages, only the result shows that a page did not fit. Clients do not repeat
+    // a call that fails with this code.
+    void respond(TxnResponse response) {
+        if (!has_short_page_) return then_(std::move(response));
+        exchange_.finish(
+            own_error(Code::internal,
+                      "the Txn was executed, but one of its Ranges is too large to "
+                      "return: lower its limit, or finish the upgrade of the cluster"));
+    }
+
     void write_txn(FieldWriter native, const TxnRequest& txn) {
         native.add(Field::op, "TXN");
         const ListWriter conditions = native.add_list(Field::if_);
@@ -109,7 +121,8 @@ private:
             if (op.request_range->revision > 0)
                 unread_.push_back(op.request_range.get());
             else
-                append_read_steps(steps, *op.request_range);
+                append_read_steps(steps, *op.request_range,
+                                  exchange_.translator().view().cluster_version());
         }
     }
 
@@ -147,8 +160,10 @@ private:
         if (op.request_txn)
             return {.response_txn = boxed(response_to(*op.request_txn, take_first(results)))};
         const RangeRequest& range = *op.request_range;
-        return {.response_range = boxed(range.revision > 0 ? std::move(past_.at(&range))
-                                                           : take_response(results, range))};
+        if (range.revision > 0) return {.response_range = boxed(std::move(past_.at(&range)))};
+        RangeResponse response = take_response(results, range);
+        if (response.more && std::ssize(response.kvs) < range.limit) has_short_page_ = true;
+        return {.response_range = boxed(std::move(response))};
     }
 
     template <class Response>
@@ -171,7 +186,8 @@ private:
     const OnTxn then_;
     std::vector<const RangeRequest*> unread_;  // The ranges of the past that are not read yet.
     std::map<const RangeRequest*, RangeResponse> past_;
-    Charge memory_;  // The memory of past_.
+    Charge memory_;                // The memory of past_.
+    bool has_short_page_ = false;  // A Range has ended before its limit.
     NativeRequest native_;
     ResponseHeader header_;
     // The headers of the results so far, while no step has changed a key.

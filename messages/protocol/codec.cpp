@@ -27,8 +27,10 @@ template <class T>
 std::uint32_t min_step_version(const T& step) {
     if constexpr (std::is_same_v<T, Get>)
         if (step.with_version) return kKnowsKeyVersions;
-    if constexpr (std::is_same_v<T, Scan>)
+    if constexpr (std::is_same_v<T, Scan>) {
+        if (step.up_to_limit) return kKnowsWholePages;
         if (step.with_version || step.whole) return kKnowsKeyVersions;
+    }
     if constexpr (std::is_same_v<T, Get>) return step.with_ttl ? kKnowsBounds : 0;
     if constexpr (std::is_same_v<T, Scan>) return step.reverse ? kKnowsLeases : 0;
     return std::is_same_v<T, Count> ? kKnowsLeases : min_version(step);
@@ -73,8 +75,6 @@ public:
                     "'min_revision' or 'max_revision' on its own");
             if (step && std::holds_alternative<DeleteRange>(*step) && fields.has(Field::limit))
                 inner.bad("in a transaction a range is deleted whole, without 'limit'");
-            if (fields.has(Field::whole) && fields.has(Field::limit))
-                inner.bad("a SCAN takes either 'whole' or 'limit', not both");
             return step;
         });
     }
@@ -245,6 +245,7 @@ private:
         scan.with_version = with_version();
         scan.pin = flag(Field::pin);
         scan.whole = flag(Field::whole);
+        scan.up_to_limit = scan.whole && fields_.has(Field::limit);
         if (scan.whole && &request_ == &fields_)
             bad("'whole' is for a SCAN in a transaction: read a range in pages otherwise");
         if (fields_.has(Field::sort) && op_ == "SCAN") scan.sort = sort_of(scan);

@@ -147,6 +147,7 @@ struct Scan {
     bool whole = false;  // In a transaction: all keys are returned, or the transaction is refused.
     std::optional<SortBy> sort = {};  // Without it, the keys are in byte order.
     bool pin = false;                 // As in Get.
+    bool up_to_limit = false;         // `whole` applies only to the first `limit` keys.
     bool filters() const { return min_revision > 0 || max_revision < UINT64_MAX; }
 };
 struct Count {

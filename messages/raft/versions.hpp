@@ -96,6 +96,8 @@ inline constexpr std::uint32_t kKnowsGuardPermissions = 13;
 // From this version on, the keyring keeps several signers of each member, so tokens outlive the
 // process that has issued them.
 inline constexpr std::uint32_t kKnowsEarlierSigners = 14;
+// From this version on, a SCAN in a transaction can combine `whole` with `limit`.
+inline constexpr std::uint32_t kKnowsWholePages = 14;
 
 // "1", or "1..2".
 inline std::string to_text(const Versions& versions) {

@@ -155,7 +155,8 @@ class RangeWalk {
 public:
     static constexpr std::uint64_t kPartKeys = 256, kPartValueBytes = 1 << 20;
 
-    explicit RangeWalk(const KeyInterval& keys) : rest_(keys.query()) {
+    explicit RangeWalk(const KeyInterval& keys, bool reverse = false) : rest_(keys.query()) {
+        rest_.reverse = reverse;
         rest_.keys_only = rest_.count_values = true;
     }
     // The items will have their origins and leases, and with `values` also their values.

@@ -18,11 +18,12 @@ constexpr std::uint64_t kStoredPartsMax = find_tunable("txn-parts-max")->most;
 // count and lease, each or nil; lease, by, previous, sequence and reverse; after those,
 // keep_ttl and with_ttl. An extended condition continues with its group, and with nil or the
 // comparison [target, relation, number, bytes, range, end or nil]. An extended step continues with
-// with_version, existing, whole, and the three numbers of Nested.
+// with_version, existing, whole, and the three numbers of Nested; and with up_to_limit if it is
+// set.
 constexpr std::uint64_t kTransactionFields = 5, kConditionFields = 4, kStepFields = 7;
 constexpr std::uint64_t kLongConditionFields = 7, kLongStepFields = 12, kTtlStepFields = 14;
 constexpr std::uint64_t kExtendedConditionFields = 9, kComparisonFields = 6,
-                        kExtendedStepFields = 20;
+                        kExtendedStepFields = 20, kPageStepFields = 21;
 
 bool tests_one_thing(const TransactionCondition& c) {
     return c.value.has_value() + c.revision.has_value() + c.present.has_value() +
@@ -134,7 +135,8 @@ public:
     void put(const TransactionStep& step) {
         const bool more = step.lease || step.by || step.previous || step.sequence || step.reverse ||
                           step.uses_ttl_field() || step.extended();
-        array(step.extended()         ? kExtendedStepFields
+        array(step.up_to_limit        ? kPageStepFields
+              : step.extended()       ? kExtendedStepFields
               : step.uses_ttl_field() ? kTtlStepFields
               : more                  ? kLongStepFields
                                       : kStepFields);
@@ -159,6 +161,7 @@ public:
         for (const std::uint64_t number :
              {step.nested.group, step.nested.then, step.nested.otherwise})
             put(number);
+        if (step.up_to_limit) put(step.up_to_limit);
     }
     template <class T>
     void put(const std::vector<T>& all) {
@@ -246,8 +249,15 @@ public:
                (step.existing ? step.on_key() : step.kind != StepKind::touch);
     }
     bool get(TransactionStep& step) {
-        std::uint64_t size, kind, by;
-        if (!array(size) || !get(kind)) return false;
+        std::uint64_t size = 0;
+        if (!array(size)) return false;
+        if (size != kPageStepFields) return get_fields(step, size);
+        return get_fields(step, kExtendedStepFields) && get(step.up_to_limit) && step.up_to_limit &&
+               step.whole && step.limit > 0;
+    }
+    bool get_fields(TransactionStep& step, std::uint64_t size) {
+        std::uint64_t kind, by;
+        if (!get(kind)) return false;
         step.kind = static_cast<StepKind>(kind);
         if (kind > UINT8_MAX || info_of(step.kind).name.empty()) return false;
         if (!get(step.key) || !get(step.value) || !get(step.ttl_ms) || step.ttl_ms > kIndexEnd ||
@@ -294,6 +304,9 @@ std::string sequence_key(std::string_view key, std::uint64_t revision) {
 }
 
 std::uint32_t Transaction::min_version() const {
+    if (std::ranges::any_of(then, &TransactionStep::up_to_limit) ||
+        std::ranges::any_of(otherwise, &TransactionStep::up_to_limit))
+        return kKnowsWholePages;
     if (then.size() + otherwise.size() > client::kShallowTxnNestingMax &&
         !nests_properly(*this, client::kShallowTxnNestingMax))
         return kKnowsDeepTransactions;

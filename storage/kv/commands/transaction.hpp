@@ -98,6 +98,8 @@ struct TransactionStep {
     bool existing = false;      // set, touch: the transaction is refused if the key is absent.
     bool whole = false;         // scan: it returns all keys, or the transaction is refused.
     client::Nested nested = {};
+    // Since kKnowsWholePages:
+    bool up_to_limit = false;  // `whole` applies only to the first `limit` keys.
     bool operator==(const TransactionStep&) const = default;
 
     bool extended() const { return with_version || existing || whole || kind == StepKind::nested; }

@@ -415,6 +415,7 @@ private:
         query.reverse = step.reverse;
         query.with_version = step.with_version;
         if (step.whole) query.limit = query.bytes_max = UINT64_MAX;
+        if (step.up_to_limit) query.limit = step.limit;
         if (!scanned_) return query;
         CHECK(!scanned_->items.empty(), "a part that is not the last one has an item");
         CHECK(scanned_->items.size() < query.limit, "a scan that has all its items is done");

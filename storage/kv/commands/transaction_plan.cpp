@@ -36,6 +36,25 @@ std::optional<std::string> incremented(std::optional<std::string_view> value, st
     return std::to_string(number);
 }
 
+// Returns the parts of `range` that none of the steps deletes, in ascending order.
+std::vector<KeyInterval> spared_by(std::span<const TransactionStep> steps, KeyInterval range) {
+    std::vector<KeyInterval> deleted, spared;
+    for (const TransactionStep& step : steps) {
+        if (step.kind == StepKind::erase) deleted.push_back(KeyInterval::of_key(step.key));
+        if (step.kind == StepKind::erase_range && step.limit == 0)
+            deleted.push_back(KeyInterval::of(step.key, step.end));
+    }
+    std::ranges::sort(deleted, {}, &KeyInterval::start);
+    for (const KeyInterval& gap : deleted) {
+        if (!gap.contains(gap.start) || !gap.overlaps(range)) continue;
+        if (range.start < gap.start) spared.push_back({range.start, gap.start});
+        if (!gap.end || !range.contains(*gap.end)) return spared;
+        range.start = *gap.end;
+    }
+    spared.push_back(std::move(range));
+    return spared;
+}
+
 }  // namespace
 
 WalkBudget::WalkBudget(const KvParts& parts)
@@ -101,19 +120,34 @@ bool TransactionPlan::measure(const TransactionStep& step, Work& work) {
 }
 
 // Adds an upper bound of what the scan returns: the range before the transaction, and what earlier
-// steps write into it. False: not done yet.
+// steps write into it. With a limit, only the first keys that no earlier step deletes count.
+// False: not done yet.
 bool TransactionPlan::measure_whole(const TransactionStep& step, Work& work) {
     constexpr std::uint64_t kItemBytes = 32;
     const KeyInterval range = KeyInterval::of(step.key, step.end);
-    if (!walk_) walk_.emplace(range);
-    while (!walk_->done() && bytes_ <= bytes_max_) {
-        const std::optional<ScanAnswer> part = walk_->next(keys_.target, work);
+    const std::uint64_t limit = step.up_to_limit ? step.limit : UINT64_MAX;
+    const bool reverse = step.up_to_limit && step.reverse;
+    if (unmeasured_.empty()) {
+        const auto earlier = steps_.first(step.up_to_limit ? written_.size() : 0);
+        unmeasured_ = spared_by(earlier, range);
+        if (!reverse) std::ranges::reverse(unmeasured_);
+        work.spend(earlier.size());
+    }
+    while (!unmeasured_.empty() && walk_keys_ < limit && bytes_ <= bytes_max_) {
+        if (!walk_) walk_.emplace(unmeasured_.back(), reverse);
+        const std::optional<ScanAnswer> part = walk_->next(keys_.target, work, limit - walk_keys_);
         if (!part) return false;
+        walk_keys_ += part->items.size();
         if (!step.keys_only) bytes_ += part->bytes_read;
         for (const Item& item : part->items)
             bytes_ += kItemBytes + (step.keys_only ? item.key.size() : 0);
+        if (!walk_->done()) continue;
+        walk_.reset();
+        unmeasured_.pop_back();
     }
     walk_.reset();
+    walk_keys_ = 0;
+    unmeasured_.clear();
     for (std::size_t i = 0; i < written_.size(); ++i)
         if (written_[i].size && range.contains(steps_[i].key))
             bytes_ += kItemBytes + steps_[i].key.size() + (step.keys_only ? 0 : *written_[i].size);

@@ -75,8 +75,9 @@ private:
     std::uint64_t written_bytes_ = 0;  // of the values that the steps so far would write
     WalkBudget walked_;
     const bool measures_;  // the COUNTs could exceed the budget, so their ranges are walked first
-    std::optional<RangeWalk> walk_;  // of the COUNT that is being measured
-    std::uint64_t walk_keys_ = 0;    // that this walk has visited
+    std::optional<RangeWalk> walk_;        // of the COUNT that is being measured
+    std::uint64_t walk_keys_ = 0;          // that this walk has visited
+    std::vector<KeyInterval> unmeasured_;  // The rest of a whole scan; the walk is in the last one.
     std::optional<Obstructed> obstacle_;
 };
 
