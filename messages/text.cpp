@@ -33,7 +33,7 @@ private:
         if (own_form<NodeId, Duration, EntryId, Address, RequestId, RoleName, Refusal, ReadMode,
                      SaveStage, BatchKind, ChangeKind, WatchEnd, WatchOnly, KeyEvent, HistoryCut,
                      LeaseForm, SortBy, Obstacle, Incarnation::Cause, Incident::Reason, BackupFault,
-                     Configuration, Batch>(type, object))
+                     AlarmCause, Configuration, Batch>(type, object))
             return;
         switch (type.kind) {
             case TypeKind::boolean:
@@ -85,6 +85,7 @@ private:
     void value(const EntryId& v) { text += to_text(v); }
     void value(const Address& v) { text += to_text(v); }
     void value(const RequestId& v) { text += to_text(v); }
+    void value(AlarmCause v) { text += name_of_cause(v); }
     void value(RoleName v) { text += to_string(v); }
     void value(Refusal v) { text += to_string(v); }
     void value(ReadMode v) { text += v == ReadMode::lease ? "lease" : "confirm"; }
@@ -160,6 +161,7 @@ private:
                (named({"repeated_in"}) && is_default<std::optional<Term>>(type, object)) ||
                (named({"by", "public_key"}) &&
                 (is_default<std::string>(type, object) || is_default<SharedBytes>(type, object))) ||
+               is_default<std::vector<NodeAlarm>>(type, object) ||
                is_default<SharedFields>(type, object);
     }
     template <class T>

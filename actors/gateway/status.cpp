@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "actors/gateway/status.hpp"
 
+#include <algorithm>
 #include <functional>
 #include <utility>
 
@@ -37,6 +38,19 @@ WallTime next_expiry(const auth::Keyring& keyring, WallTime now) {
             (!next || holder.expires < next))
             next = holder.expires;
     return next;
+}
+
+// A node knows its own alarms best, and those of the other members only while it has a leader.
+std::vector<NodeAlarm> alarms_known_to(NodeId self, NodeId leader, const ReplicatorReport& log,
+                                       const StateReport& state) {
+    std::vector<NodeAlarm> alarms;
+    if (log.storage_full) alarms.push_back({self, AlarmCause::disk});
+    if (state.diverged || state.damaged) alarms.push_back({self, AlarmCause::state});
+    if (!leader) return alarms;
+    for (const NodeAlarm& alarm : log.alarms)
+        if (alarm.node != self && std::ranges::count(log.members, alarm.node, &Member::node) > 0)
+            alarms.push_back(alarm);
+    return alarms;
 }
 }  // namespace
 
@@ -142,6 +156,8 @@ void GatewayStatus::answer(const Asked& asked) {
         .epoch = asked.replicator->epoch,
         .highest_removed = asked.replicator->highest_removed,
         .machine_supports = options_.machine_version,
+        .alarms = alarms_known_to(context_.self().node, asked.election->leader, *asked.replicator,
+                                  *asked.state),
     };
     if (asked.for_bus) tell_bus(asked, status);
     for (const RequestKey key : asked.keys) {

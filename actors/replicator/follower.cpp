@@ -68,6 +68,7 @@ bool Follower::merge_entries(const std::vector<Batch>& batches, RequestId reques
 
 void Follower::on(const Heartbeat& heartbeat, NodeId leader, const Offer& offer) {
     leader_ = leader;
+    alarms_ = heartbeat.alarms;
     commit_to(heartbeat.commit);
     if (heartbeat.room_wanted) log_.want_room();
     if (std::exchange(answered_, heartbeat.round) == heartbeat.round) return;

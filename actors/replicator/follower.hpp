@@ -43,6 +43,7 @@ public:
 
     NodeId leader() const { return leader_; }
     LogIndex matched() const { return matched_; }
+    const std::vector<NodeAlarm>& alarms() const { return alarms_; }
 
 private:
     LogIndex acknowledged() const;
@@ -62,7 +63,8 @@ private:
     LogIndex told_;                  // what the leader was told to be durable here
     std::optional<Round> answered_;  // the last round that was answered
     std::optional<LogIndex> owed_;   // once this is durable the leader gets an answer in any case
-    RAFTBUS_STATE(term_, leader_, matched_, told_, answered_, owed_);
+    std::vector<NodeAlarm> alarms_;  // from the last heartbeat
+    RAFTBUS_STATE(term_, leader_, matched_, told_, answered_, owed_, alarms_);
 };
 
 }  // namespace raftbus

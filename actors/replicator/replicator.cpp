@@ -503,15 +503,26 @@ void Replicator::on(const AskReport& ask, const Envelope& envelope) {
     }
     context_.send(
         envelope.from,
-        ReplicatorReport{ask.ask, log_.tail().first_on_disk(), log_.last().index, log_.commit(),
-                         configuration.everybody(), log_.storage_answers(options_.storage_stall),
-                         member, log_.committed_configuration().configuration.version,
-                         log_.short_of_space(), cluster, committed.incarnation.id,
-                         !removed_ && has_wrong_directory(), leader_commit_, std::move(followers),
+        ReplicatorReport{ask.ask,
+                         log_.tail().first_on_disk(),
+                         log_.last().index,
+                         log_.commit(),
+                         configuration.everybody(),
+                         log_.storage_answers(options_.storage_stall),
+                         member,
+                         log_.committed_configuration().configuration.version,
+                         log_.short_of_space(),
+                         cluster,
+                         committed.incarnation.id,
+                         !removed_ && has_wrong_directory(),
+                         leader_commit_,
+                         std::move(followers),
                          log_.end_report(),
                          heard ? std::optional(context_.now() - *heard) : std::nullopt,
-                         std::max(promise_.remaining(), Duration()), configuration.epoch,
-                         configuration.removed.empty() ? NodeId() : configuration.removed.back()});
+                         std::max(promise_.remaining(), Duration()),
+                         configuration.epoch,
+                         configuration.removed.empty() ? NodeId() : configuration.removed.back(),
+                         leads() ? leading()->alarms() : following().alarms()});
 }
 
 LogIndex Replicator::matched() const {

@@ -12,6 +12,7 @@
 
 #include "messages/fields.hpp"
 #include "messages/local/state.hpp"
+#include "messages/raft/alarms.hpp"
 #include "messages/raft/membership.hpp"
 #include "messages/settings.hpp"
 #include "messages/time_buckets.hpp"
@@ -104,10 +105,11 @@ struct ReplicatorReport {
     Duration promised = {};  // For how much longer the node has promised not to vote.
     // The epoch of the configuration, from which a restore derives its revisions.
     WallTime epoch = {};
-    NodeId highest_removed = {};  // The highest ID of a former member, or 0.
+    NodeId highest_removed = {};         // The highest ID of a former member, or 0.
+    std::vector<NodeAlarm> alarms = {};  // The alarms of disks and states that the leader knows.
     RAFTBUS_FIELDS(ReplicatorReport, ask, first, last, commit, members, storage_answers, member,
                    version, storage_full, cluster, incarnation, kept_out, leader_commit, followers,
-                   end, leader_age, promised, epoch, highest_removed);
+                   end, leader_age, promised, epoch, highest_removed, alarms);
 };
 // All numbers are 0 if the program has no user's machine.
 struct MachineCounts {

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "messages/protocol/protocol.hpp"
+#include "messages/raft/alarms.hpp"
 
 namespace raftbus::client {
 
@@ -143,6 +144,7 @@ struct StatusReply {
     NodeId highest_removed = {};
     std::uint64_t machine_supports = 0;  // The version of the program's machine; 0 without one.
     bool login_required = false;         // The cluster requires passwords.
+    std::vector<NodeAlarm> alarms = {};  // Those of all members.
 };
 
 // A watch has begun: every change after the revision will be reported.

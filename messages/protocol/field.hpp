@@ -27,7 +27,9 @@ RAFTBUS_PROTOCOL_FIELDS(
     confirm_ms, keys, time_us, pin,
     // The parts of a transaction.
     if_, then, else_,
-    // The fields that only replies have.
+    // The fields of replies about alarms.
+    alarms, backend, backend_quota,
+    // The other fields that only replies have.
     account, accounts, applied, behind, bound, branch, by_majority, bytes, cancelled, cause,
     clients, clients_refused, cluster, cluster_name, cluster_version, commit, count, crc, created,
     damaged, deleted, digest, diverged, entries, error, etcd, event, events, executed, expected,

@@ -182,6 +182,11 @@ public:
         map.field(kNames[static_cast<std::size_t>(step.keys.extent)], Binary{step.keys.key});
         if (step.keys.end) map.field("end", step.keys.end);
     }
+    void write(const NodeAlarm& alarm) {
+        MapWriter(sink_.flushed())
+            .field("node", alarm.node)
+            .field("cause", name_of_cause(alarm.cause));
+    }
     void write(const Quota& quota) {
         MapWriter(sink_.flushed())
             .field("prefix", Binary{quota.prefix.view()})

@@ -102,6 +102,7 @@ void append_reply(std::string& out, const ReplyHead& head, const StatusReply& re
         map.field("machine_commands", reply.counts.machine.commands);
         if (reply.counts.machine.saving) map.field("machine_saving", true);
     }
+    if (!reply.alarms.empty()) map.field("alarms", reply.alarms);
     if (reply.diverged) map.field("diverged", *reply.diverged);
     if (!reply.damaged.empty()) map.field("damaged", reply.damaged);
 }

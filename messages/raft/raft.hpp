@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "messages/fields.hpp"
+#include "messages/raft/alarms.hpp"
 #include "messages/raft/batch.hpp"
 #include "messages/raft/membership.hpp"
 #include "messages/types.hpp"
@@ -144,7 +145,10 @@ struct Heartbeat {
     Round round;  // The number of this round of heartbeats.
     // Whether the leader refuses writes for lack of space. The follower then frees what it can.
     bool room_wanted = false;
-    RAFTBUS_FIELDS(Heartbeat, term, commit, round, room_wanted);
+    // The members that have a full disk, or a damaged or diverged state. Older releases omit it.
+    std::vector<NodeAlarm> alarms = {};
+    RAFTBUS_FIELDS(Heartbeat, term, commit, round, room_wanted, alarms);
+    std::size_t fields_in_use() const { return alarms.empty() ? 4 : 5; }
 };
 // follower's replicator -> leader's replicator: Confirms that the sender follows this leader. It
 // also reports the follower's progress and health.

@@ -511,7 +511,7 @@ void Leader::heartbeat(NodeId node, PeerProgress& peer, RequestId request) {
     const LogIndex commit = std::min(log_.commit(), peer.match());
     peer.commit_told = std::max(peer.commit_told, commit);
     context_.send({node, ActorName::replicator},
-                  Heartbeat{term_, commit, rounds_.newest(), log_.room_wanted()},
+                  Heartbeat{term_, commit, rounds_.newest(), log_.room_wanted(), alarms()},
                   context_.cause_for(request));
 }
 
@@ -532,6 +532,18 @@ void Leader::on(const HeartbeatReply& reply, NodeId from) {
         context_.log(LogLevel::debug, "resending lost messages to " + to_text(from));
         peer.probe_from_match();
     }
+}
+
+std::vector<NodeAlarm> Leader::alarms() const {
+    std::vector<NodeAlarm> alarms;
+    if (log_.short_of_space()) alarms.push_back({self_, AlarmCause::disk});
+    if (unfit_) alarms.push_back({self_, AlarmCause::state});
+    for (const auto& [node, peer] : peers_) {
+        if (peer.room.nearly_full) alarms.push_back({node, AlarmCause::disk});
+        if (peer.state_damaged || digests_.differs(node))
+            alarms.push_back({node, AlarmCause::state});
+    }
+    return alarms;
 }
 
 Moment Leader::quorum_heard() const {

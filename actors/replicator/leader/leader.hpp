@@ -87,6 +87,8 @@ public:
     LogIndex compact_to(const Flushed& flushed);
     // Reads may be answered without asking the peers (Diss. §6.4.1); false without leases.
     bool lease_holds() const;
+    // Returns the alarms of this node, and those that its peers have reported last.
+    std::vector<NodeAlarm> alarms() const;
     // When a majority was last heard.
     Moment quorum_heard() const;
     // All nodes that are sent entries: the members, and those that were removed a moment ago.
