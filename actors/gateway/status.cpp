@@ -43,7 +43,7 @@ WallTime next_expiry(const auth::Keyring& keyring, WallTime now) {
 // A node knows its own alarms best, and those of the other members only while it has a leader.
 std::vector<NodeAlarm> alarms_known_to(NodeId self, NodeId leader, const ReplicatorReport& log,
                                        const StateReport& state) {
-    std::vector<NodeAlarm> alarms;
+    std::vector<NodeAlarm> alarms = state.alarms;
     if (log.storage_full) alarms.push_back({self, AlarmCause::disk});
     if (state.diverged || state.damaged) alarms.push_back({self, AlarmCause::state});
     if (!leader) return alarms;
@@ -158,6 +158,7 @@ void GatewayStatus::answer(const Asked& asked) {
         .machine_supports = options_.machine_version,
         .alarms = alarms_known_to(context_.self().node, asked.election->leader, *asked.replicator,
                                   *asked.state),
+        .backend_quota = asked.state->backend_quota,
     };
     if (asked.for_bus) tell_bus(asked, status);
     for (const RequestKey key : asked.keys) {
@@ -178,6 +179,7 @@ client::StatusReply GatewayStatus::shown_to(auth::Caller caller, client::StatusR
     if (sees_all) return status;
     status.keys = 0;
     status.values = {};
+    status.backend_quota.reset();
     status.counts.leases = status.counts.history_bytes = status.counts.machine.commands = 0;
     return without_digests(std::move(status));
 }

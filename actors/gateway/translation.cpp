@@ -69,6 +69,10 @@ public:
         return numbered({CommandKind::compact}, {compact.revision});
     }
     Command operator()(const client::SetQuota& quota) {
+        if (quota.action != QuotaAction::set)
+            return numbered(
+                {CommandKind::quota, ""},
+                {0, quota.bytes_max, static_cast<std::uint64_t>(quota.action), quota.node.value});
         return numbered({CommandKind::quota, quota.prefix}, {quota.keys_max, quota.bytes_max});
     }
     Command operator()(const client::Configure& setting) {

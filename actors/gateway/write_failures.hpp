@@ -132,6 +132,10 @@ inline Failure not_done(const Rejected& rejected) {
             return not_executed(ErrorCode::quota_exceeded,
                                 "a cluster holds at most " + limit +
                                     " leases: revoke some, or let keys share a lease");
+        case Obstacle::manual_alarm:
+            return not_executed(ErrorCode::quota_exceeded,
+                                "a client has raised the alarm NOSPACE, so the store cannot grow: "
+                                "end it with etcdctl alarm disarm");
         case Obstacle::too_many_quotas:
             return not_executed(ErrorCode::quota_exceeded,
                                 "a cluster holds at most " + limit +

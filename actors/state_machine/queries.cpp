@@ -90,7 +90,9 @@ std::optional<Answer> Queries::answer(const Query& query, std::optional<Query>& 
         return answer;
     }
     CHECK(std::holds_alternative<QuotaQuery>(query), "there are no other queries");
-    return QuotaAnswer{state_.parts().quotas.all()};
+    Quotas shown = state_.parts().quotas;
+    shown.convert_mark({});  // Clients see no mark, even while the state still has one.
+    return QuotaAnswer{shown.all()};
 }
 
 std::optional<Answer> Queries::scan(const ScanQuery& query, Work& work) {

@@ -334,6 +334,10 @@ StateReport StateMachine::report() const {
     report.damaged = damage_;
     report.values = state_.values().usage();
     const KvParts& parts = state_.parts();
+    Quotas quotas = parts.quotas;
+    quotas.convert_mark(context_.self().node);  // The state has a mark only before kKnowsAlarms.
+    report.alarms = quotas.alarms();
+    if (const Quota* backend = quotas.backend()) report.backend_quota = *backend;
     report.counts = {parts.sessions.size(),
                      parts.expiries.size(),
                      state_.flushed().index,

@@ -10,6 +10,7 @@
 #include "cli/data/requests.hpp"
 #include "messages/protocol/field.hpp"
 #include "messages/protocol/flag_quota.hpp"
+#include "messages/raft/alarms.hpp"
 #include "messages/raft/versions.hpp"
 #include "storage/kv/metadata/command_limits.hpp"
 #include "toolkit/client/cluster_facts.hpp"
@@ -21,6 +22,12 @@ namespace {
 
 [[noreturn]] void refuse_restore(const std::string& why, const std::string& next) {
     throw Failure(Exit::refused, why, "nothing was written; " + next);
+}
+
+// A node of an older release shows only the mark.
+bool is_backend_quota(const Value& quota) {
+    return quota[Field::backend].is_true() || (quota[Field::prefix].text().empty() &&
+                                               quota[Field::keys_max].number() >= kFlagQuotaMark);
 }
 
 class RestoreCheck {
@@ -35,6 +42,7 @@ public:
         expect_version(facts, kKnowsBounds, plan_.leases.size(), "leases");
         expect_version(facts, kKnowsLeases, plan_.quotas.size(), "quotas");
         expect_version(facts, kKnowsLeases, plan_.settings.size(), "settings");
+        expect_no_manual_alarm();
         check_settings();
         check_sizes();
         if (facts.version() >= kKnowsLeases) check_quotas();
@@ -76,6 +84,14 @@ private:
             Exit::refused, fmt::format("the cluster already holds {}", text),
             "restore into an empty cluster, or use --force to overwrite the keys that are "
             "in the backup and keep all others");
+    }
+
+    void expect_no_manual_alarm() {
+        const Value status = client_.ask({{"op", "STATUS"}});
+        for (const Value& alarm : status[Field::alarms].list())
+            if (alarm[Field::cause].text() == name_of_cause(AlarmCause::manual))
+                refuse_restore("a client has raised the alarm NOSPACE, so the store cannot grow",
+                               "end the alarm with etcdctl alarm disarm");
     }
 
     static void expect_version(const ClusterFacts& facts, std::uint64_t needed, std::size_t count,
@@ -133,6 +149,12 @@ private:
         std::size_t quotas = plan_.quotas.size();
         for (const Value& quota : reply[Field::quotas].list()) {
             const std::string prefix(quota[Field::prefix].text());
+            if (is_backend_quota(quota) && plan_.quotas.erase(prefix) > 0) {
+                --quotas;
+                session_.output.note(
+                    "warning: the backup's quota on all keys is left out, because the cluster has "
+                    "--quota-backend-bytes");
+            }
             if (plan_.quotas.contains(prefix)) {
                 plan_.replaced_quotas.push_back(prefix);
                 continue;
@@ -175,7 +197,9 @@ private:
                     fmt::format("the cluster's quota on {} allows {} {}, but the restore "
                                 "needs {}",
                                 in_quotes(prefix), most, unit, total),
-                    "raise or remove the quota with raftbus quota");
+                    is_backend_quota(quota)
+                        ? "restart the members with a larger --quota-backend-bytes"
+                        : "raise or remove the quota with raftbus quota");
         }
     }
 

@@ -527,14 +527,17 @@ constexpr auto names_of(AlarmType) {
 struct AlarmRequest {
     AlarmAction action = {};
     AlarmType alarm = {};  // Only alarms of this type are listed; `none` selects all types.
+    std::uint64_t member_id = 0;
     static void fields(auto& self, auto&& use) {
         use(1, "action", self.action);
+        use(2, "memberID", self.member_id);
         use(3, "alarm", self.alarm);
     }
 };
 struct AlarmMember {
     std::uint64_t member_id = 0;
     AlarmType alarm = {};
+    bool operator==(const AlarmMember&) const = default;
     static void fields(auto& self, auto&& use) {
         use(1, "memberID", self.member_id);
         use(2, "alarm", self.alarm);

@@ -3,8 +3,11 @@
 
 #include <fmt/format.h>
 
+#include <set>
+
 #include "etcd/translator/failures.hpp"
 #include "etcd/translator/methods.hpp"
+#include "messages/raft/alarms.hpp"
 
 namespace raftbus::etcd {
 namespace {
@@ -73,9 +76,8 @@ void report_checks(Exchange& exchange, const std::vector<ProbeCheck>& checks) {
     exchange.finish({passed ? Code::ok : Code::unavailable});
 }
 
-// Answers one request for /health. The probe sends its questions to the node together, so the read
-// of the quota and the check of the leader share one round of heartbeats. The probe reports as soon
-// as the replies decide the result.
+// Answers one request for /health. The probe sends its questions to the node together, and reports
+// as soon as the replies decide the result. The disk and the state of another member do not count.
 //
 // Invariant: the probe asks for a quorum at most once. The pending replies own the probe, and call
 // it only while the exchange is open.
@@ -85,10 +87,6 @@ public:
         : exchange_(exchange), needs_quorum_(!has_parameter(exchange, "serializable=true")) {}
 
     void start() {
-        exchange_.with_quota([self = shared_from_this()] {
-            self->has_quota_ = true;
-            self->decide();
-        });
         exchange_.with_status(std::bind_front(&HealthProbe::on_status, shared_from_this()));
         // Without a leader, such questions would pile up until their timeouts.
         if (needs_quorum_ && !exchange_.translator().view().leaderless_for()) ask_quorum();
@@ -115,7 +113,7 @@ private:
     }
 
     void decide() {
-        if (!has_quota_ || !node_) return;
+        if (!node_) return;
         const bool no_space = node_->storage_full || exchange_.translator().quota().state().alarm();
         if (no_space && !excludes(exchange_, "NOSPACE")) return report(false, "ALARM NOSPACE");
         if (node_->corrupt && !excludes(exchange_, "CORRUPT"))
@@ -135,7 +133,6 @@ private:
 
     Exchange& exchange_;
     const bool needs_quorum_;
-    bool has_quota_ = false;  // The translator's quota has the node's current state.
     bool asked_quorum_ = false;
     std::optional<NodeHealth> node_;  // It is set once the status has arrived.
     std::optional<bool> confirmed_;   // Whether a quorum has confirmed the leader, once known.
@@ -154,12 +151,16 @@ void scrape_metrics(Exchange& exchange) {
 
 }  // namespace
 
-std::vector<AlarmMember> alarms_in(const ValueView& status, const BackendQuota& quota) {
+std::vector<AlarmMember> alarms_in(const ValueView& status) {
+    std::set<std::pair<std::uint64_t, AlarmType>> distinct;
+    for (const ValueView& alarm : status[Field::alarms].list()) {
+        const bool corrupt = alarm[Field::cause].text() == name_of_cause(AlarmCause::state);
+        distinct.emplace(alarm[Field::node].number(),
+                         corrupt ? AlarmType::corrupt : AlarmType::no_space);
+    }
     std::vector<AlarmMember> alarms;
-    const std::uint64_t node = status[Field::node].number();
-    if (status[Field::storage_full].is_true() || quota.state().alarm())
-        alarms.push_back({node, AlarmType::no_space});
-    if (is_corrupt(status)) alarms.push_back({node, AlarmType::corrupt});
+    alarms.reserve(distinct.size());
+    for (const auto& [member, type] : distinct) alarms.push_back({member, type});
     return alarms;
 }
 

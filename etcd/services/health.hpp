@@ -13,7 +13,7 @@ struct HealthCheckRequest {
 };
 
 // Both functions take a reply to STATUS. The second one returns an empty value for an unknown name.
-std::vector<AlarmMember> alarms_in(const ValueView& status, const BackendQuota& quota);
+std::vector<AlarmMember> alarms_in(const ValueView& status);
 const ValueView& setting_in(const ValueView& status, std::string_view name);
 
 void serve_health(Exchange& exchange, const Empty& request);

@@ -3,26 +3,33 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "etcd/translator/failures.hpp"
 #include "etcd/translator/translator.hpp"
+#include "messages/raft/alarms.hpp"
+#include "messages/raft/versions.hpp"
 
 namespace raftbus::etcd {
 namespace {
 
-// No store has this size, so as State::refused_at it marks an alarm that was raised by hand.
-constexpr std::uint64_t kByHand = BackendQuota::kBytesMax;
-// Probes wait for the state, and a long deletion can delay it.
-constexpr std::uint64_t kRefreshTimeoutMs = 200;
-constexpr Duration kCheckAlarmEvery = std::chrono::seconds(1);
-
-const ValueView& quota_on_all_keys(const ValueView& reply) {
-    for (const ValueView& quota : reply[Field::quotas].list())
-        if (quota[Field::prefix].text().empty()) return quota;
-    return ValueView::none();
+bool has_operators_quota(const ValueView& reply) {
+    return std::ranges::any_of(reply[Field::quotas].list(), [](const ValueView& quota) {
+        return quota[Field::prefix].text().empty() && !quota[Field::backend].is_true();
+    });
 }
 
-bool is_of_flag(const ValueView& quota) {
-    return quota[Field::keys_max].number() >= kFlagQuotaMark;
+bool has_alarm_of(AlarmCause cause, const ValueView& status) {
+    return std::ranges::any_of(status[Field::alarms].list(), [cause](const ValueView& alarm) {
+        return alarm[Field::cause].text() == name_of_cause(cause);
+    });
+}
+
+NativeRequest quota_on_all_keys(std::uint64_t keys_max, std::uint64_t bytes_max) {
+    return {{Field::op, "QUOTA"},
+            {Field::prefix, Binary{}},
+            {Field::keys_max, keys_max},
+            {Field::bytes_max, bytes_max}};
 }
 
 std::string alarm_text(const BackendQuota::State& state) {
@@ -48,68 +55,63 @@ BackendQuota::Outcome outcome_of(const ValueView& reply) {
 
 // ---- the native quota
 
-void BackendQuota::read(NativeRequest request, OnReply then) {
-    request.add(Field::op, "QUOTAS");
-    translator_.native().send(
-        {}, std::move(request), [this, then = std::move(then)](const ValueView& reply) {
-            if (const ValueView& quota = quota_on_all_keys(reply); is_of_flag(quota))
-                take({quota[Field::bytes_max].number(), quota[Field::bytes].number(),
-                      quota[Field::keys_max].number() - kFlagQuotaMark});
-            else if (succeeded(reply))
-                take({});
-            then(reply);
-        });
+bool BackendQuota::uses_marks() const {
+    return translator_.view().cluster_version() < kKnowsAlarms;
 }
 
-void BackendQuota::write(std::uint64_t bytes_max, std::uint64_t refused_at, OnReply then) {
-    CHECK(bytes_max <= kBytesMax && refused_at <= kBytesMax);
-    translator_.native().send(
-        {},
-        {{Field::op, "QUOTA"},
-         {Field::prefix, Binary{}},
-         {Field::keys_max, kFlagQuotaMark + refused_at},
-         {Field::bytes_max, bytes_max}},
-        [this, bytes_max, refused_at, then = std::move(then)](const ValueView& reply) {
-            if (succeeded(reply)) take({bytes_max, reply[Field::bytes].number(), refused_at});
-            then(reply);
+void BackendQuota::read(OnReply on_failure, std::function<void(bool of_operator)> then) {
+    auto on_reply = [this, on_failure = std::move(on_failure),
+                     then = std::move(then)](const ValueView& reply) {
+        if (!succeeded(reply)) return on_failure(reply);
+        const bool of_operator = has_operators_quota(reply);
+        translator_.view().with_status([on_failure, then, of_operator](const ValueView& status) {
+            succeeded(status) ? then(of_operator) : on_failure(status);
         });
+    };
+    translator_.native().send({}, {{Field::op, "QUOTAS"}}, std::move(on_reply));
+}
+
+void BackendQuota::write(std::uint64_t bytes_max, OnReply then) {
+    CHECK(bytes_max <= kBytesMax);
+    NativeRequest request{{Field::op, "QUOTA"},
+                          {Field::action, "set-backend"},
+                          {Field::node, node_},
+                          {Field::bytes_max, bytes_max}};
+    translator_.native().send(
+        {}, uses_marks() ? quota_on_all_keys(kFlagQuotaMark, bytes_max) : std::move(request),
+        std::move(then));
 }
 
 void BackendQuota::remove(OnReply then) {
-    translator_.native().send(
-        {}, {{Field::op, "QUOTA"}, {Field::prefix, Binary{}}, {Field::bytes_max, std::uint64_t{0}}},
-        [this, then = std::move(then)](const ValueView& reply) {
-            if (succeeded(reply)) take({});
-            then(reply);
-        });
+    translator_.native().send({}, quota_on_all_keys(0, 0), std::move(then));
 }
 
-void BackendQuota::take(State state) {
-    if (state.refused_at == kByHand) state = {flag_bytes_, state.bytes, 0, true};
+void BackendQuota::take(const ValueView& status) {
+    if (!succeeded(status)) return;
+    const ValueView& quota = status[Field::backend_quota];
+    const State state{.bytes_max = quota[Field::bytes_max].number(),
+                      .bytes = quota[Field::bytes].number(),
+                      .exists = !quota.empty(),
+                      .exceeded = has_alarm_of(AlarmCause::quota, status),
+                      .by_hand = has_alarm_of(AlarmCause::manual, status)};
     if (warn_ && state.alarm() != state_.alarm()) warn_(alarm_text(state));
     state_ = state;
+    node_ = status[Field::node].number();
     translator_.meters().quota_bytes = state.bytes_max;
     translator_.meters().live_bytes = state.bytes;
-    if (state.refused_at > 0) check_alarm_later();
 }
 
 void BackendQuota::refresh(Then then) {
-    if (flag_bytes_ == 0 && state_.bytes_max == 0 && !state_.by_hand) return then();
-    reread(std::move(then));
-}
-
-void BackendQuota::reread(Then then) {
-    if (!translator_.options().peer_schemes) return then();
-    read({{Field::consistency, "local"}, {Field::timeout_ms, kRefreshTimeoutMs}},
-         [then = std::move(then)](const ValueView&) { then(); });
+    if (flag_bytes_ == 0 && !state_.exists) return then();
+    translator_.view().with_status([then = std::move(then)](const ValueView&) { then(); });
 }
 
 // ---- the flag
 
 void BackendQuota::apply_flag(std::uint64_t bytes_max, OnOutcome then) {
     flag_bytes_ = bytes_max;
-    read(NativeRequest(), [this, bytes_max, then = std::move(then)](const ValueView& reply) {
-        const auto report = [then](const ValueView& last) { then(outcome_of(last)); };
+    const auto report = [then](const ValueView& reply) { then(outcome_of(reply)); };
+    read(report, [this, bytes_max, then = std::move(then)](bool of_operator) {
         const auto report_change = [then, bytes_max,
                                     before = state_.bytes_max](const ValueView& last) {
             if (!succeeded(last) || before == 0) return then(outcome_of(last));
@@ -118,95 +120,74 @@ void BackendQuota::apply_flag(std::uint64_t bytes_max, OnOutcome then) {
                                   "{}; give all members the same --quota-backend-bytes",
                                   before, bytes_max > 0 ? std::to_string(bytes_max) : "none")});
         };
-        const ValueView& quota = quota_on_all_keys(reply);
-        if (!succeeded(reply) || state_.by_hand || (bytes_max == 0 && !is_of_flag(quota)))
-            return report(reply);
+        if ((state_.by_hand && uses_marks()) || (bytes_max == 0 && !state_.exists)) return then({});
         if (bytes_max == 0) {
             remove(report_change);
-        } else if (!quota.empty() && !is_of_flag(quota)) {
+        } else if (of_operator) {
             then({.warning = "--quota-backend-bytes has no effect, because raftbus quota has set "
                              "another quota on all keys; remove that quota, and restart a member"});
         } else if (state_.bytes_max == bytes_max) {
             then({});
         } else if (state_.bytes_max > 0) {
-            write(bytes_max, 0, report_change);
-        } else if (!quota.empty()) {
-            limit_first(bytes_max, then);
+            write(bytes_max, report_change);
+        } else if (state_.exists) {
+            limit_first(state_.bytes, then);
         } else {
             // A quota without a limit on bytes measures the store, and refuses no write.
-            write(0, 0, [this, bytes_max, then](const ValueView& measured) {
-                succeeded(measured) ? limit_first(bytes_max, then) : then(outcome_of(measured));
+            write(0, [this, then](const ValueView& measured) {
+                if (!succeeded(measured)) return then(outcome_of(measured));
+                limit_first(measured[Field::bytes].number(), then);
             });
         }
     });
 }
 
 // Earlier releases ignore the flag, and an upgrade must not stop the writes of their clusters.
-void BackendQuota::limit_first(std::uint64_t bytes_max, const OnOutcome& then) {
-    if (state_.bytes <= bytes_max)
-        return write(bytes_max, 0, [then](const ValueView& reply) { then(outcome_of(reply)); });
+void BackendQuota::limit_first(std::uint64_t bytes, const OnOutcome& then) {
+    if (bytes <= flag_bytes_)
+        return write(flag_bytes_, [then](const ValueView& reply) { then(outcome_of(reply)); });
     then({.warning = fmt::format(
               "--quota-backend-bytes {} is not enforced, because the keys and values already have "
               "{} bytes; raise the quota or delete keys, and restart a member",
-              bytes_max, state_.bytes)});
+              flag_bytes_, bytes)});
 }
 
 // ---- the alarm
 
-void BackendQuota::on_refusal(std::uint64_t request_bytes, Then then) {
-    if (!translator_.options().peer_schemes) return then();
-    refused_bytes_ = std::max(refused_bytes_, request_bytes);
-    refused_.push_back(std::move(then));
-    if (refused_.size() == 1) raise_alarm();
-}
-
-// If the request fits, another quota has refused it, or the cause has ended already.
-void BackendQuota::raise_alarm() {
-    const auto release = [this](const ValueView&) {
-        refused_bytes_ = 0;
-        for (const Then& then : std::exchange(refused_, {})) then();
-    };
-    read(NativeRequest(), [this, release](const ValueView& reply) {
-        if (!succeeded(reply) || state_.bytes_max == 0 || state_.alarm() || state_.bytes == 0 ||
-            state_.bytes + refused_bytes_ <= state_.bytes_max)
-            return release(reply);
-        write(state_.bytes_max, state_.bytes, release);
-    });
-}
-
-// The refusal is forgotten once its alarm has ended, so that mere growth does not raise it again.
-void BackendQuota::check_alarm_later() {
-    if (std::exchange(check_due_, true)) return;
-    translator_.run_at(translator_.now() + kCheckAlarmEvery, [this] {
-        if (translator_.phase() == Translator::Phase::stopping) return;
-        const auto check_again = [this](const ValueView&) {
-            check_due_ = false;
-            if (state_.refused_at > 0) check_alarm_later();
-        };
-        read(NativeRequest(), [this, check_again](const ValueView& reply) {
-            if (!succeeded(reply) || state_.refused_at == 0 || state_.alarm())
-                return check_again(reply);
-            write(state_.bytes_max, 0, check_again);
-        });
-    });
-}
-
-void BackendQuota::raise_by_hand(OnReply then) {
-    read(NativeRequest(), [this, then = std::move(then)](const ValueView& reply) {
-        const ValueView& quota = quota_on_all_keys(reply);
-        if (!succeeded(reply) || (!quota.empty() && !is_of_flag(quota))) return then(reply);
-        write(1, kByHand, then);
+void BackendQuota::raise_by_hand(std::uint64_t member, const OnReply& then) {
+    read(then, [this, member, then](bool of_operator) {
+        if (!uses_marks())
+            translator_.native().send(
+                {}, {{Field::op, "QUOTA"}, {Field::action, "raise-alarm"}, {Field::node, member}},
+                then);
+        else if (of_operator)
+            translator_.view().with_status(then);
+        else
+            translator_.native().send({}, quota_on_all_keys(kManualAlarmMark, 1), then);
     });
 }
 
 // Each write follows a linearizable read, so that it does not restore an earlier limit.
-void BackendQuota::disarm(OnReply then) {
-    read(NativeRequest(), [this, then = std::move(then)](const ValueView& reply) {
-        if (!succeeded(reply) || (state_.refused_at == 0 && !state_.by_hand)) return then(reply);
-        if (state_.bytes_max == 0) return remove(then);
-        // As at a start, the flag does not begin to limit a store that has outgrown it.
-        write(state_.by_hand && state_.bytes > flag_bytes_ ? 0 : state_.bytes_max, 0, then);
+void BackendQuota::disarm(const OnReply& then) {
+    read(then, [this, then](bool) {
+        if (!state_.alarm()) return translator_.view().with_status(then);
+        if (uses_marks()) return restore_limit(then);
+        const auto end_alarm = [this, then] {
+            translator_.native().send({}, {{Field::op, "QUOTA"}, {Field::action, "disarm"}}, then);
+        };
+        if (!state_.exists || state_.bytes_max > 0) return end_alarm();
+        restore_limit([then, end_alarm](const ValueView& reply) {
+            succeeded(reply) ? end_alarm() : then(reply);
+        });
     });
+}
+
+// The mark of a manual alarm has overwritten the limit. As at a start, the flag does not begin to
+// limit a store that has outgrown it.
+void BackendQuota::restore_limit(OnReply then) {
+    if (state_.bytes_max > 0) return write(state_.bytes_max, std::move(then));
+    if (flag_bytes_ == 0) return remove(std::move(then));
+    write(state_.bytes > flag_bytes_ ? 0 : flag_bytes_, std::move(then));
 }
 
 }  // namespace raftbus::etcd

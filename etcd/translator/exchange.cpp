@@ -78,7 +78,6 @@ void Exchange::deliver(std::string_view request) {
     const std::size_t bytes_max = translator_.options().request_bytes_max;
     if (request.size() > (call_.format == Format::json ? bytes_max / 3 * 4 : bytes_max))
         return finish(request_too_large());
-    request_bytes_ = request.size();
     try {
         // A method that takes one request ignores further ones.
         if (call_.method->shape == Shape::both_stream)
@@ -250,11 +249,9 @@ void Exchange::ask(NativeRequest request, OnReply on_success, OnReply on_any_rep
 // news.
 void Exchange::fail(const ValueView& reply) {
     const RpcStatus status = status_of(reply);
-    // A client that has this error must find the alarm.
-    if (failed_with(reply, "QUOTA_EXCEEDED"))
-        return translator_.quota().on_refusal(request_bytes_, [self = weak_from_this(), status] {
-            if (const auto exchange = self.lock()) exchange->finish(status);
-        });
+    // The node logs the alarm as soon as a status shows it.
+    if (failed_with(reply, "QUOTA_EXCEEDED") && !translator_.quota().state().alarm())
+        translator_.view().with_status([](const ValueView&) {});
     if (admitted_ || call_.method->streams() || !failed_with(reply, "NO_LEADER") ||
         reply[Field::executed].text() == "unknown")
         return finish(status);

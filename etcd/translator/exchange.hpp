@@ -175,8 +175,7 @@ private:
     const Moment begun_;
     std::optional<Moment> deadline_;
     bool started_ = false, requests_ended_ = false, supervised_ = false;
-    bool admitted_ = false;          // A native request of the call has succeeded.
-    std::size_t request_bytes_ = 0;  // The size of the last request.
+    bool admitted_ = false;  // A native request of the call has succeeded.
     // What the trace shows of the latest request, through the native requests that it has caused.
     enum class Traced : std::uint8_t { nothing, request, failure };
     Traced traced_ = Traced::nothing;

@@ -21,7 +21,11 @@ Translator::Translator(LocalSender& gateway, TranslatorOptions options, Moment n
     : options_(std::move(options)),
       budget_(options_.memory_bytes),
       native_(gateway, budget_),
-      view_(native_, std::bind_front(&Translator::on_status, this)),
+      view_(native_,
+            [this](const ValueView& status) {
+                quota_.take(status);
+                on_status(status);
+            }),
       lists_(budget_),
       now_(now) {}
 

@@ -235,7 +235,8 @@ struct Quota {
     SharedBytes prefix;
     std::uint64_t keys_max = 0, bytes_max = 0;  // 0: no limit
     std::uint64_t keys = 0, bytes = 0;
-    RAFTBUS_FIELDS(Quota, prefix, keys_max, bytes_max, keys, bytes);
+    bool backend = false;  // etcd's --quota-backend-bytes has set this quota.
+    RAFTBUS_FIELDS(Quota, prefix, keys_max, bytes_max, keys, bytes, backend);
 };
 struct QuotaAnswer {
     std::vector<Quota> quotas;

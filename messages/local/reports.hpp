@@ -159,8 +159,10 @@ struct StateReport {
     std::optional<StateDamage> damaged;  // Set if a part of the state cannot be read.
     ValueUsage values = {};              // The disk space of large values and of the log.
     StateCounts counts = {};  // Further counters, such as the numbers of sessions and leases.
+    std::vector<NodeAlarm> alarms = {};       // The backend quota's alarm, and the manual one.
+    std::optional<Quota> backend_quota = {};  // The quota of `--quota-backend-bytes`, if any.
     RAFTBUS_FIELDS(StateReport, ask, applied, digest, keys, diverged, most_work, damaged, values,
-                   counts);
+                   counts, alarms, backend_quota);
 };
 
 // The requests of one op that were answered alike, since the start.

@@ -109,6 +109,7 @@ enum class Obstacle : std::uint8_t {
     compacted,         // `wanted` is not above the compaction floor, which is `limit`
     future_revision,   // `wanted` is above the newest revision, which is `limit`
     reply_too_large,   // The machine has applied the command, but its reply has `wanted` bytes.
+    manual_alarm,      // The write would grow the store during an alarm that a client has raised.
 };
 // The write is valid, but not for the state as it is. Nothing was done. The gateway writes the
 // message, so that no wording is part of the replicated state.

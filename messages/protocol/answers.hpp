@@ -145,6 +145,7 @@ struct StatusReply {
     std::uint64_t machine_supports = 0;  // The version of the program's machine; 0 without one.
     bool login_required = false;         // The cluster requires passwords.
     std::vector<NodeAlarm> alarms = {};  // Those of all members.
+    std::optional<Quota> backend_quota = {};
 };
 
 // A watch has begun: every change after the revision will be reported.

@@ -320,7 +320,24 @@ private:
     }
     Compact read(As<Compact>) { return {needed(Field::revision)}; }
 
+    SetQuota backend_change(std::string_view name) {
+        const auto* const found = std::ranges::find(kQuotaActionNames, name);
+        if (found == kQuotaActionNames.end()) {
+            bad("field 'action' must be 'set', 'set-backend', 'raise-alarm' or 'disarm'");
+            return {};
+        }
+        SetQuota change{.action = static_cast<QuotaAction>(found - kQuotaActionNames.begin())};
+        if (fields_.has(Field::prefix) || fields_.has(Field::keys_max))
+            bad("this action applies to the bytes of all keys: omit 'prefix' and 'keys_max'");
+        if (change.action != QuotaAction::disarm) change.node = member();
+        if (change.action == QuotaAction::set_backend) change.bytes_max = number(Field::bytes_max);
+        if (change.bytes_max >= kIndexEnd) bad("a quota must be below 2^53");
+        return change;
+    }
     SetQuota read(As<SetQuota>) {
+        if (const std::string_view name = fields_.text(Field::action).value_or("set");
+            name != "set")
+            return backend_change(name);
         const auto prefix = fields_.bytes(Field::prefix, limits_.key_bytes_max);
         if (!prefix) missing("'prefix' (bin or str); the empty one means all keys");
         const SetQuota quota{prefix.value_or(""), number(Field::keys_max),

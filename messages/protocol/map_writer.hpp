@@ -188,12 +188,13 @@ public:
             .field("cause", name_of_cause(alarm.cause));
     }
     void write(const Quota& quota) {
-        MapWriter(sink_.flushed())
-            .field("prefix", Binary{quota.prefix.view()})
+        MapWriter map(sink_.flushed());
+        map.field("prefix", Binary{quota.prefix.view()})
             .field("keys_max", quota.keys_max)
             .field("bytes_max", quota.bytes_max)
             .field("keys", quota.keys)
             .field("bytes", quota.bytes);
+        if (quota.backend) map.field("backend", true);
     }
     void write(const SettingValue& setting) {
         MapWriter(sink_.flushed())

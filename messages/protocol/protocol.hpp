@@ -22,6 +22,7 @@
 #include "messages/local/watches.hpp"
 #include "messages/protocol/errors.hpp"
 #include "messages/protocol/field.hpp"
+#include "messages/protocol/flag_quota.hpp"
 #include "messages/protocol/key_prefix.hpp"
 #include "messages/raft/membership.hpp"
 #include "messages/raft/versions.hpp"
@@ -200,6 +201,9 @@ struct Compact {
 struct SetQuota {
     std::string_view prefix;
     std::uint64_t keys_max = 0, bytes_max = 0;  // 0: no limit; both: the quota is removed
+    QuotaAction action = QuotaAction::set;
+    NodeId node = {};  // The member for which a resulting alarm is listed.
+    std::uint32_t min_version() const { return action == QuotaAction::set ? 0 : kKnowsAlarms; }
 };
 struct ListQuotas {};
 struct Configure {

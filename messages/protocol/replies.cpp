@@ -103,6 +103,7 @@ void append_reply(std::string& out, const ReplyHead& head, const StatusReply& re
         if (reply.counts.machine.saving) map.field("machine_saving", true);
     }
     if (!reply.alarms.empty()) map.field("alarms", reply.alarms);
+    if (reply.backend_quota) map.field("backend_quota", *reply.backend_quota);
     if (reply.diverged) map.field("diverged", *reply.diverged);
     if (!reply.damaged.empty()) map.field("damaged", reply.damaged);
 }

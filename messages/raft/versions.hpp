@@ -98,6 +98,9 @@ inline constexpr std::uint32_t kKnowsGuardPermissions = 13;
 inline constexpr std::uint32_t kKnowsEarlierSigners = 14;
 // From this version on, a SCAN in a transaction can combine `whole` with `limit`.
 inline constexpr std::uint32_t kKnowsWholePages = 14;
+// From this version on, the state records the backend quota and its alarms
+// (storage/kv/metadata/quotas.hpp).
+inline constexpr std::uint32_t kKnowsAlarms = 14;
 
 // "1", or "1..2".
 inline std::string to_text(const Versions& versions) {

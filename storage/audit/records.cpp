@@ -26,6 +26,10 @@ AuditRecord record_by(const Author& by, LogIndex index, const char* what, Shared
 std::string limit_text(const Command& command) {
     std::string text(command.key);
     const std::vector<std::uint64_t> numbers = unpack_numbers(command.value).value();
+    if (const QuotaAction action = quota_action(numbers); action != QuotaAction::set) {
+        text = kQuotaActionNames.at(static_cast<std::size_t>(action));
+        return action == QuotaAction::set_backend ? text + " " + std::to_string(numbers[1]) : text;
+    }
     for (const std::uint64_t number : numbers) text += " " + std::to_string(number);
     return text;
 }

@@ -63,7 +63,8 @@ void StateView::take_parts() {
                        parts_->sessions.owner(id).has_value()};
     }
     for (const Quota& quota : parts_->quotas.all())
-        quotas_[std::string(quota.prefix.view())] = {quota.keys_max, quota.bytes_max};
+        if (!quota.backend)
+            quotas_[std::string(quota.prefix.view())] = {quota.keys_max, quota.bytes_max};
     for (const SettingValue& setting : parts_->settings) settings_[setting.name] = setting.value;
 }
 

@@ -14,6 +14,7 @@
 //   'o'              -> the cluster's settings (storage/kv/metadata/parts.cpp)
 //   'p' + …          -> the history of cluster version 8, until it is converted; or a deletion
 //   'q'              -> the quotas (storage/kv/metadata/quotas.hpp)
+//   'q' + 'a'        -> the backend quota's origin, and the alarms (likewise)
 //   'r'              -> the keyring (messages/auth/keyring.hpp)
 //   's' + id         -> a session (storage/kv/metadata/sessions.cpp); or a deletion
 //   't'              -> where keys were deleted (storage/kv/metadata/deletions.hpp)

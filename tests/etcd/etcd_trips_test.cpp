@@ -220,17 +220,14 @@ TEST_F(EtcdTrips, OfATxnWhoseBurstIsRefused) {
     EXPECT_EQ(response.responses.at(2).response_range->kvs.at(0).value, keys.at(key(2)));
 }
 
-// The test plays a member with a quota, and chooses the order of its replies.
+// The test plays a member, and chooses the order of its replies.
 class EtcdHealthTrips : public ::testing::Test, public LocalSender, public etcd::Responder {
 protected:
-    static constexpr std::uint64_t kQuotaBytes = 1'000;
     using Ops = std::multiset<std::string>;
 
     EtcdHealthTrips() {
         translator_.view().refresh();
         answer_status(2);
-        translator_.quota().apply_flag(kQuotaBytes, [](const etcd::BackendQuota::Outcome&) {});
-        answer_quotas(0);
     }
 
     void probe(std::string query = {}) {
@@ -244,15 +241,15 @@ protected:
         for (const auto& [op, id] : requests_) ops.insert(op);
         return ops;
     }
-    void answer_status(int leader) {
+    void answer_status(int leader, Value::List alarms = {}) {
         const Value::Map key_versions{{"name", "key-versions"}, {"value", 1}};
-        answer("STATUS",
-               {{"ok", true}, {"leader", leader}, {"settings", Value::List{Value(key_versions)}}});
+        answer("STATUS", {{"ok", true},
+                          {"leader", leader},
+                          {"alarms", std::move(alarms)},
+                          {"settings", Value::List{Value(key_versions)}}});
     }
-    void answer_quotas(std::uint64_t bytes) {
-        const Value::Map quota{
-            {"keys_max", kFlagQuotaMark}, {"bytes_max", kQuotaBytes}, {"bytes", bytes}};
-        answer("QUOTAS", {{"ok", true}, {"quotas", Value::List{Value(quota)}}});
+    static Value alarm(int node, const char* cause) {
+        return Value(Value::Map{{"node", node}, {"cause", cause}});
     }
     void answer_heartbeat(bool confirmed) { answer("HEARTBEAT", {{"ok", confirmed}}); }
 
@@ -284,9 +281,8 @@ private:
 TEST_F(EtcdHealthTrips, OfAProbeThatAQuorumDecides) {
     for (const bool confirmed : {true, false}) {
         probe();
-        EXPECT_EQ(unanswered(), (Ops{"QUOTAS", "STATUS", "HEARTBEAT"}));
+        EXPECT_EQ(unanswered(), (Ops{"STATUS", "HEARTBEAT"}));
         answer_status(2);
-        answer_quotas(0);
         EXPECT_FALSE(outcome);
         answer_heartbeat(confirmed);
         EXPECT_EQ(outcome, confirmed ? etcd::Code::ok : etcd::Code::unavailable);
@@ -296,29 +292,32 @@ TEST_F(EtcdHealthTrips, OfAProbeThatAQuorumDecides) {
 TEST_F(EtcdHealthTrips, OfAProbeWhoseLastReplyHasAnAlarm) {
     probe();
     answer_heartbeat(true);
-    answer_status(2);
-    answer_quotas(kQuotaBytes + 1);
+    answer_status(2, Value::List(1, alarm(3, "quota")));
     EXPECT_EQ(outcome, etcd::Code::unavailable);
+}
+
+TEST_F(EtcdHealthTrips, OfAProbeWhileAnotherMemberHasAlarms) {
+    probe();
+    answer_heartbeat(true);
+    answer_status(2, {alarm(3, "disk"), alarm(3, "state")});
+    EXPECT_EQ(outcome, etcd::Code::ok);
 }
 
 TEST_F(EtcdHealthTrips, OfASerializableProbe) {
     probe("serializable=true");
     EXPECT_EQ(unanswered().count("HEARTBEAT"), 0U);
-    answer_quotas(0);
     answer_status(0);
     EXPECT_EQ(outcome, etcd::Code::ok);
 }
 
 TEST_F(EtcdHealthTrips, OfProbesWhileTheLeaderIsLostAndFound) {
     probe();
-    answer_quotas(0);
     answer_status(0);
     EXPECT_EQ(outcome, etcd::Code::unavailable);
     answer_heartbeat(false);
 
     probe();
-    EXPECT_EQ(unanswered(), (Ops{"QUOTAS", "STATUS"}));
-    answer_quotas(0);
+    EXPECT_EQ(unanswered(), (Ops{"STATUS"}));
     answer_status(3);
     answer_heartbeat(true);
     EXPECT_EQ(outcome, etcd::Code::ok);

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "etcd/services/cluster/cluster.hpp"
 
+#include <utility>
+
 #include "etcd/services/cluster/guarded_status.hpp"
 #include "etcd/services/health.hpp"
 #include "etcd/translator/failures.hpp"
+#include "messages/raft/versions.hpp"
 
 namespace raftbus::etcd {
 namespace {
@@ -11,14 +14,14 @@ namespace {
 // Status waits at most this long for a restarted node to apply its log, which requires a leader.
 constexpr Duration kRecoveryPatience = std::chrono::seconds(3);
 constexpr Duration kRecoveryPoll = std::chrono::milliseconds(20);
+// A member that cannot catch up within this time lists the alarms that it knows.
+constexpr std::uint64_t kAlarmBarrierMs = 200;
 
 // Passes a STATUS reply to `then`, and makes the state of the quota current.
 void with_alarms(Exchange& exchange, Audience audience, OnReply then) {
-    exchange.translator().quota().reread(
-        [waiting = exchange.weak_from_this(), audience, then = std::move(then)] {
-            if (const std::shared_ptr<Exchange> asker = waiting.lock(); asker && asker->open())
-                with_guarded_status(*asker, audience, then);
-        });
+    exchange.with_status([&exchange, audience, then = std::move(then)](const ValueView&) {
+        with_guarded_status(exchange, audience, then);
+    });
 }
 
 // Tools compare these two sizes, and divide by them.
@@ -53,7 +56,7 @@ void report_status(Exchange& exchange) {
             response.errors.push_back(
                 {"raftbus: the revision is unknown, because the member has not applied its log "
                  "since it started"});
-        for (const AlarmMember& alarm : alarms_in(status, exchange.translator().quota()))
+        for (const AlarmMember& alarm : alarms_in(status))
             response.errors.push_back(
                 {"memberID:" + std::to_string(alarm.member_id) +
                  " alarm:" + std::string(names_of(alarm.alarm).at(std::size_t(alarm.alarm)))});
@@ -75,37 +78,61 @@ void report_status_once_recovered(Exchange& exchange, Moment until) {
     });
 }
 
-// The response lists the alarm only if it has ended. A full disk and a damaged state persist.
-void disarm(Exchange& exchange, const AlarmMember& alarm) {
-    BackendQuota& quota = exchange.translator().quota();
-    if (alarm.alarm != AlarmType::no_space || !quota.state().alarm())
-        return exchange.reply(AlarmResponse{exchange.header()});
-    quota.disarm([waiting = exchange.weak_from_this(), &quota, alarm](const ValueView& reply) {
+// Returns a function for the reply to a change, which passes the subsequent status to `then`.
+OnReply with_status_after_change(Exchange& exchange, OnReply then) {
+    return [waiting = exchange.weak_from_this(), then = std::move(then)](const ValueView& reply) {
         const std::shared_ptr<Exchange> asker = waiting.lock();
         if (!asker) return;
         if (!succeeded(reply)) return asker->finish(status_of(reply));
-        AlarmResponse response{asker->header()};
-        if (!quota.state().alarm()) response.alarms.push_back(alarm);
-        asker->reply(response);
-    });
+        asker->with_status([&call = *asker, then](const ValueView& status) {
+            succeeded(status) ? then(status) : call.finish(status_of(status));
+        });
+    };
 }
 
-void raise_alarm(Exchange& exchange, const AlarmMember& alarm) {
-    if (alarm.alarm != AlarmType::no_space || !exchange.translator().options().peer_schemes)
+// The response lists the alarms that have ended. A full disk and a damaged state persist.
+void disarm(Exchange& exchange, AlarmType type, const ValueView& status) {
+    BackendQuota& quota = exchange.translator().quota();
+    if (type != AlarmType::no_space || !quota.state().alarm())
+        return exchange.reply(AlarmResponse{exchange.header()});
+    const auto reply = [&exchange, before = alarms_in(status)](const ValueView& after) {
+        AlarmResponse response{exchange.header(), before};
+        for (const AlarmMember& remaining : alarms_in(after))
+            std::erase(response.alarms, remaining);
+        exchange.reply(response);
+    };
+    quota.disarm(with_status_after_change(exchange, reply));
+}
+
+void raise_alarm(Exchange& exchange, const AlarmRequest& request, const ValueView& status) {
+    if (request.alarm != AlarmType::no_space || !exchange.translator().options().peer_schemes)
         return exchange.finish(own_error(Code::unimplemented,
                                          "only the alarm NOSPACE of raftbus etcd can be raised by "
                                          "hand: to limit writes, use raftbus quota"));
+    const bool names_node = request.member_id > 0 && std::in_range<NodeId::rep>(request.member_id);
+    const AlarmMember alarm{names_node ? request.member_id : status[Field::node].number(),
+                            request.alarm};
     BackendQuota& quota = exchange.translator().quota();
-    quota.raise_by_hand([waiting = exchange.weak_from_this(), &quota,
-                         alarm](const ValueView& reply) {
-        const std::shared_ptr<Exchange> asker = waiting.lock();
-        if (!asker) return;
-        if (!succeeded(reply)) return asker->finish(status_of(reply));
-        if (!quota.state().by_hand)
-            return asker->finish(own_error(
+    const auto reply = [&exchange, &quota, alarm](const ValueView& after) {
+        if (!quota.state().by_hand && after[Field::cluster_version].number() < kKnowsAlarms)
+            return exchange.finish(own_error(
                 Code::failed_precondition,
                 "raftbus quota has set a quota on all keys: lower that quota, or remove it first"));
-        asker->reply(AlarmResponse{asker->header(), {alarm}});
+        exchange.reply(AlarmResponse{exchange.header(), {alarm}});
+    };
+    quota.raise_by_hand(alarm.member_id, with_status_after_change(exchange, reply));
+}
+
+void answer_alarm_request(Exchange& exchange, const AlarmRequest& request) {
+    const Audience audience = request.action == AlarmAction::get ? Audience::users : Audience::root;
+    with_alarms(exchange, audience, [&exchange, request](const ValueView& status) {
+        const AlarmType type = request.alarm;
+        if (request.action == AlarmAction::activate) return raise_alarm(exchange, request, status);
+        if (request.action == AlarmAction::deactivate) return disarm(exchange, type, status);
+        std::vector<AlarmMember> alarms = alarms_in(status);
+        if (type != AlarmType::none)
+            std::erase_if(alarms, [type](const AlarmMember& one) { return one.alarm != type; });
+        exchange.reply(AlarmResponse{exchange.header(), std::move(alarms)});
     });
 }
 
@@ -129,19 +156,15 @@ void serve_status(Exchange& exchange, const Empty&) {
     report_status_once_recovered(exchange, now + std::min(kRecoveryPatience, left / 2));
 }
 
+// A client whose write was refused at one member must find the alarm at any other.
 void serve_alarm(Exchange& exchange, const AlarmRequest& request) {
-    const Audience audience = request.action == AlarmAction::get ? Audience::users : Audience::root;
-    with_alarms(exchange, audience, [&exchange, request](const ValueView& status) {
-        if (request.action == AlarmAction::activate)
-            return raise_alarm(exchange, {status[Field::node].number(), request.alarm});
-        if (request.action == AlarmAction::deactivate)
-            return disarm(exchange, {status[Field::node].number(), request.alarm});
-        const AlarmType type = request.alarm;
-        std::vector<AlarmMember> alarms = alarms_in(status, exchange.translator().quota());
-        if (type != AlarmType::none)
-            std::erase_if(alarms, [type](const AlarmMember& one) { return one.alarm != type; });
-        exchange.reply(AlarmResponse{exchange.header(), std::move(alarms)});
-    });
+    NativeRequest barrier = read_barrier();
+    barrier.add(Field::timeout_ms, kAlarmBarrierMs);
+    exchange.translator().native().send(
+        {}, std::move(barrier), [waiting = exchange.weak_from_this(), request](const ValueView&) {
+            if (const std::shared_ptr<Exchange> asker = waiting.lock(); asker && asker->open())
+                answer_alarm_request(*asker, request);
+        });
 }
 
 void serve_defragment(Exchange& exchange, const Empty&) {

@@ -10,7 +10,7 @@ namespace raftbus::etcd {
 inline constexpr const char* kEtcdVersion = "3.6.0";
 
 void serve_status(Exchange& exchange, const Empty& request);
-// Alarms describe the node that is asked, and end with their causes.
+// Every member lists the alarms of all members. An alarm ends with its cause.
 void serve_alarm(Exchange& exchange, const AlarmRequest& request);
 // Succeeds at once, because the store returns its space without being asked.
 void serve_defragment(Exchange& exchange, const Empty& request);

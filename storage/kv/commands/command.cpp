@@ -130,7 +130,12 @@ const char* complaint(const Command& command, bool key, bool value) {
         case CommandKind::compact:
             return check_numbers(command, key, value, [](auto& all) { return all.size() == 1; });
         case CommandKind::quota:
-            return check_numbers(command, key, value, [](auto& all) { return all.size() == 2; });
+            return check_numbers(command, key, value, [&](const auto& all) {
+                if (all.size() != 4) return all.size() == 2;
+                return command.key.empty() && all[0] == 0 && all[2] > 0 &&
+                       all[2] < kQuotaActionNames.size() && all[3] <= UINT32_MAX &&
+                       (all[3] == 0) == (quota_action(all) == QuotaAction::disarm);
+            });
         case CommandKind::setting:
             return check_numbers(command, key, value, [](auto& all) { return all.size() <= 1; });
         case CommandKind::announce:
@@ -252,6 +257,8 @@ std::uint32_t version_for_numbers(const Command& command) {
         tunable && command.kind == CommandKind::setting)
         version = std::max(version, tunable->since);
     const std::vector<std::uint64_t> numbers = unpack_numbers(command.value).value();
+    if (command.kind == CommandKind::quota && quota_action(numbers) != QuotaAction::set)
+        version = kKnowsAlarms;
     for (const std::uint64_t number : numbers)
         version = std::max(version, client::version_for_lease(number));
     return version;

@@ -12,6 +12,7 @@
 #include <string_view>
 #include <vector>
 
+#include "messages/protocol/flag_quota.hpp"
 #include "messages/raft/versions.hpp"
 #include "messages/result.hpp"
 #include "messages/types.hpp"
@@ -29,7 +30,7 @@ enum class CommandKind : std::uint8_t {
     lease = 7,     // grants one of `ttl_ms`; with a number, also opens a session of that life
     renew = 8,     // the leases
     revoke = 9,    // the lease
-    quota = 10,    // on the prefix `key`: its keys and bytes
+    quota = 10,    // on the prefix `key`: its keys and bytes; see also quota_action()
     setting = 11,  // of the name `key`: its value, or none
     // Since kKnowsKeyVersions.
     compact = 12,  // raises the compaction floor to its one number
@@ -121,6 +122,10 @@ inline bool restores_lease(const Command& command) {
 // True for a lease with two numbers: the id that its client chose, and 0. Since kKnowsKeyVersions.
 inline bool chooses_lease(const Command& command) {
     return command.kind == CommandKind::lease && unpack_numbers(command.value).value().size() == 2;
+}
+// Since kKnowsAlarms, a quota on all keys may have two more numbers: an action and a node.
+inline QuotaAction quota_action(std::span<const std::uint64_t> numbers) {
+    return numbers.size() == 4 ? static_cast<QuotaAction>(numbers[2]) : QuotaAction::set;
 }
 // Returns the oldest cluster version that executes a valid command of numbers.
 std::uint32_t version_for_numbers(const Command& command);

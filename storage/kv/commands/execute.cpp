@@ -87,6 +87,7 @@ public:
           parts_(parts),
           keys_(target, parts),
           body_(batch.body.view()),
+          origin_(batch.header.origin),
           digest_(parts.progress.digest),
           lease_expiry_(parts, batch.header.kind == BatchKind::commands
                                    ? parts.limits.portion_before_commands
@@ -362,15 +363,16 @@ private:
             case CommandKind::transaction:
                 if (!running_)
                     running_ = execute_transaction(command, std::exchange(transaction_, {}), keys_);
-                return running_->go_on(work);
+                return continue_transaction(work);
             case CommandKind::lease:
             case CommandKind::renew:
             case CommandKind::revoke:
-            case CommandKind::quota:
             case CommandKind::setting:
             case CommandKind::compact:
                 if (!running_) running_ = execute_on_store(command, caller_, keys_);
                 return running_->go_on(work);
+            case CommandKind::quota:
+                return change_quota(command, work);
             case CommandKind::keys:
                 work.spend(parts_.keyring.holders().size() * Work::kCommand);
                 return change_keys(command, index);
@@ -382,6 +384,21 @@ private:
         }
         CHECK(false, "a command of no known kind");
         return {};
+    }
+
+    std::optional<CommandOutcome> continue_transaction(Work& work) {
+        std::optional<CommandOutcome> outcome = running_->go_on(work);
+        if (const auto* refusal = outcome ? std::get_if<Obstructed>(&*outcome) : nullptr)
+            parts_.quotas.note_refusal(*refusal, origin_);
+        return outcome;
+    }
+
+    // A member may have sent a mark before it learned of the new cluster version.
+    std::optional<CommandOutcome> change_quota(const Command& command, Work& work) {
+        if (!running_) running_ = execute_on_store(command, caller_, keys_);
+        std::optional<CommandOutcome> outcome = running_->go_on(work);
+        if (outcome && parts_.version >= kKnowsAlarms) parts_.quotas.convert_mark(origin_);
+        return outcome;
     }
 
     // Returns false if the machine's events need another turn.
@@ -411,6 +428,7 @@ private:
         if (parts_.quotas.cover(command.key))
             if (auto obstacle = quota_in_the_way(command, found)) {
                 parts_.outcome_notes.add_nothing(index);
+                parts_.quotas.note_refusal(*obstacle, origin_);
                 return *std::move(obstacle);
             }
         keys_.set(command.key, command.value, value_crc_, {keys_.expiry_after(command.ttl_ms)},
@@ -506,6 +524,7 @@ private:
     KvParts& parts_;
     KeyWriter keys_;
     CommandBody body_;
+    const NodeId origin_;  // The node that has taken the batch's requests.
     std::uint64_t digest_;
     LeaseExpiry lease_expiry_;
     std::uint32_t value_crc_ = 0;  // of the set under way: for its reference, and for the digest
@@ -542,6 +561,7 @@ bool BatchExecution::go_on(const Batch& batch, std::vector<CommandOutcome>* outc
         progress.configuration = {batch.header.first, batch.body};
         parts_.read_configuration();
         parts_.machine.follow(progress.configuration);
+        if (parts_.version >= kKnowsAlarms) parts_.quotas.convert_mark(batch.header.leader);
         const Incarnation& now = parts_.incarnation;
         if (now.since == batch.header.first && now.cause != Incarnation::Cause::formed)
             executor_->begin_incarnation(batch.header.first.value);

@@ -37,7 +37,7 @@ public:
             case CommandKind::revoke:
                 return revoke(work);
             case CommandKind::quota:
-                return limit(work);
+                return change_quota(work);
             case CommandKind::setting:
                 return configure();
             case CommandKind::compact:
@@ -232,9 +232,28 @@ private:
         return reply_.finish();
     }
 
+    std::optional<CommandOutcome> change_quota(Work& work) {
+        switch (quota_action(numbers_)) {
+            case QuotaAction::set:
+            case QuotaAction::set_backend:
+                return limit(work);
+            case QuotaAction::raise_alarm:
+                parts_.quotas.raise_alarm(node_of_action());
+                break;
+            case QuotaAction::disarm:
+                parts_.quotas.disarm();
+                break;
+        }
+        keys_.tell_audited_command();
+        reply_.set(revision_);
+        return reply_.finish();
+    }
+    NodeId node_of_action() const { return NodeId(static_cast<NodeId::rep>(numbers_.at(3))); }
+
     // A new quota counts what there is.
     std::optional<CommandOutcome> limit(Work& work) {
-        const bool limits = numbers_[0] || numbers_[1];
+        const bool backend = quota_action(numbers_) == QuotaAction::set_backend;
+        const bool limits = backend || numbers_[0] || numbers_[1];
         if (const Quota* known = parts_.quotas.find(command_.key)) {
             quota_ = *known;
         } else if (limits && !walk_) {
@@ -248,9 +267,16 @@ private:
             quota_.keys += part->items.size();
             quota_.bytes += part->bytes_read;
         }
-        parts_.quotas.set(
-            {SharedBytes::copy(command_.key), numbers_[0], numbers_[1], quota_.keys, quota_.bytes});
-        keys_.tell(PartChange::Kind::quota, numbers_, command_.key);
+        quota_ = {SharedBytes::copy(command_.key), numbers_[0], numbers_[1], quota_.keys,
+                  quota_.bytes};
+        if (backend) {
+            parts_.quotas.set_backend(quota_, node_of_action());
+            // A restore takes only the operator's quotas, and none of them is on all keys now.
+            keys_.tell(PartChange::Kind::quota, std::array<std::uint64_t, 2>{}, command_.key);
+        } else {
+            parts_.quotas.set(quota_);
+            keys_.tell(PartChange::Kind::quota, numbers_, command_.key);
+        }
         reply_.limited(revision_, quota_);
         return reply_.finish();
     }

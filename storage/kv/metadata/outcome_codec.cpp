@@ -86,6 +86,7 @@ Version8Refusal in_version_8(const Obstructed& refusal) {
         case Obstacle::compacted:
         case Obstacle::future_revision:
         case Obstacle::reply_too_large:
+        case Obstacle::manual_alarm:
             break;
     }
     CHECK(false, "version 8 has no such obstacle");

@@ -74,7 +74,9 @@ void KvParts::load(const std::function<void(char space, const UseStoredNote& use
     });
     load(Leases::kSpace, "a lease", std::bind_front(&Leases::load, &leases));
     load(Leases::kKeySpace, "the lease of a key", std::bind_front(&Leases::load, &leases));
-    load(Quotas::kSpace, "a quota", [&](Bytes, Bytes content) { return quotas.load(content); });
+    load(Quotas::kSpace, "a quota", [&](Bytes name, Bytes content) {
+        return name == Quotas::kAlarmsNote ? quotas.load_alarms(content) : quotas.load(content);
+    });
     load(Deletions::kSpace, "a deletion",
          [&](Bytes, Bytes content) { return deletions.load(content); });
     load(DeletedCounts::kSpace, "a count of deleted keys",
@@ -100,6 +102,8 @@ void KvParts::note_whole(KvTable& table) const {
     if (version < kKnowsLeases) return;
     table.note(std::string(1, kSettingsSpace), encode_settings(settings));
     table.note(std::string(1, Quotas::kSpace), quotas.encode());
+    if (version >= kKnowsAlarms)
+        table.note(std::string(Quotas::kAlarmsNote), quotas.encode_alarms());
     table.note(std::string(1, Deletions::kSpace), deletions.encode());
     if (version >= kKnowsLongDeletions)
         table.note(std::string(1, DeletedCounts::kSpace), deleted_counts.encode());
