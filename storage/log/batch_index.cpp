@@ -19,6 +19,7 @@ void BatchIndex::add(const BatchLocation& batch) {
                   "records do not overlap");
     }
     batches_.push_back(batch);
+    if (batch.tick && batch.count > 1) skips_.push_back(batch);
 }
 
 bool BatchIndex::is_edge(LogIndex from) const {
@@ -30,6 +31,7 @@ bool BatchIndex::is_edge(LogIndex from) const {
 void BatchIndex::truncate_from(LogIndex from) {
     CHECK(is_edge(from), "a log is truncated between two batches");
     batches_.erase(find(from), batches_.cend());
+    std::erase_if(skips_, [&](const BatchLocation& skip) { return skip.first >= from; });
     CHECK(last().index.next() == from, "the next batch takes the place of the first that went");
 }
 
@@ -40,11 +42,13 @@ void BatchIndex::drop_to(EntryId entry) {
     if (kept != batches_.cbegin())
         CHECK(std::prev(kept)->last() == entry, "the log holds another entry there");
     batches_.erase(batches_.cbegin(), kept);
+    std::erase_if(skips_, [&](const BatchLocation& skip) { return skip.first <= entry.index; });
     before_first_ = entry;
 }
 
 void BatchIndex::restart_after(EntryId entry) {
     batches_.clear();
+    skips_.clear();
     before_first_ = entry;
 }
 
@@ -55,6 +59,13 @@ BatchIndex::Iterator BatchIndex::find(LogIndex from) const {
                          [](LogIndex index, const BatchLocation& b) { return index < b.end(); });
     if (found != end()) CHECK(found->first <= from, "the index has no gaps");
     return found;
+}
+
+std::uint64_t BatchIndex::entries_between(LogIndex after, LogIndex last) const {
+    std::uint64_t entries = last.distance_from(after);
+    for (const BatchLocation& skip : skips_)
+        if (after < skip.first && skip.last().index <= last) entries -= skip.count - 1;
+    return entries;
 }
 
 std::vector<EntryId> BatchIndex::term_starts() const {

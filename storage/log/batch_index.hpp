@@ -19,6 +19,7 @@ struct BatchLocation {
     std::uint32_t offset = 0;  // of the record in the segment
     std::uint32_t bytes = 0;   // of the record, with header and padding
     std::uint32_t body = 0;    // where the body begins in the record
+    bool tick = false;         // The batch is one entry, however many indexes it skips.
 
     LogIndex end() const { return first + count; }
     EntryId last() const { return {end().previous(), term}; }
@@ -50,12 +51,16 @@ public:
     Iterator find(LogIndex from) const;
     Iterator end() const { return batches_.end(); }
 
+    // Returns the number of entries after `after`, up to `last`. Both must be ends of batches.
+    std::uint64_t entries_between(LogIndex after, LogIndex last) const;
+
     // The first entry of each run of equal terms, ascending.
     std::vector<EntryId> term_starts() const;
 
 private:
     EntryId before_first_;
     std::vector<BatchLocation> batches_;  // in order of index, without gaps
+    std::vector<BatchLocation> skips_;    // Those of the batches that skip indexes.
 };
 
 }  // namespace raftbus

@@ -208,7 +208,7 @@ private:
             bytes += segment.bytes + segment.sideloaded_bytes();
         const LogIndex kept_after = writer_.segments().front().before.index;
         return bytes > options_.keep_bytes ||
-               flushed.distance_from(kept_after) > options_.keep_entries;
+               index_.entries_between(kept_after, flushed) > options_.keep_entries;
     }
 
     LogWriter::Before before() const { return {index_.last(), hard_state_}; }
@@ -233,7 +233,8 @@ private:
                                   .count = header.count,
                                   .offset = static_cast<std::uint32_t>(place.offset),
                                   .bytes = static_cast<std::uint32_t>(place.bytes),
-                                  .body = static_cast<std::uint32_t>(place.body)};
+                                  .body = static_cast<std::uint32_t>(place.body),
+                                  .tick = header.kind == BatchKind::tick};
         index_.add(batch);
         announce(batch);
     }

@@ -233,7 +233,8 @@ private:
                            .offset = static_cast<std::uint32_t>(at),
                            .bytes = static_cast<std::uint32_t>(record.bytes),
                            .body = static_cast<std::uint32_t>(
-                               kRecordHeaderBytes + record.payload.size() - batch->body.size())});
+                               kRecordHeaderBytes + record.payload.size() - batch->body.size()),
+                           .tick = header.kind == BatchKind::tick});
         if (header.kind == BatchKind::config)
             result_.configurations.push_back({header.first, SharedBytes::copy(batch->body)});
         return batch->sideloaded.number ? apply_sideloaded(*batch, at) : Done{};

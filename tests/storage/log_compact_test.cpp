@@ -60,6 +60,23 @@ TEST(Compaction, keeps_a_tail_by_bytes_and_by_entries) {
     EXPECT_LT(other.log->first(), LogIndex(100)) << "the present segment stays";
 }
 
+TEST(Compaction, skipped_indexes_are_no_entries) {
+    LogScene scene(1024);
+    scene.options.keep_entries = 101;
+    scene.open();
+    for (std::uint64_t i = 1; i <= 100; ++i) scene.append({make_batch(i, 1)});
+    Batch gap{make_batch(101, 1).header, {}};
+    gap.header.kind = BatchKind::tick;
+    gap.header.count = 1'000'000'000;
+    gap.header.body_crc = 0;
+    scene.append({gap});
+    scene.log->compact(gap.header.last(), Log::Keep::tail);
+    EXPECT_EQ(scene.log->first(), LogIndex(1));
+    Log& reopened = scene.crash_and_open();
+    reopened.compact(gap.header.last(), Log::Keep::tail);
+    EXPECT_EQ(reopened.first(), LogIndex(1));
+}
+
 TEST(Compaction, on_demand_nothing_is_kept) {
     Filled scene(10);
     scene.log->compact(LogIndex(10), Log::Keep::nothing);
