@@ -81,6 +81,7 @@ TEST(GatewayStatus, StatusIsPutTogetherFromAllActors) {
                             {"trace", ""},
                             {"storage_answers", true},
                             {"storage_full", true},
+                            {"alarms", {{{"node", 1}, {"cause", "disk"}}}},
                             {"unreachable", {{{"node", 2}, {"reason", "connection refused"}}}},
                             {"keys", 5},
                             {"member", true},

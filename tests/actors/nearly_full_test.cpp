@@ -92,6 +92,18 @@ TEST_F(NearlyFull, TheRoomOfAPeerThatIsSilentOrAwayDoesNotCount) {
     EXPECT_TRUE(takes({set("k", "v")}));
 }
 
+TEST_F(NearlyFull, HeartbeatsHaveTheAlarmsOfAllMembers) {
+    give(Lead{kTerm}, election(1));
+    for (const bool full : {true, false}) {
+        give(LogRoom{full}, storage(1));
+        peer_says(3, full);
+        node.run(actor, options.heartbeat);
+        std::vector<NodeAlarm> expected;
+        if (full) expected = {{NodeId(1), AlarmCause::disk}, {NodeId(3), AlarmCause::disk}};
+        EXPECT_TRUE(node.take<Heartbeat>().back().alarms == expected);
+    }
+}
+
 TEST_F(NearlyFull, RenewalsAreTakenLikeDeletions) {
     give(Lead{kTerm}, election(1));
     for (const std::uint32_t peer : {2, 3}) peer_says(peer, true);

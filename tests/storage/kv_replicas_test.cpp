@@ -68,6 +68,7 @@ private:
             case 5:
                 return {CommandKind::revoke, {}, numbers({some_id()})};
             case 6:
+                if (random_.below(3) == 0) return about_alarms();
                 return {CommandKind::quota, some_prefix(),
                         numbers({random_.below(6), random_.below(2) * 300})};
             case 7:
@@ -78,6 +79,16 @@ private:
             default:
                 return testing::transaction(texts_.emplace_back(some_transaction()));
         }
+    }
+
+    Command about_alarms() {
+        using enum QuotaAction;
+        constexpr QuotaAction kActions[] = {set_backend, set_backend, raise_alarm,
+                                            disarm,      disarm,      disarm};
+        const QuotaAction action = kActions[random_.below(std::size(kActions))];
+        return {CommandKind::quota, "",
+                numbers({0, random_.below(200), static_cast<std::uint64_t>(action),
+                         action == disarm ? 0U : 1U})};
     }
 
     Command about_versions() {
@@ -185,6 +196,8 @@ private:
         if (step.kind == StepKind::scan) step.reverse = random_.below(2) == 0;
         if (step.kind == StepKind::increment) step.by = random_.below(8) ? 1 : INT64_MAX;
         if (step.kind == StepKind::scan) step.whole = random_.below(3) == 0;
+        step.up_to_limit = step.whole && random_.below(2) == 0;
+        if (step.up_to_limit) step.limit = 1 + random_.below(4);
         if (step.kind == StepKind::scan || step.kind == StepKind::get)
             step.with_version = !step.with_ttl && random_.below(2) == 0;
         if (step.kind == StepKind::set && random_.below(10) == 0)
@@ -242,6 +255,8 @@ TEST(Replicas, AgreeWhereverOneIsFlushedRestartedOrInstalled) {
             ASSERT_EQ(disturbed->digest(), steady->digest())
                 << "seed " << seed << ", index " << batch.header.first.value;
             ASSERT_EQ(disturbed->due(), steady->due()) << "seed " << seed;
+            ASSERT_TRUE(disturbed->parts().quotas.alarms() == steady->parts().quotas.alarms())
+                << "seed " << seed;
             const std::uint64_t event = random.below(8);
             if (event == 0) disturbed.flush();
             if (event == 1) disturbed.restart();
