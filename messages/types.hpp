@@ -46,6 +46,15 @@ struct LogIndex : Strong<struct LogIndexTag> {
     }
 };
 
+// The revision of the whole store in etcd's API: the index of the last entry that changed a key
+// (storage/kv/metadata/last_change.hpp). It is 0 while the cluster does not track that entry.
+using StoreRevision = Strong<struct StoreRevisionTag>;
+
+// Returns the revision of a store that has applied the entries up to `applied`.
+constexpr StoreRevision revision_at(LogIndex applied, StoreRevision last_change) {
+    return last_change ? last_change : StoreRevision(applied.value);
+}
+
 // Indexes, and all else that clients compare, stay below this, where JavaScript's numbers are
 // exact.
 inline constexpr std::uint64_t kIndexEnd = std::uint64_t{1} << 53;

@@ -217,6 +217,7 @@ RequestKey Gateway::admit(const ArrivedRequest& arrived, Moment deadline, auth::
         .op = client::op_of(request.operation),
         .trace = request.trace,
         .local = consistency_of(request.operation) == client::Consistency::local,
+        .with_last_change = request.with_last_change,
         .request = name,
         .bytes = bytes_of(frame, decoded),
         .deadline = deadline,
@@ -442,7 +443,7 @@ void Gateway::on(const LeaderChanged& leader, const Envelope&) {
 void Gateway::on(const OutcomesReady& ready, const Envelope&) {
     applied_ = std::max(applied_, ready.index);
     writes_.on_outcomes(ready);
-    watches_.on_news(ready.index);
+    watches_.on_news(AppliedUpTo{ready.index, ready.last_change});
     if (catch_up_.on_applied(ready.index)) caught_up();
     access_.keys.on_applied(ready.index);
     take_released();

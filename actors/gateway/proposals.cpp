@@ -158,9 +158,8 @@ std::vector<RequestKey> Proposals::give_up_all_but_deletions(ProposalNumber prop
     return refused;
 }
 
-std::vector<std::pair<RequestKey, const CommandOutcome*>> Proposals::applied(
-    const OutcomesReady& ready) {
-    std::vector<std::pair<RequestKey, const CommandOutcome*>> done;
+std::vector<Proposals::Decided> Proposals::applied(const OutcomesReady& ready) {
+    std::vector<Decided> done;
     for (const BatchOutcome& outcome : ready.batches) {
         const auto found = proposed_.find(outcome.proposal);
         if (found == proposed_.end())
@@ -169,7 +168,9 @@ std::vector<std::pair<RequestKey, const CommandOutcome*>> Proposals::applied(
             continue;  // another node made it in this node's name
         const std::optional<Batch> batch = take(outcome.proposal);
         for (std::size_t i = 0; i < batch->commands.size(); ++i)
-            done.emplace_back(batch->commands[i].key, &outcome.outcomes[i]);
+            done.push_back(
+                {batch->commands[i].key, &outcome.outcomes[i],
+                 i < outcome.last_changes.size() ? outcome.last_changes[i] : StoreRevision()});
     }
     while (!proposed_.empty() && batches_.at(proposed_.begin()->second).term < ready.term)
         wait_again(proposed_.begin()->first);

@@ -72,9 +72,14 @@ public:
     // again, and are not returned. The caller answers the others before the next propose().
     std::vector<RequestKey> give_up_all_but_deletions(ProposalNumber proposal);
 
+    struct Decided {
+        RequestKey key;
+        const CommandOutcome* outcome = nullptr;
+        StoreRevision last_change;  // The store's revision after the command.
+    };
     // The state machine has applied entries: returns the requests in them with their outcomes,
     // which point into `ready`. Proposals that are certainly not in the log wait again.
-    std::vector<std::pair<RequestKey, const CommandOutcome*>> applied(const OutcomesReady& ready);
+    std::vector<Decided> applied(const OutcomesReady& ready);
 
     // A snapshot replaced entries of terms up to `term`, whose outcomes are lost: drops the
     // proposals of these terms, and returns their requests.

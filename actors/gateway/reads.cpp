@@ -426,8 +426,12 @@ void GatewayReads::on_answers(const StateRead& state) {
         } else if (std::holds_alternative<AskAgain>(state.answers[i])) {
             repeat_in(again, i, std::move(reading.queries.at(i)));
         } else if (const auto* unfinished = std::get_if<Unfinished>(&state.answers[i])) {
+            // The tracking of the last change may begin before this read ends.
+            in_flight_.fix_revision(reading.reads[i],
+                                    revision_at(state.applied, state.last_change));
             repeat_in(rest, i, unfinished->rest);
         } else {
+            in_flight_.fix_revision(reading.reads[i], state.last_change);
             give(reading.reads[i], state, state.answers[i], reading.kind);
         }
     }

@@ -75,6 +75,7 @@ void GatewayRenewals::answer(const Entry& entry, const Outcome& outcome) {
             covered_until_[lease] = until;
             to_forget_.emplace_back(until, lease);
         }
+        parts_.in_flight.fix_revision(waiting.key, parts_.writes.last_change());
         parts_.reads.give_leases(waiting.key, answer, parts_.applied);
     }
 }

@@ -204,6 +204,7 @@ void GatewayWrites::hold() {
 
 void GatewayWrites::on_outcomes(const OutcomesReady& ready) {
     applied_term_ = std::max(applied_term_, ready.term);
+    last_change_ = ready.last_change;
     for (const BatchOutcome& batch : ready.batches) {
         delay_.applied(batch.proposal, context_.now());
         pacer_.settled(batch.proposal);
@@ -211,10 +212,11 @@ void GatewayWrites::on_outcomes(const OutcomesReady& ready) {
     if (ready.skipped)
         for (const RequestKey key : proposals_.lose(ready.term))
             replies_.give(key, write_failures::outcome_skipped());
-    for (const auto& [key, outcome] : proposals_.applied(ready)) {
+    for (const auto& [key, outcome, last_change] : proposals_.applied(ready)) {
         const InFlightRequest* request = in_flight_.find(key);
         if (request == nullptr) continue;  // its client was told TIMEOUT
         CHECK(bool(request->batch), "a write is in a batch until its outcome is known");
+        in_flight_.fix_revision(key, last_change);
         if (request->internal && std::holds_alternative<Written>(*outcome))
             announcement_.on_written(key);
         if (const auto* result = std::get_if<Transacted>(&*outcome); result && result->deleting) {

@@ -38,6 +38,8 @@ public:
     void on_leader_changed(const LeaderChanged& leader);
     void on_refused(const ProposeRefused& refused);
     void on_outcomes(const OutcomesReady& ready);
+    // Returns the store's revision as of the newest outcomes.
+    StoreRevision last_change() const { return last_change_; }
     void on_peer_up(NodeId peer);
     void on_pieces(const BodyPieceReply& reply);
     void cluster_speaks(std::uint32_t version) { version_ = version; }
@@ -101,7 +103,8 @@ private:
     Cause delayed_;
     Announcement announcement_;
     LeaderChanged leader_;
-    Term applied_term_;        // of the last entry that this node has applied
+    Term applied_term_;  // of the last entry that this node has applied
+    StoreRevision last_change_;
     Incarnation incarnation_;  // of the cluster
     Duration hold_for_;        // how long to wait after the next refusal
     Timer retry_;              // runs while nothing is proposed after a refusal
@@ -116,7 +119,7 @@ private:
     Timer body_again_;                      // brings turns, in which lost pieces are repeated
     RAFTBUS_STATE(proposals_, pacer_, delay_, delay_end_, delayed_, announcement_, leader_,
                   applied_term_, incarnation_, hold_for_, retry_, late_, deleting_, given_, more_,
-                  version_, huge_, body_, body_again_);
+                  version_, huge_, body_, body_again_, last_change_);
 };
 
 }  // namespace raftbus

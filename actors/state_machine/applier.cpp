@@ -132,7 +132,9 @@ bool Applier::execute(const Batch& batch, ChangeSink* sink) {
         stage_ = skips ? Stage::awaits_skip : Stage::mid_batch;
         return false;
     }
-    if (ours) ready_.batches.push_back({batch.header.proposal, std::exchange(outcomes_, {})});
+    if (ours)
+        ready_.batches.push_back(
+            {batch.header.proposal, std::exchange(outcomes_, {}), parts.last_change.of_commands()});
     digests_.applied(parts.progress.applied.index, parts.progress.digest);
 
     return true;
@@ -159,6 +161,7 @@ OutcomesReady Applier::take_outcomes() {
     const EntryId applied = state_.applied();
     ready_.index = applied.index;
     ready_.term = applied.term;
+    ready_.last_change = state_.parts().last_change.revision();
     return std::exchange(ready_, {});
 }
 

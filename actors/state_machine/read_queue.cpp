@@ -222,6 +222,7 @@ bool ReadQueue::answer(const ReadState& read, const Envelope& envelope,
     StateRead reply;
     reply.read = read.read;
     reply.applied = state_.applied().index;
+    reply.last_change = state_.parts().last_change.revision();
     StateRead later = reply;
     reply.answers.reserve(std::min(read.queries.size(), kAnswersExpected));
     HeldRead missed{envelope, {read.read, read.at, {}, read.bytes_max}};

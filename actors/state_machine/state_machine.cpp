@@ -357,6 +357,8 @@ StateReport StateMachine::report() const {
                      parts.machine.counts(),
                      parts.keys_set,
                      parts.keys_deleted};
+    report.counts.last_change = parts.last_change.revision();
+    report.counts.changes = parts.key_versions ? parts.last_change.count() : 0;
     return report;
 }
 
@@ -491,7 +493,11 @@ void StateMachine::adopt_installed_state(const SnapshotName& snapshot) {
     queries_.applied();
     watches_.renew_pins();
     // The gateway must know that it will not receive the outcomes of the entries in between.
-    context_.tell(ActorName::gateway, OutcomesReady{applied.index, applied.term, {}, true});
+    context_.tell(ActorName::gateway,
+                  OutcomesReady{.index = applied.index,
+                                .term = applied.term,
+                                .skipped = true,
+                                .last_change = state_.parts().last_change.revision()});
     damage_.reset();
     verdicts_.begin();
     if (machine_) machine_->begin();

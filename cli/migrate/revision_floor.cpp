@@ -115,7 +115,7 @@ std::optional<RevisionFloor::Jump> RevisionFloor::raise(std::uint64_t needed, st
                                                         std::optional<std::uint64_t> source_epoch) {
     if (warned_ || reached_ > needed) return std::nullopt;
     const ClusterFacts facts = ClusterFacts::settled(target_);
-    reached(facts.revision());
+    reached(facts.last_change());
     if (reached_ > needed) return std::nullopt;
     const std::uint64_t epoch = epoch_covering(wanted, choose_epoch(facts, source_epoch));
     const std::uint64_t above = std::max(wanted, floor_of_clock(epoch));

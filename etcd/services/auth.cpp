@@ -87,7 +87,7 @@ NativeRequest change_request(AccountAction action, NativeRequest fields) {
 
 void change(Exchange& exchange, AccountAction action, NativeRequest fields = NativeRequest()) {
     exchange.ask(change_request(action, std::move(fields)), [&exchange](const ValueView& reply) {
-        exchange.reply(HeaderResponse{exchange.header(reply[Field::revision].number())});
+        exchange.reply(HeaderResponse{exchange.header(revision_in(reply))});
     });
 }
 

@@ -57,8 +57,8 @@ private:
     // Some clients resume after the header's revision, so it must not be beyond the events.
     void send(Response& response, bool fragment) {
         response.fragment = fragment;
-        response.header =
-            exchange_.header(static_cast<std::uint64_t>(response.events.back().kv.mod_revision));
+        response.header = exchange_.header(
+            StoreRevision(static_cast<std::uint64_t>(response.events.back().kv.mod_revision)));
         exchange_.send(response);
         response.events.clear();
     }

@@ -51,7 +51,7 @@ private:
     void on_outcome(const ValueView& reply) {
         if (failed_with(reply, "CONDITION_FAILED")) return read();
         if (!succeeded(reply)) return exchange_.fail(reply);
-        TxnResponse response{exchange_.header(reply[Field::revision].number()), true, {}};
+        TxnResponse response{exchange_.header(revision_in(reply)), true, {}};
         response.responses.emplace_back().response_put = std::make_unique<PutResponse>(
             PutResponse{response.header, previous_in(put().key, reply)});
         then_(response);
@@ -69,7 +69,7 @@ private:
     void on_read(const ValueView& key) {
         if (signed_in(key[Field::revision]) == revision_)
             return otherwise_(exchange_, std::move(txn_), then_);
-        TxnResponse response{exchange_.header(key[Field::at].number()), false, {}};
+        TxnResponse response{exchange_.header(revision_in(key, Field::at)), false, {}};
         for (const RequestOp& op : txn_.failure) {
             Selection selection(*op.request_range);
             if (key[Field::found].is_true()) selection.add(key_value_of(put().key, key));

@@ -38,7 +38,7 @@ private:
     void on_reply(std::uint64_t number, const ValueView& reply) {
         Renewal& renewal = renewals_.at(number - answered_);
         if (succeeded(reply)) {
-            exchange_.translator().view().note_applied(reply[Field::applied].number());
+            exchange_.translator().view().note_revision(revision_in(reply, Field::applied));
             const std::chrono::milliseconds ttl(signed_in(reply[Field::leases][0][Field::ttl_ms]));
             renewal.ttl = std::chrono::floor<std::chrono::seconds>(ttl);
         } else {

@@ -18,10 +18,10 @@ NativeRequest get_of(std::span<const std::string_view> keys) {
     return request;
 }
 
-BurstResult result_of(const ValueView& reply, Translator& translator) {
-    translator.view().note_applied(reply[Field::applied].number());
+BurstResult result_of(const ValueView& reply, std::int64_t revision, Translator& translator) {
+    translator.view().note_revision(revision_in(reply, Field::applied));
     const SharedBytes& bytes = translator.native().current_reply();
-    BurstResult result{signed_in(reply[Field::at]),
+    BurstResult result{revision > 0 ? revision : revision_of_read(reply),
                        {},
                        bytes,
                        Charge(translator.budget(), Pool::calls, bytes.size())};
@@ -42,7 +42,7 @@ void read_burst(Exchange& exchange, std::span<const std::string_view> keys, std:
     exchange.try_to(std::move(request),
                     [&exchange, revision, then = std::move(then)](const ValueView& reply) {
                         Translator& translator = exchange.translator();
-                        if (succeeded(reply)) return then(result_of(reply, translator));
+                        if (succeeded(reply)) return then(result_of(reply, revision, translator));
                         // A key that is too long is an error only if the Txn comes to it.
                         if (revision == 0 && !failed_with(reply, "BAD_REQUEST"))
                             return exchange.finish(status_of(reply));

@@ -56,7 +56,7 @@ void read_lease(Exchange& exchange, const LeaseReport& report, const std::option
             });
         if (!succeeded(reply)) return exchange.finish(status_of(reply));
         const ValueView& lease = reply[Field::leases][0];
-        report->header = exchange.header(reply[Field::applied].number());
+        report->header = exchange.header(revision_in(reply, Field::applied));
         if (lease.empty())
             return exchange.reply(LeaseTimeToLiveResponse{report->header, report->id, -1});
         for (const ValueView& key : reply[Field::keys].list())
@@ -113,11 +113,10 @@ void serve_grant(Exchange& exchange, const LeaseGrantRequest& grant) {
 
 void serve_revoke(Exchange& exchange, const LeaseId& lease) {
     if (lease.id == 0) return exchange.finish(lease_not_found());
-    exchange.ask(
-        {{Field::op, "REVOKE"}, {Field::lease, native_number(lease.id)}},
-        [&exchange](const ValueView& reply) {
-            exchange.reply(HeaderResponse{exchange.header(reply[Field::revision].number())});
-        });
+    exchange.ask({{Field::op, "REVOKE"}, {Field::lease, native_number(lease.id)}},
+                 [&exchange](const ValueView& reply) {
+                     exchange.reply(HeaderResponse{exchange.header(revision_in(reply))});
+                 });
 }
 
 void serve_time_to_live(Exchange& exchange, const LeaseTimeToLiveRequest& request) {

@@ -177,11 +177,10 @@ void serve_lock(Exchange& exchange, const LockRequest& lock) {
 
 void serve_unlock(Exchange& exchange, const UnlockRequest& unlock) {
     if (unlock.key.empty()) return exchange.finish(key_not_provided());
-    exchange.ask(
-        {{Field::op, "DELETE"}, {Field::key, Binary{unlock.key}}},
-        [&exchange](const ValueView& reply) {
-            exchange.reply(HeaderResponse{exchange.header(reply[Field::revision].number())});
-        });
+    exchange.ask({{Field::op, "DELETE"}, {Field::key, Binary{unlock.key}}},
+                 [&exchange](const ValueView& reply) {
+                     exchange.reply(HeaderResponse{exchange.header(revision_in(reply))});
+                 });
 }
 
 void serve_campaign(Exchange& exchange, const CampaignRequest& campaign) {

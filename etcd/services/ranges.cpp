@@ -51,14 +51,16 @@ private:
     // describes only the node, and never the result.
     void fix_revision(const ValueView& reply) {
         answered_ = true;
-        rest_.revision = signed_in(reply[Field::at]);
-        exchange_.translator().view().note_applied(reply[Field::applied].number());
+        if (rest_.revision == 0) rest_.revision = revision_of_read(reply);
+        exchange_.translator().view().note_revision(revision_in(reply, Field::applied));
     }
 
-    // etcd's empty store has revision 1.
+    // etcd's empty store has revision 1. A revision that the client has named may exceed the
+    // store's, so the view must not learn it.
     ResponseHeader header() {
-        return exchange_.header(
-            static_cast<std::uint64_t>(std::max<std::int64_t>(rest_.revision, 1)));
+        ResponseHeader read = exchange_.header();
+        read.revision = std::max<std::int64_t>(rest_.revision, 1);
+        return read;
     }
 
     void on_failure(const ValueView& failure) {

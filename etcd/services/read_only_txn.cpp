@@ -209,7 +209,6 @@ private:
 
     // Reads the keys of the current step.
     void ask(RangeRequest range, OnRange then, RangeHooks hooks = {}) {
-        if (revision_ > 0 && range.revision > revision_) return exchange_.finish(future_revision());
         const auto self = shared_from_this();
         uses_[current_].checked = true;
         if (burst_ && burst_->memory.bytes() > Budget::kSmallBytes &&
@@ -225,6 +224,10 @@ private:
                            then = std::move(then)](RangeResponse response) {
             if (self->revision_ == 0)
                 self->revision_ = store_header(self->exchange_, asked, response.header).revision;
+            // A native client's revision may exceed the Txn's. Both have the same keys, unless the
+            // store has changed meanwhile.
+            if (asked > self->revision_ && self->exchange_.header().revision > self->revision_)
+                return self->run_otherwise();
             then(std::move(response));
             if (self->exchange_.open()) self->proceed();
         };
@@ -241,7 +244,7 @@ private:
         if (revision_ > 0 || serializable_.value_or(false))
             request.add(Field::consistency, "local");
         exchange_.ask(std::move(request), [self = shared_from_this()](const ValueView& reply) {
-            if (self->revision_ == 0) self->revision_ = signed_in(reply[Field::at]);
+            if (self->revision_ == 0) self->revision_ = revision_of_read(reply);
             self->proceed();
         });
     }
@@ -249,7 +252,8 @@ private:
     void run_otherwise() { otherwise_(exchange_, std::move(txn_), then_); }
 
     void finish() {
-        set_headers(response_, exchange_.header(static_cast<std::uint64_t>(revision_)));
+        set_headers(response_,
+                    exchange_.header(StoreRevision(static_cast<std::uint64_t>(revision_))));
         then_(response_);
     }
 

@@ -91,7 +91,7 @@ private:
         exchange_.try_to(std::move(request), [self = shared_from_this(),
                                               local](const ValueView& reply) {
             if (!local && !std::exchange(self->awaits_quorum_, false)) return;
-            if (succeeded(reply)) return self->on_revision(reply[Field::at].number());
+            if (succeeded(reply)) return self->on_revision(revision_in(reply, Field::at).value);
             const bool no_quorum = failed_with(reply, "NO_LEADER") || failed_with(reply, "TIMEOUT");
             if (no_quorum && !local) return self->choose_revision(/*local=*/true);
             self->exchange_.finish(status_of(reply));
@@ -242,7 +242,7 @@ private:
         if (layout != *layout_) return fail_as_changed();
         if (!send_finished()) return;
         const std::string hash = hash_.finish();
-        exchange_.reply(SnapshotResponse{exchange_.header(revision_), 0, hash});
+        exchange_.reply(SnapshotResponse{exchange_.header(StoreRevision(revision_)), 0, hash});
     }
 
     // These two methods return false if the call has ended. The first pass finishes no bytes.
@@ -257,7 +257,8 @@ private:
             const std::string_view blob = bytes.substr(0, kBlobBytes);
             bytes.remove_prefix(blob.size());
             remaining_bytes_ -= blob.size();
-            exchange_.send(SnapshotResponse{exchange_.header(revision_), remaining_bytes_, blob});
+            exchange_.send(SnapshotResponse{exchange_.header(StoreRevision(revision_)),
+                                            remaining_bytes_, blob});
         }
         return exchange_.open();
     }

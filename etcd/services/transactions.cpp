@@ -88,7 +88,7 @@ public:
                               std::bind_front(&TxnRun::on_past, shared_from_this()));
         native_.add(Field::with_version, true);
         exchange_.ask(std::move(native_), [self = shared_from_this()](const ValueView& reply) {
-            self->header_ = self->exchange_.header(reply[Field::revision].number());
+            self->header_ = self->exchange_.header(revision_in(reply));
             self->respond(self->response_to(self->txn_, reply));
         });
     }

@@ -58,8 +58,8 @@ private:
         }
         // A client resumes at the revision of a progress report, which must not be before its
         // start.
-        bool has_reached(std::int64_t revision) const {
-            return revision >= request.start_revision - 1;
+        bool has_reached(StoreRevision revision) const {
+            return static_cast<std::int64_t>(revision.value) >= request.start_revision - 1;
         }
     };
 
@@ -152,7 +152,7 @@ private:
                                      .cancel_reason = {std::string(reason)}});
     }
 
-    void confirm(std::int64_t id, std::uint64_t revision) {
+    void confirm(std::int64_t id, StoreRevision revision) {
         exchange_.send(
             WatchResponse{.header = exchange_.header(revision), .watch_id = id, .created = true});
     }
@@ -190,7 +190,7 @@ private:
             accepted_ = true;
             if (creating_ != id) return;
             confirm(id,
-                    from_now ? std::max<std::uint64_t>(message[Field::revision].number(), 1) : 0);
+                    from_now ? std::max(revision_in(message), StoreRevision(1)) : StoreRevision());
             creating_.reset();
         }
         serve_queue();
@@ -262,7 +262,7 @@ private:
         const bool creating = creating_ == id;
         if (creating) creating_.reset();
         if (failed_with(failure, "COMPACTED")) {
-            if (creating) confirm(id, 0);
+            if (creating) confirm(id, {});
             return cancel(id, {}, signed_in(failure[Field::first]));
         }
         if (creating && accepted_ && failed_because(failure, Incident::Reason::token_invalid))
@@ -296,9 +296,9 @@ private:
     // ---- progress
 
     // The reports differ only in the watch's id, so protobuf encodes their header once.
-    void send_progress(const std::vector<std::int64_t>& ids, std::uint64_t revision) {
+    void send_progress(const std::vector<std::int64_t>& ids, StoreRevision revision) {
         constexpr std::uint32_t kWatchIdField = 2;
-        if (revision == 0) return;
+        if (!revision) return;
         WatchResponse report{.header = exchange_.header(revision)};
         const std::string header = protobuf::encode(report);
         for (const std::int64_t id : ids) {
@@ -327,17 +327,16 @@ private:
         if (!reporting_) return;
         if (exchange_.stalled()) return report_later();
         exchange_.ask_progress([this](const ValueView& reply) {
-            const ValueView& revision = reply[Field::revision];
-            if (revision.empty())
+            if (reply[Field::revision].empty())
                 return exchange_.run_after(kReportRetry, [this] { report_idle_watches(); });
             flush();
-            const std::int64_t reached = signed_in(revision);
+            const StoreRevision reached = revision_in(reply);
             std::vector<std::int64_t> idle;
             for (const auto& [id, watcher] : reported_)
                 if (std::exchange(watcher->idle, true) && watcher->begun &&
                     watcher->has_reached(reached))
                     idle.push_back(id);
-            send_progress(idle, revision.number());
+            send_progress(idle, reached);
             report_later();
         });
     }
@@ -362,9 +361,9 @@ private:
             }
             flush();
             if (std::ranges::all_of(watchers_, [&](const auto& entry) {
-                    return entry.second.has_reached(signed_in(reply[Field::revision]));
+                    return entry.second.has_reached(revision_in(reply));
                 }))
-                send_progress({kNoWatch}, reply[Field::revision].number());
+                send_progress({kNoWatch}, revision_in(reply));
             ask_progress();
         });
     }

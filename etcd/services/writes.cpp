@@ -26,7 +26,7 @@ RpcStatus reword_after_deletion(const RpcStatus& status) {
 }
 
 void reply_with_previous(Exchange& exchange, RangeRequest keys, const ValueView& deletion) {
-    const ResponseHeader header = exchange.header(deletion[Field::revision].number());
+    const ResponseHeader header = exchange.header(revision_in(deletion));
     if (deletion[Field::deleted].number() == 0) return exchange.reply(DeleteRangeResponse{header});
     exchange.reword = reword_after_deletion;
     keys.revision = header.revision - 1;
@@ -108,11 +108,10 @@ DeleteRangeResponse take_response(std::span<const ValueView>& results,
 
 void serve_put(Exchange& exchange, const PutRequest& put) {
     if (const auto fault = fault_in(put)) return exchange.finish(*fault);
-    exchange.ask(request_of(put),
-                 [&exchange, key = put.prev_kv ? put.key : ""](const ValueView& reply) {
-                     exchange.reply(PutResponse{exchange.header(reply[Field::revision].number()),
-                                                previous_in(key, reply)});
-                 });
+    exchange.ask(request_of(put), [&exchange,
+                                   key = put.prev_kv ? put.key : ""](const ValueView& reply) {
+        exchange.reply(PutResponse{exchange.header(revision_in(reply)), previous_in(key, reply)});
+    });
 }
 
 // A DELETE on its own may be a long deletion, which other requests can pass.
@@ -132,7 +131,7 @@ void serve_delete_range(Exchange& exchange, const DeleteRangeRequest& erase) {
         std::span<const ValueView> results(&reply, 1);
         if (needs_scan(erase)) results = reply[Field::results].list();
         DeleteRangeResponse response = take_response(results, erase);
-        response.header = exchange.header(reply[Field::revision].number());
+        response.header = exchange.header(revision_in(reply));
         exchange.reply(response);
     });
 }
@@ -141,11 +140,10 @@ void serve_compact(Exchange& exchange, const CompactionRequest& compaction) {
     if (compaction.revision <= 0) return exchange.finish(compacted());
     if (compaction.revision >= static_cast<std::int64_t>(kIndexEnd))
         return exchange.finish(future_revision());
-    exchange.ask(
-        {{Field::op, "COMPACT"}, {Field::revision, native_number(compaction.revision)}},
-        [&exchange](const ValueView& reply) {
-            exchange.reply(HeaderResponse{exchange.header(reply[Field::revision].number())});
-        });
+    exchange.ask({{Field::op, "COMPACT"}, {Field::revision, native_number(compaction.revision)}},
+                 [&exchange](const ValueView& reply) {
+                     exchange.reply(HeaderResponse{exchange.header(revision_in(reply))});
+                 });
 }
 
 }  // namespace raftbus::etcd

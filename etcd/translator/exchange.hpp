@@ -152,7 +152,7 @@ public:
 
     void run_after(Duration delay, std::function<void()> work);
     Translator& translator() { return translator_; }
-    ResponseHeader header(std::uint64_t revision = 0) {
+    ResponseHeader header(StoreRevision revision = {}) {
         return translator_.view().header(revision);
     }
 

@@ -11,7 +11,7 @@ std::uint64_t NativeClient::send(const LocalRoute& route, NativeRequest request,
                                  Replies replies) {
     constexpr std::uint64_t kRequestOverhead = 512;
     const std::uint64_t id = ++last_id_;
-    request.add(Field::id, id);
+    request.add({{Field::id, id}, {Field::with_last_change, true}});
     std::string body = std::move(request).take();
     pending_.emplace(id, Pending{std::move(on_reply), replies,
                                  Charge(budget_, Pool::calls, kRequestOverhead + body.size())});

@@ -53,7 +53,7 @@ void NodeView::take(const ValueView& status, Moment now) {
     const std::uint64_t applied = status[Field::applied].number();
     log_end_ = std::min(log_end_, status[Field::last].number());
     recovered_ = recovered_ || applied >= log_end_;
-    if (recovered_) note_applied(std::max<std::uint64_t>(applied, 1));
+    if (recovered_) note_revision(std::max(revision_in(status, Field::applied), StoreRevision(1)));
     status_at_ = now;
     able_ = is_able(status);
     if (status[Field::leader].number() != 0)
@@ -74,14 +74,14 @@ bool NodeView::check_caught_up() {
     return false;
 }
 
-void NodeView::note_applied(std::uint64_t revision) {
-    header_.revision = std::max(header_.revision, static_cast<std::int64_t>(revision));
+void NodeView::note_revision(StoreRevision revision) {
+    header_.revision = std::max(header_.revision, static_cast<std::int64_t>(revision.value));
 }
 
-ResponseHeader NodeView::header(std::uint64_t revision) {
-    note_applied(revision);
+ResponseHeader NodeView::header(StoreRevision revision) {
+    note_revision(revision);
     ResponseHeader header = header_;
-    if (revision > 0) header.revision = static_cast<std::int64_t>(revision);
+    if (revision) header.revision = static_cast<std::int64_t>(revision.value);
     return header;
 }
 

@@ -19,6 +19,18 @@ inline NativeRequest read_barrier() {
     return {{Field::op, "GET"}, {Field::key, "member"}};
 }
 
+// Returns the store's revision in a native reply. In a cluster that does not track its last change,
+// that is the log index in the field `index`.
+inline StoreRevision revision_in(const ValueView& reply, Field index = Field::revision) {
+    const std::uint64_t last_change = reply[Field::last_change].number();
+    return StoreRevision(last_change != 0 ? last_change : reply[index].number());
+}
+
+// Returns the revision of a read that has named none.
+inline std::int64_t revision_of_read(const ValueView& reply) {
+    return static_cast<std::int64_t>(revision_in(reply, Field::at).value);
+}
+
 class NodeView {
 public:
     // `on_reply` is called for each reply, before the functions that wait for it.
@@ -31,11 +43,11 @@ public:
     void with_status(OnReply then);
     void take(const ValueView& status, Moment now);
 
-    // Records that the node has applied this revision.
-    void note_applied(std::uint64_t revision);
+    // Records that the node has reached this revision.
+    void note_revision(StoreRevision revision);
     // With a revision of 0, the header has the newest revision that the port has seen, or none if
     // the node has not recovered and has answered no read or write.
-    ResponseHeader header(std::uint64_t revision = 0);
+    ResponseHeader header(StoreRevision revision = {});
     // Returns true once the node has applied the log with which it started. Until then, its state
     // may be older than one that clients have seen here.
     bool recovered() const { return recovered_; }

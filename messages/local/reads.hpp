@@ -295,7 +295,8 @@ struct StateRead {
     LogIndex applied;  // The last entry that was applied before the read.
     // The answers to the first queries, in order. There is at least one.
     std::vector<Answer> answers;
-    RAFTBUS_FIELDS(StateRead, read, applied, answers);
+    StoreRevision last_change = {};  // The last entry that changed a key, or 0 if not tracked.
+    RAFTBUS_FIELDS(StateRead, read, applied, answers, last_change);
 };
 
 }  // namespace raftbus

@@ -143,10 +143,12 @@ struct StateCounts {
     TimeBuckets flush_times = {};    // How long the flushes of the state took to write.
     MachineCounts machine = {};
     std::uint64_t keys_set = 0, keys_deleted = 0;  // The changes since the state was loaded.
+    StoreRevision last_change = {};
+    std::uint64_t changes = 0;  // The entries that have changed a key; 0 without key versions.
     RAFTBUS_FIELDS(StateCounts, sessions, expiring, flushed, snapshot_bytes, snapshot_received,
                    leases, history_first, history_bytes, history_cut, background_lookups,
                    blocking_lookups, quota_keys_used, quota_bytes_used, archive_gaps, archive_lag,
-                   flush_times, machine, keys_set, keys_deleted);
+                   flush_times, machine, keys_set, keys_deleted, last_change, changes);
 };
 // state machine -> gateway: Answers AskReport with the status of the state.
 struct StateReport {

@@ -143,7 +143,9 @@ using CommandOutcome =
 struct BatchOutcome {
     ProposalNumber proposal;
     std::vector<CommandOutcome> outcomes;  // one per command, in order
-    RAFTBUS_FIELDS(BatchOutcome, proposal, outcomes);
+    // The store's revision after each command; empty if the revision is not tracked.
+    std::vector<StoreRevision> last_changes = {};
+    RAFTBUS_FIELDS(BatchOutcome, proposal, outcomes, last_changes);
 };
 // state machine -> gateway: Delivers the results of applied writes. The gateway then replies to its
 // clients. A proposal of an older term that has no result by now will never be applied.
@@ -155,7 +157,8 @@ struct OutcomesReady {
     bool skipped = false;
     // The replies of range deletions that have ended, each with its revision in `deleting`.
     std::vector<Transacted> deletions = {};
-    RAFTBUS_FIELDS(OutcomesReady, index, term, batches, skipped, deletions);
+    StoreRevision last_change = {};  // The last entry that changed a key, or 0 if not tracked.
+    RAFTBUS_FIELDS(OutcomesReady, index, term, batches, skipped, deletions, last_change);
 };
 
 // What large values take on this node's disk.

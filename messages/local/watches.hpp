@@ -50,10 +50,12 @@ struct WatchCredit {
 };
 // state machine -> gateway: Confirms that a watch has started.
 struct Watching {
-    WatchNumber watch;              // The gateway's number for the watch.
-    LogIndex after;                 // Every change after this revision will be reported.
-    std::uint64_t incarnation = 0;  // The incarnation that the state belongs to.
-    RAFTBUS_FIELDS(Watching, watch, after, incarnation);
+    WatchNumber watch;               // The gateway's number for the watch.
+    LogIndex after;                  // Every change after this revision will be reported.
+    std::uint64_t incarnation = 0;   // The incarnation that the state belongs to.
+    LogIndex applied = {};           // The last applied entry.
+    StoreRevision last_change = {};  // The last entry that changed a key, or 0 if not tracked.
+    RAFTBUS_FIELDS(Watching, watch, after, incarnation, applied, last_change);
 };
 // What happened to one key.
 struct WatchEvent {

@@ -702,6 +702,8 @@ Decoded decode_request(std::string_view body, const Limits& limits) {
         if (const std::uint64_t version = decoder.version())
             request.needs_version = std::max(request.needs_version.value_or(0), version);
         request.trace = fields.boolean(Field::trace).value_or(false);
+        request.with_last_change = fields.has(Field::with_last_change) &&
+                                   fields.boolean(Field::with_last_change).value_or(false);
         if (fields.has(Field::traceparent)) request.traceparent = traceparent_in(fields);
     }
     if (fields.failure()) decoded.outcome = *fields.failure();

@@ -58,7 +58,7 @@ private:
     void keep(Field field, const MsgpackValue& value);
     void mistyped(Field field, std::string_view expected, const MsgpackValue& value);
 
-    static constexpr std::size_t kFew = 6;  // most requests have no more fields
+    static constexpr std::size_t kFew = 7;  // most requests have no more fields
 
     // For each field the place of its value, from 1; 0: the field is missing.
     std::array<std::uint8_t, kFieldCount> places_{};

@@ -43,6 +43,7 @@ public:
         field("ok", ok);
         if (!head.id.empty()) raw("id", head.id);
         if (!head.request.empty()) field("request", head.request);
+        if (head.last_change) field("last_change", head.last_change.value);
     }
     MapWriter(const MapWriter&) = delete;
     MapWriter& operator=(const MapWriter&) = delete;

@@ -549,6 +549,7 @@ struct Request {
     bool trace = false;                          // the reply is to name the request in traces
     std::string_view traceparent = {};           // W3C Trace Context; empty: none
     std::optional<std::uint64_t> needs_version;  // refused if the cluster speaks an older one
+    bool with_last_change = false;               // The reply is to have the store's revision.
 };
 
 // ---- failures

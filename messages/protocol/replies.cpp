@@ -85,6 +85,8 @@ void append_reply(std::string& out, const ReplyHead& head, const StatusReply& re
     map.field("history_first", reply.counts.history_first);
     map.field("history_bytes", reply.counts.history_bytes);
     map.field("settings", reply.settings);
+    if (reply.counts.last_change) map.field("last_change", reply.counts.last_change.value);
+    if (reply.counts.changes) map.field("changes", reply.counts.changes);
     if (reply.counts.history_cut != HistoryCut::none)
         map.field("history_cut", name_of(reply.counts.history_cut));
     if (reply.epoch != WallTime())

@@ -15,8 +15,9 @@ namespace raftbus::client {
 
 // What every reply carries.
 struct ReplyHead {
-    std::string_view id;       // msgpack, as the request had it; empty: it had none
-    std::string_view request;  // the request's name in traces; empty: it did not ask for it
+    std::string_view id;             // msgpack, as the request had it; empty: it had none
+    std::string_view request;        // the request's name in traces; empty: it did not ask for it
+    StoreRevision last_change = {};  // It is 0 unless the request has asked for it.
 };
 
 // What a request with `with_version` additionally learns about a key.

@@ -101,6 +101,8 @@ inline constexpr std::uint32_t kKnowsWholePages = 14;
 // From this version on, the state records the backend quota and its alarms
 // (storage/kv/metadata/quotas.hpp).
 inline constexpr std::uint32_t kKnowsAlarms = 14;
+// From this version on, a state with key versions tracks the last entry that changed a key.
+inline constexpr std::uint32_t kKnowsLastChange = 14;
 
 // "1", or "1..2".
 inline std::string to_text(const Versions& versions) {

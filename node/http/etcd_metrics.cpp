@@ -56,8 +56,9 @@ void add_etcd_server(Exposition& out, const Value& status, const GatewayReport& 
 void add_etcd_store(Exposition& out, const Value& status, const GatewayReport& report) {
     out.family("etcd_debugging_mvcc_keys_total", "Estimated number of keys.", "gauge")
         .sample(status[Field::keys].number());
-    out.family("etcd_debugging_mvcc_current_revision", "The newest applied revision.")
-        .sample(status[Field::applied].number());
+    out.family("etcd_debugging_mvcc_current_revision", "The revision of the last change.")
+        .sample(revision_at(LogIndex(status[Field::applied].number()), report.counts.last_change)
+                    .value);
     out.family("etcd_debugging_mvcc_compact_revision", "The oldest revision that can be read.")
         .sample(report.counts.history_first.value);
     out.family("etcd_debugging_mvcc_watcher_total", "Number of open watches.", "gauge")

@@ -19,6 +19,12 @@ std::optional<KvFound> found_at(const KvTable::Record* record) {
     return KvFound{record->value(), record->revision, record->expires_at(), 0, record->origin()};
 }
 
+bool configures_history(const std::vector<SettingValue>& settings) {
+    return std::ranges::any_of(settings, [](const SettingValue& setting) {
+        return setting.name.starts_with("history-") && setting.value != 0;
+    });
+}
+
 }  // namespace
 
 KvLayers::KvLayers(std::shared_ptr<KvBase> base, const KvLayersOptions& options,
@@ -54,6 +60,9 @@ KvLayers::Loaded KvLayers::loaded(KvBase& base, const KvLayersOptions& options,
     if (files && !loaded.damage.empty()) loaded.references.keep(files->pin_all());
     if (base.installed()) loaded.parts.history.forget_disk_cut();
     loaded.parts.read_configuration();
+    const KvProgress& progress = loaded.parts.progress;
+    loaded.parts.last_change.loaded(progress.applied.index, loaded.parts.tracks_last_change(),
+                                    progress.applied.index == progress.configuration.index);
     loaded.key_sample =
         KeyCounter::stored_in(base, loaded.parts.progress.applied.index, options.sampled_keys_max);
     return loaded;
@@ -67,6 +76,7 @@ void KvLayers::take(Loaded loaded) {
     retired_.push_back(std::make_shared<ValueIndex>(values_.replace(std::move(loaded.references))));
     flushed_ = parts_.progress.applied;
     counter_.replace(std::move(loaded.key_sample));
+    parts_.history.set_last_change(parts_.last_change.revision());
     follow_settings();
     parts_.history.follow(parts_.floor, parts_.key_versions);
     records_.clear();
@@ -117,6 +127,8 @@ bool KvLayers::apply_some(const Batch& batch, std::vector<CommandOutcome>* outco
     CHECK(!values_.awaited(), "a batch goes on when its values have come");
     if (!execution_) {
         execution_.emplace(batch, target, parts_);
+        parts_.last_change.begin_batch();
+        parts_.history.set_last_change({});
         values_.applying(parts_.version >= kKnowsReferences ? &batch : nullptr);
     }
     CHECK(batch.header.first == parts_.progress.applied.index.next(),
@@ -125,12 +137,7 @@ bool KvLayers::apply_some(const Batch& batch, std::vector<CommandOutcome>* outco
     if (!execution_->go_on(batch, outcomes, changes_, work)) return false;
     CHECK(parts_.progress.applied == batch.last(), "a batch that is done is applied");
     execution_.reset();
-    if (parts_.settings != followed_) follow_settings();
-
-    if (batch.header.kind == BatchKind::tick && batch.header.count > 1)
-        parts_.history.skip(batch.header.first.previous(), batch.header.last());
-    parts_.history.follow(parts_.floor, parts_.key_versions);
-    parts_.history.trim(parts_.progress.applied.index, parts_.progress.clock);
+    end_batch(batch.header);
     resize_caches();
     values_.applying(nullptr);
     values_.table_holds(table_.bytes());
@@ -141,6 +148,22 @@ bool KvLayers::apply_some(const Batch& batch, std::vector<CommandOutcome>* outco
         batch.header.last().value > parts_.deletion->revision())
         parts_.deletion->overtaken_by(batch.bytes() + batch.header.count * kTableBytesPerKey);
     return true;
+}
+
+// Brings the store's revision and the history up to date. A client may resume a watch at the
+// store's revision, so a new history must not begin after the events of that revision.
+void KvLayers::end_batch(const BatchHeader& header) {
+    const bool is_gap = header.kind == BatchKind::tick && header.count > 1;
+    const bool configured = parts_.settings != followed_;
+    if (is_gap ||
+        (configured && !configures_history(followed_) && configures_history(parts_.settings)))
+        parts_.last_change.raise_to(header.last());
+    parts_.last_change.end_batch(header.last(), parts_.tracks_last_change());
+    parts_.history.set_last_change(parts_.last_change.revision());
+    if (configured) follow_settings();
+    if (is_gap) parts_.history.skip(header.first.previous(), header.last());
+    parts_.history.follow(parts_.floor, parts_.key_versions);
+    parts_.history.trim(header.last(), parts_.progress.clock);
 }
 
 std::optional<Transacted> KvLayers::delete_some(Work& work) {

@@ -106,6 +106,7 @@ private:
     std::optional<ScanAnswer> read(const ScanQuery& query, Work& work) override;
     std::optional<ScanAnswer> scan_in_layers(const ScanQuery& query, bool in_parts, Work& work);
     const KvTable* frozen_table() const { return frozen_ ? &frozen_->table : nullptr; }
+    void end_batch(const BatchHeader& header);
     void follow_settings();
     void resize_caches();
     void fit_flushed_tables();

@@ -27,6 +27,12 @@ std::optional<OutOfReach> out_of_reach(KvReading& state, const KeyInterval& keys
     return OutOfReach{as_of, first, applied, state.history().enabled()};
 }
 
+// Returns true if the keys are the same now as at that revision.
+bool is_present(KvReading& state, LogIndex as_of) {
+    const LogIndex applied = state.applied().index;
+    return state.history().unchanged_since(applied) <= as_of && as_of <= applied;
+}
+
 // Brings the search up to the applied index. Returns false if that needs a job.
 bool catch_up(KvReading& state, const KeyInterval& keys, HistorySearch& search, Work& work) {
     const KvHistory& history = state.history();
@@ -147,7 +153,7 @@ std::optional<Answer> count_by_runs(KvReading& state, RangeQuery& query, Work& w
     const auto scan = [&](const ScanQuery& part) { return state.scan_some(part, work); };
     const bool done = state.key_runs().count(rest, counted, scan, work);
     if (!done) covered.end = rest.start;
-    if (query.as_of != state.applied().index && covered.contains(covered.start))
+    if (!is_present(state, query.as_of) && covered.contains(covered.start))
         counted -= static_cast<std::uint64_t>(
             state.history().creations().growth_since(query.as_of, covered, work));
     if (done) return CountAnswer{counted, query.as_of, query.scan.with_version};
@@ -301,7 +307,7 @@ std::optional<Answer> get_as_of(KvReading& state, const GetQuery& query, SharedS
         return revision != 0 && revision <= query.as_of.value;
     };
     std::optional<Held> held;
-    if (query.as_of == state.applied().index || (!search && unchanged())) {
+    if (is_present(state, query.as_of) || (!search && unchanged())) {
         held = state.get_some(key, work);
     } else {
         if (!search) search = std::make_shared<HistorySearch>(HistorySearch{query.as_of});
@@ -314,7 +320,7 @@ std::optional<Answer> get_as_of(KvReading& state, const GetQuery& query, SharedS
 
 std::optional<Answer> get_many(KvReading& state, const KeysQuery& query, SharedSearch& search,
                                Work& work) {
-    const bool present = !query.as_of || query.as_of == state.applied().index;
+    const bool present = !query.as_of || is_present(state, query.as_of);
     ScanAnswer page{.as_of = query.as_of, .with_version = query.with_version};
     page.items.reserve(query.keys.size());
     for (const SharedBytes& key : query.keys) {
@@ -390,7 +396,7 @@ std::optional<Answer> read_range(KvReading& state, RangeQuery& query, SharedSear
     if (!query.as_of) query.as_of = state.applied().index;
     const KeyInterval keys = KeyInterval::of(query.scan);
     if (auto beyond = out_of_reach(state, keys, query.as_of, query.pin)) return *beyond;
-    const bool present = query.as_of == state.applied().index;
+    const bool present = is_present(state, query.as_of);
     if (query.counted && !query.sorted && !filters(query) &&
         (present || state.history().creations().reaches(query.as_of))) {
         search.reset();

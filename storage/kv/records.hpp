@@ -29,7 +29,8 @@
 //                       deletion
 //   'z' + …          -> the sample that counts the keys (storage/kv/key_count/key_sample.hpp); or a
 //                       deletion
-//   '{'              -> the compaction floor (varint); absent before the first COMPACT
+//   '{'              -> the compaction floor (varint), and the last change if it is tracked
+//                       (storage/kv/metadata/last_change.hpp); absent without both
 //   '|' + …          -> the user's machine (storage/machine/machine_records.hpp); or a deletion
 //   '}'              -> the counts of recent range deletions
 //   (storage/kv/deletion/deleted_counts.hpp)

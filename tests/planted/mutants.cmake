@@ -323,9 +323,8 @@ mutate(watch_misses_long_deletion actors/state_machine/watches/watch_registry.cp
     REPLACE [[!interval_of(state.key).overlaps(keys)]] BY true)
 mutate(pin_covers_all_keys storage/kv/history/pinned_keys.hpp
     AFTER [[for (const Pin& pin : pins_) if (]] REPLACE [[pin.keys.contains(keys)]] BY true)
-mutate(count_has_later_revision etcd/services/ranges.cpp
-    REPLACE [[signed_in(reply[Field::at])]]
-    BY [[signed_in(reply[request_.revision > 0 ? Field::at : Field::applied])]])
+mutate(count_has_later_revision actors/gateway/reads.cpp
+    REPLACE [[revision_at(state.applied, state.last_change)]] BY [[StoreRevision()]])
 mutate(slow_reads_block_others actors/gateway/reads.cpp
     REPLACE [[later.place = Place::slow;]])
 mutate(retried_lock_withdrawn etcd/services/locks.cpp

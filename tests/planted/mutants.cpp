@@ -376,7 +376,7 @@ std::vector<Bug> mutants() {
         {"pin_covers_all_keys", "a pin on some keys is taken for one on all", "pinned_keys.hpp",
          200, with_store},
         {"count_has_later_revision", "a long count reports the revision at which it ended",
-         "ranges.cpp", 1000, with_store},
+         "reads.cpp", 1000, with_store},
         {"slow_reads_block_others", "reads that wait for the disk or a deletion keep their places",
          "reads.cpp", 400, with_store},
         {"retried_lock_withdrawn", "a failed Lock call deletes the key of its retry", "locks.cpp",

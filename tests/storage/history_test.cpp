@@ -108,6 +108,61 @@ private:
     std::vector<Batch> log_;
 };
 
+// ---- the store's revision
+
+class VersionedStore : public Store {
+public:
+    explicit VersionedStore(const HistoryLimits& limits) : Store(limits) {
+        run(Command{CommandKind::setting, "key-versions", pack_numbers({{1}})});
+    }
+    const LastChange& last_change() { return (**this).parts().last_change; }
+    LogIndex revision() { return LogIndex(last_change().revision().value); }
+    void idle(int entries) {
+        for (int i = 0; i < entries; ++i) run(Command{CommandKind::erase, "absent"});
+        time = WallTime(time.value + 1'000'000);
+    }
+};
+
+TEST(StoreRevisions, stay_readable_without_a_history_and_across_a_restart) {
+    VersionedStore store(HistoryLimits{});
+    const LogIndex written = store.set("key");
+    store.idle(3);
+    store.flush();
+    store.crash();
+    EXPECT_EQ(store.revision(), written);
+    EXPECT_EQ(store.last_change().count(), 1U);
+    EXPECT_EQ(store.first(), written);
+}
+
+TEST(StoreRevisions, follow_a_compaction_that_passes_the_last_change) {
+    VersionedStore store({.revisions = 100});
+    const LogIndex floor = store.set("key") + 2;
+    store.idle(3);
+    store.run(Command{CommandKind::compact, "", pack_numbers({{floor.value}})});
+    EXPECT_EQ(store.revision(), floor);
+    EXPECT_EQ(store.last_change().quiet_from(), floor);
+}
+
+TEST(StoreRevisions, outlast_a_pause_and_one_more_write) {
+    VersionedStore store({.revisions = 5});
+    const LogIndex first = store.set("key"), second = store.set("key");
+    store.idle(20);
+    EXPECT_LE(store.first(), first);
+    store.set("key");
+    EXPECT_EQ(store.first(), second);
+    store.fill(200);
+    EXPECT_GT(store.first(), second + 100);
+}
+
+TEST(StoreRevisions, are_kept_by_a_pin_on_the_applied_index) {
+    VersionedStore store(HistoryLimits{});
+    const LogIndex written = store.set("key");
+    store.idle(3);
+    store.history().pin({}, store.applied(), Moment() + 30s);
+    store.set("key");
+    EXPECT_EQ(store.first(), written);
+}
+
 // ---- reads
 
 // Draws writes, and checks each kind of read against the changes while further writes happen.

@@ -21,6 +21,11 @@ public:
         return std::max<std::uint64_t>(1, status_[Field::cluster_version].number());
     }
     std::uint64_t revision() const { return status_[Field::applied].number(); }
+    // Returns the revision that etcd's clients see, which is at most revision().
+    std::uint64_t last_change() const {
+        return status_[Field::last_change].empty() ? revision()
+                                                   : status_[Field::last_change].number();
+    }
     std::uint64_t epoch() const { return status_[Field::epoch].number(); }
     // The value in force at that node; nullopt if its release does not report settings.
     std::optional<std::uint64_t> setting(std::string_view name) const {

@@ -42,18 +42,20 @@ struct InFlightRequest {
     SharedBytes route;  // back to the client
     std::string id;     // msgpack, as the client sent it; empty: the request has no id
     client::Op op{};
-    bool trace = false;       // the reply names the request
-    bool local = false;       // a read of what this node has applied
+    bool trace = false;  // the reply names the request
+    bool local = false;  // a read of what this node has applied
+    bool with_last_change = false;
     RequestId request;        // its name in traces
     std::uint64_t bytes = 0;  // that it counts against the limit
     Moment deadline;
     BatchNumber batch;  // writes only
     auth::Caller caller = {};
-    bool held = false;      // it waits at the gate, and no other part knows it
-    bool internal = false;  // the gateway itself has made it: there is no client to answer
-    Moment taken = {};      // in flight since then
+    bool held = false;               // it waits at the gate, and no other part knows it
+    bool internal = false;           // the gateway itself has made it: there is no client to answer
+    Moment taken = {};               // in flight since then
+    StoreRevision last_change = {};  // See InFlight::fix_revision().
     RAFTBUS_STATE(route, id, op, trace, local, request, bytes, deadline, batch, caller, held,
-                  internal, taken);
+                  internal, taken, with_last_change, last_change);
 };
 
 struct InFlightLimits {
@@ -82,6 +84,14 @@ public:
     bool has(RequestKey key) const { return find(key) != nullptr; }
     // Notes the batch that the request was put into. CHECKs that the request is in flight.
     void set_batch(RequestKey key, BatchNumber batch);
+    // Notes the store's revision at which the request has taken effect, if the request is in flight
+    // and has asked for it. Only the first call counts, because a long read keeps its revision.
+    void fix_revision(RequestKey key, StoreRevision revision) {
+        Slot& slot = slots_[key.slot];
+        if (slot.request.with_last_change && slot.generation == key.generation &&
+            !slot.request.last_change)
+            slot.request.last_change = revision;
+    }
     // The summary is empty at first, and stays valid after take() until the next add().
     KeySummary& keys(RequestKey key) { return keys_[key.slot]; }
     // Removes the request; nullopt if it is no longer in flight.

@@ -79,7 +79,8 @@ public:
             if (request && request->internal && on_own_failure_) on_own_failure_(key, reply);
         if (!request || request->internal) return;
         const std::string name = request->trace ? to_text(request->request) : std::string();
-        const std::size_t size = append(request->route, {request->id, name}, reply);
+        const std::size_t size =
+            append(request->route, {request->id, name, request->last_change}, reply);
         unread_.given(request->route.view(), size);
         if (request->caller) charge_(request->caller, size);
         std::optional<client::ErrorCode> error;

@@ -15,10 +15,16 @@
 
 namespace raftbus {
 
+// The state machine has sent the events of all entries up to `index`.
+struct AppliedUpTo {
+    LogIndex index;
+    StoreRevision last_change;
+    RAFTBUS_STATE(index, last_change);
+};
+
 class WatchInbox {
 public:
-    // A LogIndex is the index that the state machine has applied.
-    using Update = std::variant<WatchEvents, Watching, WatchEnded, LogIndex>;
+    using Update = std::variant<WatchEvents, Watching, WatchEnded, AppliedUpTo>;
 
     WatchInbox(Context& context, TimerId timer) : timer_(context, timer) {}
 

@@ -197,9 +197,12 @@ void GatewayWatches::keep_alive(RequestKey key, bool with_progress) {
     client::KeepAliveReply reply{client == clients_.end() ? 0 : client->second.ids.size()};
     if (with_progress && reply.watches > 0 && !streams_.full(request->route))
         reply.revision = common_progress(client->second);
+    // Events arrive just before the store's revision at their index.
+    if (request->with_last_change && reply.revision != applied_) reply.revision.reset();
     if (!reply.revision) return replies_.give(key, reply);
+    in_flight_.fix_revision(key, last_change_);
     std::string bytes;
-    client::append_reply(bytes, {request->id, {}}, reply);
+    client::append_reply(bytes, {request->id, {}, request->last_change}, reply);
     streams_.add(request->route, SharedBytes::own(std::move(bytes)));
     replies_.settle(key, {reply.revision->value});
 }
@@ -255,12 +258,16 @@ void GatewayWatches::divert_to_catch_up(const WatchEvents& events) {
     inbox_.push(std::move(rest));
 }
 
-bool GatewayWatches::take(LogIndex applied) {
-    applied_ = std::max(applied_, applied);
+bool GatewayWatches::take(const AppliedUpTo& applied) {
+    if (applied.index <= applied_) return true;
+    applied_ = applied.index;
+    last_change_ = applied.last_change;
     return true;
 }
 
 bool GatewayWatches::take(const Watching& watching) {
+    // A node may have applied no entry since its start.
+    if (!applied_) take(AppliedUpTo{watching.applied, watching.last_change});
     const auto at = watches_.find(watching.watch);
     if (at == watches_.end()) return true;  // it was ended meanwhile
     Watched& watched = at->second;
@@ -270,8 +277,10 @@ bool GatewayWatches::take(const Watching& watching) {
     if (!watched.request) return true;  // it was left behind, and continues
     unanswered_.erase(*watched.request);
     CHECK(in_flight_.has(*watched.request), "a watch whose request has expired is gone");
+    const bool asked = in_flight_.find(*watched.request)->with_last_change;
     replies_.settle(*std::exchange(watched.request, std::nullopt), {watching.after.value});
-    say(watched, client::WatchingReply{watching.after, watching.incarnation});
+    say(watched, client::WatchingReply{watching.after, watching.incarnation}, {},
+        asked ? watching.last_change : StoreRevision());
     return true;
 }
 

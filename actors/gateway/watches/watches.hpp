@@ -61,8 +61,8 @@ public:
     // The watch did not begin in time. Returns the failure, with which the caller answers.
     client::Failure expired(RequestKey key);
 
-    // Takes the state machine's messages, in their order; a LogIndex is what is applied. What is
-    // too much for one turn waits, together with all that follows.
+    // Takes the state machine's messages, in their order. What is too much for one turn waits,
+    // together with all that follows.
     template <class New>
     void on_news(const New& news) {
         if (!inbox_.empty() || !take(news)) inbox_.push(news);
@@ -153,7 +153,7 @@ private:
     bool take(const WatchEvents& events);
     bool take(const Watching& watching);
     bool take(const WatchEnded& ended);
-    bool take(LogIndex applied);
+    bool take(const AppliedUpTo& applied);
     // The copies of the events that their messages share; empty if the messages share nothing.
     using SharedEvents = std::vector<std::optional<WatchEvent>>;
     void send_share(const WatchEvents& events, const WatchShare& share, SharedEvents& shared);
@@ -184,7 +184,8 @@ private:
     void maybe_speak(WatchNumber number, std::optional<Duration> leader_age);
     void restart_timer();
     template <class Reply>
-    void say(const Watched& watched, const Reply& reply, WatchNumber mark = {});
+    void say(const Watched& watched, const Reply& reply, WatchNumber mark = {},
+             StoreRevision last_change = {});
 
     Context& context_;
     const GatewayOptions& options_;
@@ -209,22 +210,24 @@ private:
     absl::btree_map<RequestKey, WatchNumber> unanswered_;  // those that have not begun
     WatchNumber last_watch_;
     LogIndex applied_;
-    LogIndex told_max_;       // No watch has a greater `told`, unless that is at most applied_.
-    std::string own_fields_;  // say_shared() keeps it only for its memory.
+    StoreRevision last_change_;  // The store's revision at applied_.
+    LogIndex told_max_;          // No watch has a greater `told`, unless that is at most applied_.
+    std::string own_fields_;     // say_shared() keeps it only for its memory.
     RAFTBUS_STATE(streams_, progress_timer_, progress_at_, awaits_report_, inbox_, leader_,
                   leaderless_, watches_, clients_, by_connection_, bytes_, by_name_, expelled_,
-                  room_again_, due_, unanswered_, last_watch_, applied_, told_max_);
+                  room_again_, due_, unanswered_, last_watch_, applied_, told_max_, last_change_);
 };
 
 template <class Reply>
-void GatewayWatches::say(const Watched& watched, const Reply& reply, WatchNumber mark) {
+void GatewayWatches::say(const Watched& watched, const Reply& reply, WatchNumber mark,
+                         StoreRevision last_change) {
     std::string bytes;
     // The queues count a message's size, so the last fields must not double its capacity.
     if constexpr (std::is_same_v<Reply, client::WatchEventReply>) {
         constexpr std::size_t kFieldsBytes = 64;
         bytes.reserve(watched.id.size() + reply.event.pairs.size() + kFieldsBytes);
     }
-    client::append_reply(bytes, {watched.id, {}}, reply);
+    client::append_reply(bytes, {watched.id, {}, last_change}, reply);
     replies_.count_event(watched.route, watched.caller, watched.key.view(), bytes.size());
     streams_.add(watched.route, SharedBytes::own(std::move(bytes)), mark);
 }

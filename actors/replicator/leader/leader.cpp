@@ -635,7 +635,9 @@ void Leader::resign_if_not_voter() {
 void Leader::on(const ChangeMembers& ask, const Envelope& envelope) {
     const auto next = changes_.on(ask, envelope, members_view());
     if (!next) return;
-    if (ask.wanted.kind == ChangeKind::skip) append_gap(ask.wanted.above);
+    // A gap raises the store's revision, and only its length distinguishes it from a tick.
+    const LogIndex least = next->version >= kKnowsLastChange ? log_.last().index + 2 : LogIndex();
+    if (ask.wanted.kind == ChangeKind::skip) append_gap(std::max(ask.wanted.above, least));
     append_configuration(*next, ask.by);
 }
 

@@ -50,7 +50,7 @@ WatchedKey watched_key(const Watch& watch) {
 // ---- beginning and end
 
 WatchRegistry::News WatchRegistry::add(const Watch& watch, LogIndex applied, LogIndex known_from,
-                                       LogIndex floor) {
+                                       LogIndex floor, LogIndex quiet_from) {
     CHECK(!watches_.contains(watch.watch), "a number is used once");
     News news;
     const LogIndex from = watch.from ? watch.from : applied.next();
@@ -63,7 +63,8 @@ WatchRegistry::News WatchRegistry::add(const Watch& watch, LogIndex applied, Log
         return refuse(applied.next(), WatchEnd::other);
     if (from > applied.next() && !watch.checked) return refuse(applied.next(), WatchEnd::ahead);
     known_from = std::max(floor, std::min(known_from, history_from(watched_key(watch), applied)));
-    if (from <= applied && from < known_from) return refuse(known_from, WatchEnd::compacted);
+    const bool has_past = from < (quiet_from ? quiet_from : applied.next());
+    if (has_past && from < known_from) return refuse(known_from, WatchEnd::compacted);
     State& state = watches_[watch.watch];
     state.key = watched_key(watch);
     state.with_version = watch.with_version;
@@ -71,7 +72,7 @@ WatchRegistry::News WatchRegistry::add(const Watch& watch, LogIndex applied, Log
     state.only = watch.only;
     state.previous = watch.previous;
     telling_previous_ += state.previous;
-    if (from <= applied) {
+    if (has_past) {
         state.where = Where::past;
         turns_.push_back(watch.watch);
         state.begun = source_for(state, applied) == PastSource::history;

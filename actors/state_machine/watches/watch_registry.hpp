@@ -60,7 +60,9 @@ public:
     // Begins a watch, whose number no other watch has. `known_from`: the oldest revision that the
     // log can tell. A watch that has to read the log is confirmed only with its first piece,
     // because the log may be gone by then. No watch may begin below `floor`.
-    News add(const Watch& watch, LogIndex applied, LogIndex known_from, LogIndex floor = {});
+    // Unless `quiet_from` is 0, no applied entry from there on has changed a key.
+    News add(const Watch& watch, LogIndex applied, LogIndex known_from, LogIndex floor = {},
+             LogIndex quiet_from = {});
     // Returns true if the watch that was just added is confirmed, and waits to read the history.
     bool may_defer(WatchNumber watch) const {
         return !turns_.empty() && turns_.back() == watch && watches_.at(watch).begun;

@@ -15,7 +15,7 @@ void WatchServer::add(const Watch& watch, bool at_one_index) {
 void WatchServer::begin(const Watch& watch) {
     if (watch.previous) queries_.pin_from(interval_of(watched_key(watch)), watch.from);
     send(registry_.add(watch, state_.applied().index, state_.outcome_notes().first(),
-                       state_.parts().floor));
+                       state_.parts().floor, state_.parts().last_change.quiet_from()));
     if (registry_.may_defer(watch.watch) && surge_.on_arrival()) registry_.defer(watch.watch);
 }
 
@@ -111,7 +111,11 @@ void WatchServer::renew_pins() {
 }
 
 void WatchServer::send(WatchRegistry::News updates) {
-    for (const Watching& watching : updates.begun) context_.tell(ActorName::gateway, watching);
+    for (Watching& watching : updates.begun) {
+        watching.applied = state_.applied().index;
+        watching.last_change = state_.parts().last_change.revision();
+        context_.tell(ActorName::gateway, watching);
+    }
     if (!updates.events.shares.empty())
         context_.tell(ActorName::gateway, std::move(updates.events));
     for (const WatchEnded& ended : updates.ended) context_.tell(ActorName::gateway, ended);

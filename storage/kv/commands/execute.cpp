@@ -122,6 +122,7 @@ public:
         parts_.outcome_notes.compact_before(LogIndex(index).next());
 
         parts_.history.begin_at(LogIndex(index));
+        parts_.last_change.raise_to(LogIndex(index));
         note_gone(Gone::sessions, index, parts_.incarnation.id);
     }
 
@@ -149,7 +150,9 @@ private:
                     commands_[at_] ? execute(*commands_[at_], index, work)
                                    : pass_over(ConditionFailed{}, index, work);
                 if (!outcome) return false;
-                if (outcomes) outcomes->push_back(std::move(*outcome));
+                if (!outcomes) continue;
+                outcomes->push_back(std::move(*outcome));
+                parts_.last_change.note_command();
             }
         }
         return true;

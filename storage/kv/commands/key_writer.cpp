@@ -46,6 +46,7 @@ void KeyWriter::set(std::string_view key, std::string_view value, std::uint32_t 
         parts.key_runs.created(key);
     parts.expiries.set(key, lifetime.expires_at);
     parts.leases.bind(key, lifetime.lease);
+    parts.last_change.key_changed(LogIndex(revision_));
     ++parts.keys_set;
 }
 
@@ -70,6 +71,7 @@ void KeyWriter::drop(std::string_view key, std::optional<std::string_view> range
     parts.key_runs.erased(key);
     parts.expiries.set(key, WallTime());
     parts.leases.bind(key, 0);
+    parts.last_change.key_changed(LogIndex(revision_));
     ++parts.keys_deleted;
 }
 

@@ -112,6 +112,7 @@ private:
         if (revision > revision_)
             return refuse(Obstructed{Obstacle::future_revision, revision_, revision});
         parts_.floor = LogIndex(revision);
+        parts_.last_change.raise_to(parts_.floor);
         reply_.set(revision_);
         return reply_.finish();
     }

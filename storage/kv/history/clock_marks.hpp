@@ -6,6 +6,7 @@
 // one percent, and the number of marks grows only with the logarithm of that time.
 #pragma once
 
+#include <algorithm>
 #include <deque>
 
 #include "messages/types.hpp"
@@ -15,10 +16,16 @@ namespace raftbus {
 
 class ClockMarks {
 public:
-    // Notes a change. Neither the revision nor the clock may fall.
-    void add(LogIndex revision, WallTime clock) {
+    // Notes a change. Neither the revision nor the clock may fall. Unless `revisions_kept` is 0, a
+    // mark also covers only a small part of that many revisions.
+    void add(LogIndex revision, WallTime clock, std::uint64_t revisions_kept = 0) {
         constexpr std::int64_t kMarksPerSpan = 128;
-        if (marks_.empty() || clock > open_until_) {
+        constexpr std::uint64_t kRevisionsPerMarkMin = 64;
+        const bool full =
+            revisions_kept > 0 &&
+            revision > opened_at_ + std::max(revisions_kept / kMarksPerSpan, kRevisionsPerMarkMin);
+        if (marks_.empty() || clock > open_until_ || full) {
+            opened_at_ = revision;
             const std::int64_t span = marks_.empty() ? 0 : clock.value - marks_.front().clock.value;
             open_until_ = WallTime(clock.value + span / kMarksPerSpan);
             marks_.emplace_back();
@@ -32,6 +39,12 @@ public:
             found = mark->revision;
         return found;
     }
+    // Returns the revision of the last mark up to `revision`; 0 if there is none.
+    LogIndex round_down(LogIndex revision) const {
+        const auto later = std::ranges::upper_bound(marks_, revision, {}, &Mark::revision);
+        return later == marks_.begin() ? LogIndex() : std::prev(later)->revision;
+    }
+
     // Forgets the marks up to `revision`, and returns the clock of the last one; 0 if there is
     // none.
     WallTime forget_through(LogIndex revision) {
@@ -64,6 +77,7 @@ private:
     };
     std::deque<Mark> marks_;
     WallTime open_until_;  // Changes up to this time join the last mark.
+    LogIndex opened_at_;   // The first change of the last mark.
 };
 
 }  // namespace raftbus

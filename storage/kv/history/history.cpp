@@ -19,8 +19,8 @@ void KvHistory::limit(const HistoryLimits& limits, LogIndex applied) {
     limits_ = limits;
     log_.fit(limits.on() ? limits.bytes : kHeldBytes);
     if (!enabled_ || !limits.on()) {
-        complete_after_ = applied;
-        begin_at(holds_.oldest_or(applied));
+        complete_after_ = unchanged_since(applied);
+        begin_at(holds_.oldest_or(complete_after_));
         cut_ = {};
     }
     enabled_ = limits.on();
@@ -30,7 +30,7 @@ void KvHistory::limit(const HistoryLimits& limits, LogIndex applied) {
 void KvHistory::add(const ChangeRecord& record, const ChangePlaces& places) {
     enforce_size();
     note_creation_or_deletion(record);
-    marks_.add(LogIndex(record.revision), record.clock);
+    marks_.add(LogIndex(record.revision), record.clock, keeps_newest_ ? limits_.revisions : 0);
     measure(LogIndex(record.revision), log_.append(record, places));
 }
 
@@ -54,8 +54,8 @@ void KvHistory::measure(LogIndex revision, std::uint64_t bytes) {
 }
 
 void KvHistory::pin(const KeyInterval& keys, LogIndex as_of, Moment until) {
-    pins_.add(keys, as_of, until);
-    holds_.hold(as_of, until);
+    pins_.add(keys, unchanged_since(as_of), until);
+    holds_.hold(unchanged_since(as_of), until);
 }
 
 void KvHistory::release(Moment now) {
@@ -64,11 +64,13 @@ void KvHistory::release(Moment now) {
 }
 
 void KvHistory::trim(LogIndex applied, WallTime clock) {
-    const LogIndex oldest_held = holds_.oldest_or(applied);
+    const LogIndex newest = unchanged_since(applied), oldest_held = holds_.oldest_or(newest);
     if (largest_.revision <= oldest_held) largest_ = {};
     if (!enabled_) return begin_at(oldest_held);
     LogIndex obsolete;
-    if (limits_.revisions) obsolete = skipped_.count_back(applied, limits_.revisions);
+    if (limits_.revisions) obsolete = skipped_.count_back(newest, limits_.revisions);
+    // Clients know the keys of that index by the revision of the preceding change.
+    if (last_change_ && obsolete) obsolete = marks_.round_down(obsolete);
     const WallTime oldest(clock.value - static_cast<std::int64_t>(limits_.time_ms * 1'000));
     if (limits_.time_ms) obsolete = std::max(obsolete, marks_.older_than(oldest));
     if (keeps_newest_ && log_.last()) obsolete = std::min(obsolete, log_.last().previous());
@@ -112,7 +114,8 @@ void KvHistory::cut_for(const HistoryDamaged& damage, LogIndex revision) {
 
 void KvHistory::give_up_damaged(const HistoryDamaged& damage, LogIndex applied) {
     const bool unwritten = damage.segment() == HistoryDamaged::kUnwritten;
-    if (const LogIndex last = unwritten ? applied : log_.drop_before(damage.segment()))
+    if (const LogIndex last =
+            unwritten ? unchanged_since(applied) : log_.drop_before(damage.segment()))
         cut_for(damage, last);
     log_.remove_obsolete();  // Every snapshot fails for as long as the segment is on disk.
 }
@@ -130,7 +133,7 @@ void KvHistory::keep_disk_cut(WallTime clock) {
 HistoryView KvHistory::view(LogIndex from, LogIndex applied) const {
     CHECK(log_.last() <= applied, "a half-done batch is shown to nobody");
     HistoryView view = log_.view(from);
-    view.first = std::min(first_, applied);
+    view.first = std::min(first_, unchanged_since(applied));
     view.end = {applied.next()};
     return view;
 }

@@ -60,6 +60,9 @@ public:
         floor_ = floor;
         keeps_newest_ = keeps_newest;
     }
+    // No key has changed after this revision, so it stays readable whatever the limits are. It must
+    // be 0 while a batch is being applied.
+    void set_last_change(StoreRevision revision) { last_change_ = LogIndex(revision.value); }
     // The revisions after `after`, up to and including `last`, are never assigned.
     void skip(LogIndex after, LogIndex last) { skipped_.add(after, last); }
     // Drops what is beyond the limits and not held.
@@ -75,7 +78,7 @@ public:
     // Returns true if release() and trim() may drop something although no entry is applied.
     bool ages() const { return held() || (limits_.time_ms > 0 && marks_.oldest()); }
     // Drops everything, so that the disk has space for a snapshot.
-    void give_up(LogIndex applied) { cut_at(applied, HistoryCut::disk); }
+    void give_up(LogIndex applied) { cut_at(unchanged_since(applied), HistoryCut::disk); }
 
     // Drops the changes up to and including the damaged ones, so that no hole remains.
     void give_up_damaged(const HistoryDamaged& damage, LogIndex applied);
@@ -90,14 +93,18 @@ public:
 
     // ---- reading
 
+    // Returns the oldest revision that is known to have the same keys as `revision`.
+    LogIndex unchanged_since(LogIndex revision) const {
+        return last_change_ ? std::min(last_change_, revision) : revision;
+    }
     // Returns the oldest revision as of which these keys can be read.
     LogIndex first(LogIndex applied, const KeyInterval& keys = {}) const {
         const LogIndex recorded = pins_.since(keys, enabled_ ? complete_after_ : applied);
-        return std::min(std::max(first_, recorded), applied);
+        return std::min(std::max(first_, recorded), unchanged_since(applied));
     }
     // Returns the revision after which their changes have the new values, as watches need them.
     LogIndex events_after(LogIndex applied, const KeyInterval& keys = {}) const {
-        return std::max(first(applied, keys), std::min(values_after_, applied));
+        return std::max(first(applied, keys), std::min(values_after_, unchanged_since(applied)));
     }
     HistoryCut cut() const {
         const bool only_limit = !limits_.time_ms && !limits_.revisions && !keeps_newest_;
@@ -155,6 +162,7 @@ private:
     HistoryLimits limits_;
     bool enabled_ = false, keeps_newest_ = false;
     LogIndex floor_;
+    LogIndex last_change_;     // See set_last_change().
     LogIndex first_;           // No recorded change after this revision was dropped.
     LogIndex complete_after_;  // While the history is enabled, all later changes are recorded.
     LogIndex values_after_;    // The changes up to this revision may lack their new values.

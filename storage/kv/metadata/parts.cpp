@@ -39,6 +39,10 @@ void KvParts::read_configuration() {
     if (version >= kKnowsLeases) deletions.begin_at(progress.configuration.index.value);
 }
 
+bool KvParts::tracks_last_change() const {
+    return key_versions && version >= kKnowsLastChange;
+}
+
 std::uint64_t KvParts::unflushed_bytes() const {
     constexpr std::uint64_t kChangeBytes = 128;
     return (expiries.changed() + sessions.changed() + leases.changed()) * kChangeBytes +
@@ -87,6 +91,7 @@ void KvParts::load(const std::function<void(char space, const UseStoredNote& use
     load(kFloorSpace, "its compaction floor", [&](Bytes, Bytes content) {
         VarintReader in(content);
         floor = LogIndex(in.number());
+        last_change.read_from(in);
         return in.ok();
     });
     const LogIndex applied = progress.applied.index;
@@ -107,9 +112,10 @@ void KvParts::note_whole(KvTable& table) const {
     table.note(std::string(1, Deletions::kSpace), deletions.encode());
     if (version >= kKnowsLongDeletions)
         table.note(std::string(1, DeletedCounts::kSpace), deleted_counts.encode());
-    if (!floor) return;
+    if (!floor && !last_change.revision()) return;
     std::string content;
     append_varint(content, floor.value);
+    last_change.append_to(content);
     table.note(std::string(1, kFloorSpace), std::move(content));
 }
 

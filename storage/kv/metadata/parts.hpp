@@ -19,6 +19,7 @@
 #include "storage/kv/metadata/command_limits.hpp"
 #include "storage/kv/metadata/deletions.hpp"
 #include "storage/kv/metadata/expiries.hpp"
+#include "storage/kv/metadata/last_change.hpp"
 #include "storage/kv/metadata/leases.hpp"
 #include "storage/kv/metadata/quotas.hpp"
 #include "storage/kv/metadata/sessions.hpp"
@@ -50,6 +51,7 @@ struct KvParts {
     bool key_versions = false;           // The setting of that name is on.
     LogIndex floor;                      // No revision below this one can be read or watched.
 
+    LastChange last_change;
     KvHistory history;
     KeyRuns key_runs;      // They are not stored; counts learn them again after a start.
     MachineState machine;  // load() leaves it alone, because only its own program can load it.
@@ -65,6 +67,7 @@ struct KvParts {
     bool looks_up(std::string_view key) const {
         return key_versions || history.records(key) || quotas.cover(key);
     }
+    bool tracks_last_change() const;
     // Call it when `settings` has changed.
     void read_settings() { key_versions = setting_in(settings, "key-versions", 0).value != 0; }
     // Call it when progress.configuration has changed.
