@@ -2,7 +2,7 @@
 // auto_compaction: raises the compaction floor regularly, as etcd's --auto-compaction flags ask.
 //
 // Every node notes its revisions, so that a new leader can continue, but only the leader compacts.
-// A restart forgets the notes, which delays the next compaction by the retention time.
+// A restart forgets the notes, which delays the next compaction by up to the retention.
 #pragma once
 
 #include <deque>
@@ -27,11 +27,15 @@ private:
     struct Note {
         Moment time;
         std::uint64_t revision = 0;
+        std::uint64_t changes = 0;  // The number of entries up to there that have changed a key.
     };
 
     void look_later();
     void on_status(const ValueView& status);
-    std::uint64_t expired_revision(std::uint64_t applied);
+    // These two methods take a note, and return the newest revision beyond the retention, or 0.
+    std::uint64_t expired_by_time(const Note& now);
+    std::uint64_t expired_by_changes(const Note& now);
+    Duration period() const;
 
     Translator& translator_;
     const Retention retention_;
