@@ -456,6 +456,7 @@ void Cluster::stepped(SimNode& node, ActorName actor) {
             demand(check_state_machine(node.id(), node.kv()));
             if (node.kv().installed()) demand(rules_.on_installed(node.id(), node.kv().applied()));
             demand(rules_.on_applied(node.id(), node.kv().applied(), node.kv().digest()));
+            demand(node_rules_.check_last_change(node));
             return;
         case ActorName::gateway:
             demand(check_gateway(node.id(), node.gateway()));

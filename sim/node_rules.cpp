@@ -62,6 +62,26 @@ Broken check_turn(const SimNode& node) {
            " units of work; it may take " + std::to_string(most);
 }
 
+Broken NodeRules::check_last_change(const SimNode& node) {
+    const KvParts& parts = node.kv().parts();
+    const LastChange& last = parts.last_change;
+    const LogIndex applied = parts.progress.applied.index, revision(last.revision().value);
+    if (!revision || !node.kv().damage().empty()) return std::nullopt;
+    const auto broken = [&](const char* how) {
+        return to_text(node.id()) + ": the store's revision " + std::to_string(revision.value) +
+               " at " + std::to_string(applied.value) + " " + how;
+    };
+    const std::tuple own(last.revision(), last.count(), last.quiet_from());
+    if (last_changes_.try_emplace({applied, parts.progress.digest}, own).first->second != own)
+        return broken("differs from another node's");
+    if (revision > applied) return broken("is not applied");
+    if (last.mid_batch()) return std::nullopt;
+    if (revision < parts.floor || revision < parts.history.events_after(applied))
+        return broken("is compacted");
+    if (parts.history.log().last() >= last.quiet_from()) return broken("misses a change");
+    return std::nullopt;
+}
+
 // A voter is bound if it has promised not to vote and has not voted in a newer term. A voter that
 // is down is bound too, because it honours its stored promise before it does anything else.
 Broken check_leases(const std::vector<std::unique_ptr<SimNode>>& nodes) {

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: MPL-2.0
-// node_rules: the rules on time and resources that are checked after a step of a running node.
+// node_rules: the rules on time, resources and revisions that are checked after a node's step.
 //
-// Owns: since when each leader has been idle, and the size of the committed log. Must not know:
-// faults, clients.
+// Owns: since when each leader has been idle, the size of the committed log, and the revision at
+// each index. Must not know: faults, clients.
 #pragma once
 
 #include <map>
+#include <tuple>
 
 #include "sim/checkers/cluster_rules.hpp"
 #include "sim/sim_node.hpp"
@@ -27,6 +28,10 @@ public:
     // The memory of a state is proportional to the log that made it. The history is left out,
     // because it keeps whole values within a limit of its own.
     Broken check_memory(const SimNode& node, const std::vector<Committed>& log);
+    // The store's revision is the same on all nodes, and lies between the compaction floor and the
+    // applied index. No key has changed after it, and every node can read at it and watch from the
+    // next one.
+    Broken check_last_change(const SimNode& node);
 
 private:
     struct Idle {
@@ -35,6 +40,9 @@ private:
         Moment stepped;
     };
     std::map<NodeId, Idle> idle_;
+    // The revision, the count and the first quiet revision, by applied index and digest.
+    std::map<std::pair<LogIndex, std::uint64_t>, std::tuple<StoreRevision, std::uint64_t, LogIndex>>
+        last_changes_;
     std::size_t counted_ = 0;  // The number of committed batches that log_bytes_ includes.
     std::uint64_t log_bytes_ = 0;
 };
