@@ -83,7 +83,9 @@ public:
         return {.kind = CommandKind::apply, .value = apply.value};
     }
     Command operator()(const client::LoadMachine& piece) {
-        bytes_ = MachinePiece{piece.offset, piece.image_bytes, piece.value, piece.time_us}.encode();
+        bytes_ = MachinePiece{piece.offset, piece.image_bytes, piece.value, piece.time_us,
+                              piece.image_info}
+                     .encode();
         return {.kind = CommandKind::load, .value = bytes_};
     }
     // Any other write is a transaction of one step.

@@ -57,13 +57,15 @@ void send_piece(Client& client, const MachinePiece& piece) {
         {"op", "LOAD"}, {"offset", piece.offset}, {"value", Blob{std::string(piece.bytes)}}};
     if (piece.image_bytes) request.emplace_back("image_bytes", *piece.image_bytes);
     if (piece.time_us != 0) request.emplace_back("time_us", piece.time_us);
+    if (!piece.image_info.empty())
+        request.emplace_back("image_info", Blob{std::string(piece.image_info)});
     const Value reply = client.ask(std::move(request), Effect::writes_once);
     if (reply[Field::rejected].is_true())
         throw Failure(Exit::refused,
                       "the nodes cannot load the backup's machine: " +
                           with_control_escapes(reply[Field::value].text()),
                       "the cluster's machine is unchanged; remove the cause, and restore "
-                      "again. If commands get other replies that are right, add "
+                      "again. If the other replies or the other state are right, add "
                       "--accept-new-replies");
 }
 
@@ -136,7 +138,12 @@ bool restore_machine(Session& session, const StateCopy& copy) {
         }
     });
     MachinePiece last{offset, stored.image_bytes, {}};
-    if (ClusterFacts::settled(given).version() >= kKnowsMachineActions)
+    const std::uint64_t version = ClusterFacts::settled(given).version();
+    std::optional<ImageInfo> info = stored.head.image;
+    if (info && session.options.on("accept-new-replies")) info->hash = 0;
+    const std::string encoded = info && version >= kKnowsImageInfo ? info->encode() : "";
+    last.image_info = encoded;
+    if (version >= kKnowsMachineActions)
         last.time_us =
             copy.head().time_us + static_cast<std::uint64_t>(stored.head.time_offset.count());
     send_piece(client, last);

@@ -429,9 +429,11 @@ private:
                 std::min(fields_.number(Field::confirm_ms).value_or(0), kDayMs)};
     }
     LoadMachine read(As<LoadMachine>) {
+        constexpr std::uint64_t kInfoBytesMax = 1'024;
         const LoadMachine piece{value_for_machine(), number(Field::offset),
                                 fields_.number(Field::image_bytes),
-                                positive(Field::time_us).value_or(0)};
+                                positive(Field::time_us).value_or(0),
+                                fields_.bytes(Field::image_info, kInfoBytesMax).value_or("")};
         if (piece.image_bytes >= kIndexEnd) bad("field 'image_bytes' must be below 2^53");
         return piece;
     }

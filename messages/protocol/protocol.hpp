@@ -399,8 +399,12 @@ struct LoadMachine {
     std::string_view value;
     std::uint64_t offset = 0;
     std::optional<std::uint64_t> image_bytes;  // It is set in the last piece.
-    std::uint64_t time_us = 0;  // In the last piece: the machine's time at the backup, or 0.
-    std::uint32_t min_version() const { return time_us ? kKnowsMachineActions : 0; }
+    std::uint64_t time_us = 0;         // In the last piece: the machine's time at the backup, or 0.
+    std::string_view image_info = {};  // In the last piece: the image's record, if it has one.
+    std::uint32_t min_version() const {
+        if (!image_info.empty()) return kKnowsImageInfo;
+        return time_us ? kKnowsMachineActions : 0;
+    }
 };
 
 // ---- the table of operations

@@ -39,4 +39,13 @@ bool HostedMachine::accepts_new_reply(std::uint64_t index) {
     return true;
 }
 
+bool HostedMachine::accepts_new_state() {
+    if (!accepts_new_replies_) return false;
+    log_.warn(
+        "the machine \"{}\" has loaded another state than it saved, which --accept-new-replies "
+        "accepts. Remove that option before the next start",
+        type_.name);
+    return true;
+}
+
 }  // namespace raftbus::cli

@@ -32,6 +32,7 @@ private:
     void store_replies() override;
     void flushed(std::uint64_t index) override { replies_.flushed(index); }
     bool accepts_new_reply(std::uint64_t index) override;
+    bool accepts_new_state() override;
 
     MachineType type_;
     spdlog::logger& log_;

@@ -68,7 +68,7 @@ public:
     virtual Reply apply(std::string_view command, const Entry& entry) = 0;
     // Answers a question without changing the state. An exception fails only this request.
     virtual Reply query(std::string_view question) const = 0;
-    // Writes the whole state. An exception stops the node.
+    // Writes the whole state to a stream with the classic locale. An exception stops the node.
     virtual void save(std::ostream& out) const = 0;
     // Replaces the state of a new instance by what save() has written, perhaps in an earlier
     // version of the machine. An exception stops the node, or fails a restore.
@@ -84,6 +84,7 @@ public:
     virtual void wake(const Entry& /*entry*/) {}
     // Returns a hash of the whole state, which the nodes compare to detect a divergence; 0 skips
     // the comparison. Equal states must have equal hashes, whatever their order in memory is.
+    // A node also refuses a state that has another hash after load() than it had before save().
     virtual std::uint64_t hash() const { return 0; }
 
     // Only `PROGRAM sim` calls the following methods.

@@ -29,6 +29,8 @@ public:
     // The entry has another reply than the first time. Returns true if the operator accepts that.
     // Any thread may call this method.
     virtual bool accepts_new_reply(std::uint64_t index) = 0;
+    // Does the same for a loaded state that has another hash than the saved one.
+    virtual bool accepts_new_state() = 0;
 
 protected:
     ~MachineHost() = default;

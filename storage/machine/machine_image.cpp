@@ -2,6 +2,7 @@
 #include "storage/machine/machine_image.hpp"
 
 #include <algorithm>
+#include <locale>
 
 #include "messages/crc32c.hpp"
 #include "messages/protocol/protocol.hpp"
@@ -42,12 +43,34 @@ std::chrono::system_clock::time_point time_point_of(WallTime time) {
     return std::chrono::system_clock::time_point(Duration(time.value));
 }
 
-void load_image(const MachineType& type, Machine& machine, Chunks image) {
+class ImagePunctuation final : public std::numpunct<char> {
+public:
+    explicit ImagePunctuation(ImageInfo::Punctuation signs) : signs_(std::move(signs)) {}
+
+private:
+    char do_decimal_point() const override { return signs_.decimal_point; }
+    char do_thousands_sep() const override { return signs_.thousands_separator; }
+    std::string do_grouping() const override { return signs_.grouping; }
+
+    const ImageInfo::Punctuation signs_;
+};
+
+std::locale locale_of_image(const ImageInfo& info) {
+    if (!info.punctuation) return std::locale::classic();
+    return {std::locale(), new ImagePunctuation(*info.punctuation)};  // A locale owns its facets.
+}
+
+// Returns false if the hash shows that the loaded state is not the saved one.
+bool load_image(const MachineType& type, Machine& machine, Chunks image,
+                const std::optional<ImageInfo>& info) {
     ChunkReader reader(std::move(image));
     std::istream in(&reader);
+    if (info) in.imbue(locale_of_image(*info));
     try {
         const HostedCall call(type, MachineMethod::load, 0);
         machine.load(in);
+        return !info || info->hash == 0 || info->version != type.version ||
+               machine.hash() == info->hash;
     } catch (const std::bad_alloc&) {
         throw;  // Other nodes may have enough memory, so this failure must not become an outcome.
     } catch (...) {
@@ -66,6 +89,13 @@ std::uint32_t MachineReply::checksum() const {
         sum = crc32c(event.value, crc32c(head, sum));
     }
     return std::max(sum, 1U);
+}
+
+std::optional<ImageInfo::Punctuation> global_punctuation() {
+    const std::locale global;
+    if (global == std::locale::classic()) return std::nullopt;
+    const auto& signs = std::use_facet<std::numpunct<char>>(global);
+    return ImageInfo::Punctuation{signs.decimal_point(), signs.thousands_sep(), signs.grouping()};
 }
 
 std::unique_ptr<Machine> make_machine(const MachineType& type) try {
@@ -115,9 +145,11 @@ std::uint64_t hash_of(const MachineType& type, const Machine& machine, std::uint
     throw_machine_failed(type, "hash() after entry " + std::to_string(index));
 }
 
-Chunks save_machine(const MachineType& type, const Machine& machine, std::uint64_t index) {
+Chunks save_machine(const MachineType& type, const Machine& machine, std::uint64_t index,
+                    const ImageInfo& info) {
     ChunkWriter writer(type.chunk_bytes, type.saved_bytes_max);
     std::ostream out(&writer);
+    out.imbue(locale_of_image(info));
     try {
         const HostedCall call(type, MachineMethod::save, index);
         machine.save(out);
@@ -136,18 +168,19 @@ Chunks save_machine(const MachineType& type, const Machine& machine, std::uint64
 }
 
 std::unique_ptr<Machine> load_machine(const MachineType& type, Chunks image, Chunks journal,
-                                      const std::function<void(std::uint64_t)>& on_new_reply) {
+                                      const MachineLoadOptions& options) {
     std::unique_ptr<Machine> machine = make_machine(type);
     bool begun = false;
     const auto begin = [&](bool initial) {
-        if (!std::exchange(begun, true) && !initial)
-            load_image(type, *machine, std::exchange(image, {}));
+        if (std::exchange(begun, true) || initial) return;
+        const bool same = load_image(type, *machine, std::exchange(image, {}), options.info);
+        if (!same && options.on_new_state) options.on_new_state();
     };
     const auto replay = [&](const JournalRecord& record) {
         begin(record.initial);
         const MachineReply reply = apply_to_machine(type, *machine, record.command);
-        if (on_new_reply && record.checksum != 0 && record.checksum != reply.checksum())
-            on_new_reply(record.command.index);
+        if (options.on_new_reply && record.checksum != 0 && record.checksum != reply.checksum())
+            options.on_new_reply(record.command.index);
     };
     JournalReader reader;
     for (; !journal.empty(); journal.pop_front()) reader.read(journal.front(), replay);

@@ -44,13 +44,16 @@ struct MachinePiece {
     std::string_view bytes;
     // In the last piece, since kKnowsMachineActions: the machine's time at the backup, or 0.
     std::uint64_t time_us = 0;
+    // In the last piece, since kKnowsImageInfo: the encoded ImageInfo, if the image has one.
+    std::string_view image_info = {};
 
     std::string encode() const {
         std::string value;
         append_varint(value, offset);
         append_varint(value, image_bytes ? *image_bytes + 1 : 0);
         append_sized(value, bytes);
-        if (time_us != 0) append_varint(value, time_us);
+        if (time_us != 0 || !image_info.empty()) append_varint(value, time_us);
+        if (!image_info.empty()) append_sized(value, image_info);
         return value;
     }
     static std::optional<MachinePiece> decode(std::string_view value) {
@@ -59,6 +62,7 @@ struct MachinePiece {
         if (const std::uint64_t image_end = in.number()) piece.image_bytes = image_end - 1;
         piece.bytes = in.sized();
         if (in.ok() && !in.done()) piece.time_us = in.number();
+        if (in.ok() && !in.done()) piece.image_info = in.sized();
         const bool valid = in.ok() && in.done() && piece.time_us < kIndexEnd;
         return valid ? std::optional(piece) : std::nullopt;
     }

@@ -29,6 +29,11 @@ std::string new_reply_text(const MachineType& type, std::uint64_t index) {
            " another reply than it gave the first time";
 }
 
+std::string new_state_text(const MachineType& type) {
+    return "the machine \"" + type.name +
+           "\" loads another state than it has saved: hash() differs after load()";
+}
+
 }  // namespace
 
 // ---- stored records
@@ -73,9 +78,13 @@ void MachineState::load(const std::function<void(char space, const UseNote& use)
             throw StateDamaged("the state is damaged: a record of its machine cannot be read");
     });
     expect_supported_version();
-    instance_ = head_.commands == 0 ? make_machine(*type_)
-                                    : load_machine(*type_, std::move(image), std::move(journal),
-                                                   [this](std::uint64_t at) { on_new_reply(at); });
+    const MachineLoadOptions options{
+        .info = head_.image,
+        .on_new_state = [this] { on_new_state(); },
+        .on_new_reply = [this](std::uint64_t index) { on_new_reply(index); }};
+    instance_ = head_.commands == 0
+                    ? make_machine(*type_)
+                    : load_machine(*type_, std::move(image), std::move(journal), options);
 }
 
 // ---- commands and queries
@@ -124,6 +133,15 @@ void MachineState::on_new_reply(std::uint64_t index) {
             "start the earlier program, or one that makes its changes only from a new "
             "entry.version on. If the new replies are right, or apply() is not deterministic, "
             "start the node once with --accept-new-replies");
+    has_new_replies_ = true;
+}
+
+void MachineState::on_new_state() {
+    if (type_->host == nullptr || !type_->host->accepts_new_state())
+        throw MachineFailed(
+            new_state_text(*type_),
+            "correct load(), or raise the machine's version if hash() has changed. To continue "
+            "with the loaded state, start the node once with --accept-new-replies");
     has_new_replies_ = true;
 }
 
@@ -243,8 +261,13 @@ MachineReply MachineState::take_piece(const MachinePiece& piece, bool checks_rep
     const auto refuse = [&](std::uint64_t index) {
         if (checks_replies) throw MachineFailed(new_reply_text(*type_, index));
     };
+    const MachineLoadOptions options{
+        .info = ImageInfo::decode(piece.image_info),
+        .on_new_state = [this] { throw MachineFailed(new_state_text(*type_)); },
+        .on_new_reply = refuse};
+    if (!options.info && !piece.image_info.empty()) return {"field 'image_info' is damaged", true};
     try {
-        instance_ = load_machine(*type_, std::move(image), std::move(journal), refuse);
+        instance_ = load_machine(*type_, std::move(image), std::move(journal), options);
     } catch (const MachineFailed& failed) {
         return {failed.cause, true};
     }
@@ -277,11 +300,12 @@ struct MachineState::Save {
     std::shared_ptr<const Machine> instance;  // It is null once the machine is saved.
     Records image;
     std::uint64_t index = 0;  // The last executed entry.
+    ImageInfo info;
     std::uint64_t chunks = 0, bytes = 0;
 
     void run() {
         if (!instance) return;
-        image.added = save_machine(type, *std::exchange(instance, nullptr), index);
+        image.added = save_machine(type, *std::exchange(instance, nullptr), index, info);
         chunks = image.added.size();
         for (const std::string& chunk : image.added) bytes += chunk.size();
     }
@@ -293,6 +317,8 @@ bool MachineState::wants_save() const {
     constexpr std::uint64_t kLargeJournalBytes = 32 << 20;
     constexpr int kReplayPerSave = 5;
     if (has_new_replies_) return true;
+    // Without its record, the image depends on the locale of the next start.
+    if (uses_classic_locale_ && image_.bytes > 0 && !head_.image) return true;
     if (head_.replay_time >= std::max(type_->replay_time_max, kReplayPerSave * head_.last_save))
         return true;
     const std::uint64_t stored = journal_.bytes - journal_.added_bytes;
@@ -305,12 +331,22 @@ void MachineState::save_soon() {
     journal_.clear();
 }
 
+// A version that is not in force yet saves the older format, which may lack a part of its hash.
+ImageInfo MachineState::describe_image() const {
+    ImageInfo info{.version = type_->version};
+    if (head_.versions.in_force() == type_->version)
+        info.hash = hash_of(*type_, *instance_, head_.last_index);
+    if (!uses_classic_locale_) info.punctuation = global_punctuation();
+    return info;
+}
+
 std::function<void(KvTable&)> MachineState::freeze() {
     if (!exists()) return [](KvTable&) {};
     CHECK(!saving(), "one flush at a time");
     if (std::exchange(save_due_, false)) {
+        head_.image = describe_image();
         save_ = std::make_shared<Save>(
-            Save{*type_, instance_, {image_.kind, image_.stored}, head_.last_index});
+            Save{*type_, instance_, {image_.kind, image_.stored}, head_.last_index, *head_.image});
         head_.replay_time = {};
         has_new_replies_ = false;
     }

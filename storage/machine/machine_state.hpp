@@ -81,6 +81,8 @@ public:
     // From now on the size of the journal causes no save; the owner asks wants_save() instead.
     void defer_saves() { defers_saves_ = true; }
     bool defers_saves() const { return defers_saves_; }
+    // Call it once no node can read an image in its global locale anymore (kKnowsImageInfo).
+    void use_classic_locale() { uses_classic_locale_ = true; }
     bool wants_save() const;
     // Returns true if a start would replay commands that the next flush does not save.
     bool has_journal() const { return journal_.bytes > 0; }
@@ -126,6 +128,8 @@ private:
     void executed(std::uint64_t index, WallTime clock);
     void check_reply(std::uint64_t index, std::uint32_t checksum);
     void on_new_reply(std::uint64_t index);
+    void on_new_state();
+    ImageInfo describe_image() const;
     void add_to_journal(const JournalRecord& record);
     MachineReply take_piece(const MachinePiece& piece, bool checks_replies);
     void drop_restore();
@@ -141,7 +145,9 @@ private:
     bool save_due_ = false;
     std::shared_ptr<Save> save_;
     bool defers_saves_ = false;
-    bool has_new_replies_ = false;  // Since the last save, the operator has accepted a new reply.
+    bool uses_classic_locale_ = false;
+    // Since the last save, the operator has accepted a new reply or a new state.
+    bool has_new_replies_ = false;
     std::uint64_t saves_ = 0, wakes_ = 0, events_ = 0;  // Since the state was opened or installed.
 
     Checksums replies_;

@@ -9,6 +9,7 @@
 
 #include "messages/raft/membership.hpp"
 #include "storage/kv/numbers.hpp"
+#include "storage/machine/image_info.hpp"
 
 namespace raftbus {
 
@@ -71,6 +72,7 @@ struct MachineHead {
     Duration last_save{};
     // The machine's time is this far ahead of the cluster's, because its backup was.
     Duration time_offset{};
+    std::optional<ImageInfo> image;  // A flush of an older release drops it.
 
     std::string encode() const {
         std::string content;
@@ -80,6 +82,7 @@ struct MachineHead {
         for (const std::int64_t us : {last_time.value, wall_offset.count(), replay_time.count(),
                                       last_save.count(), time_offset.count()})
             append_varint(content, static_cast<std::uint64_t>(us));
+        if (image) append_sized(content, image->encode());
         return content;
     }
     // Returns false if the content is damaged.
@@ -92,7 +95,9 @@ struct MachineHead {
         last_time = WallTime(static_cast<std::int64_t>(in.number()));
         for (Duration* time : {&wall_offset, &replay_time, &last_save, &time_offset})
             *time = Duration(static_cast<std::int64_t>(in.number()));
-        return in.ok();
+        if (in.done()) return in.ok();
+        image = ImageInfo::decode(in.sized());
+        return in.ok() && image;
     }
 };
 

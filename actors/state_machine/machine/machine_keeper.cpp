@@ -12,6 +12,7 @@ namespace raftbus {
 
 void MachineKeeper::begin() {
     if (state_.parts().version >= kKnowsSaveTurns) state_.machine().defer_saves();
+    if (state_.parts().version >= kKnowsImageInfo) state_.machine().use_classic_locale();
     applying_since_.reset();
     hashed_at_.reset();
     wakes_ = events_ = 0;
@@ -35,6 +36,7 @@ void MachineKeeper::complete(Applied& applied) {
     MachineState& machine = state_.machine();
     if (MachineHost* host = machine.type().host) host->store_replies();
     if (state_.parts().version >= kKnowsSaveTurns) machine.defer_saves();
+    if (state_.parts().version >= kKnowsImageInfo) machine.use_classic_locale();
     report_hash();
     machine.hash_if_due(applied.clock);
     report_hash();
