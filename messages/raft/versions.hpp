@@ -91,6 +91,8 @@ inline constexpr std::uint32_t kKnowsMachineActions = 13;
 // From this version on, a user's machine is saved in the classic locale, and a restore carries the
 // image's record (storage/machine/image_info.hpp).
 inline constexpr std::uint32_t kKnowsImageInfo = 14;
+// From this version on, a call of wake() enters the digest only if it publishes events.
+inline constexpr std::uint32_t kKnowsSilentWakes = 14;
 // From this version on, transactions nest more than five levels deep.
 inline constexpr std::uint32_t kKnowsDeepTransactions = 13;
 // From this version on, a user with a password needs permission to read a key whose revision a SET

@@ -81,6 +81,7 @@ public:
     virtual std::optional<std::chrono::system_clock::time_point> wake_time() const { return {}; }
     // Runs at an entry of its own, soon after entry.time has reached wake_time(), even if no client
     // sends anything. It should handle everything that is due, and has the same rules as apply().
+    // For a timer that a new version adds, it must do nothing until entry.version is that version.
     virtual void wake(const Entry& /*entry*/) {}
     // Returns a hash of the whole state, which the nodes compare to detect a divergence; 0 skips
     // the comparison. Equal states must have equal hashes, whatever their order in memory is.

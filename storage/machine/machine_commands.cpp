@@ -108,7 +108,9 @@ std::unique_ptr<CommandExecution> wake_machine_if_due(KeyWriter& keys) {
     if (!parts.machine.exists() || parts.version < kKnowsMachineActions) return nullptr;
     const std::optional<WallTime> time = parts.machine.wake_time();
     if (!time || *time > parts.progress.clock) return nullptr;
-    MachineReply reply = parts.machine.wake(keys.revision(), parts.progress.clock);
+    MachineReply reply =
+        parts.machine.wake(keys.revision(), parts.progress.clock,
+                           /*peers_count_calls=*/parts.version < kKnowsSilentWakes);
     return std::make_unique<MachineExecution>(keys, Written{keys.revision(), false},
                                               std::move(reply.events));
 }

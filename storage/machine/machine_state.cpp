@@ -3,6 +3,7 @@
 
 #include <bit>
 
+#include "messages/crc32c.hpp"
 #include "storage/disk/disk.hpp"
 #include "storage/kv/table.hpp"
 #include "storage/machine/machine.hpp"
@@ -180,13 +181,36 @@ std::optional<WallTime> MachineState::wake_time() {
     return wake_time_;
 }
 
-// A tick has no proposer, so the wall clock of the last one is extrapolated.
-MachineReply MachineState::wake(std::uint64_t index, WallTime clock) {
+// A program may have a timer that the version in force lacks, so its peers may not call wake() at
+// this entry. The nodes therefore compare only the events. Older releases also compare the call
+// itself; among those, a newer program omits a call that has changed nothing.
+MachineReply MachineState::wake(std::uint64_t index, WallTime clock, bool peers_count_calls) {
     woken_for_ = wake_time().value();
     woken_at_ = clock;
     ++wakes_;
+    const bool may_be_new = peers_count_calls && head_.versions.in_force() < type_->version;
+    const std::uint32_t before = may_be_new ? checksum_of_small_state() : 0;
+    // A tick has no proposer, so the wall clock of the last one is extrapolated.
     const WallTime wall_time(clock.value + head_.wall_offset.count());
-    return execute({index, clock, head_.versions.in_force(), {}, wall_time, /*wakes=*/true});
+    MachineReply reply =
+        execute({index, clock, head_.versions.in_force(), {}, wall_time, /*wakes=*/true});
+    if (!reply.events.empty()) return reply;
+    if (!peers_count_calls ||
+        (may_be_new && wake_time() == woken_for_ && checksum_of_small_state() == before)) {
+        effects_ = 0;
+        replies_.pop_back();
+    }
+    return reply;
+}
+
+// Returns 0 if the last image is too large to save the machine at each tick.
+std::uint32_t MachineState::checksum_of_small_state() const {
+    constexpr std::uint64_t kSmallImageBytes = 4 << 20;
+    if (image_.bytes > kSmallImageBytes) return 0;
+    std::uint32_t checksum = 0;
+    for (const std::string& chunk : save_machine(*type_, *instance_, head_.last_index))
+        checksum = crc32c(chunk, checksum);
+    return checksum;
 }
 
 // Without the pause, a wake() that leaves its time unchanged would fill the log with ticks.

@@ -56,11 +56,12 @@ public:
     MachineAnswer query(std::string_view question) const;
     // Returns the cluster's time at which wake() is due.
     std::optional<WallTime> wake_time();
-    MachineReply wake(std::uint64_t index, WallTime clock);
+    // `peers_count_calls`: the cluster's version is below kKnowsSilentWakes.
+    MachineReply wake(std::uint64_t index, WallTime clock, bool peers_count_calls);
     // Returns the time for the next tick. This is wake_time(), unless wake() has not changed that.
     std::optional<WallTime> tick_time();
-    // Returns the checksum of the last call if it was wake() or has published events, and else 0.
-    // The outcome of a command shows neither, so the state's digest needs this number too.
+    // Returns the checksum of the last call if it has published events, or was a wake() that the
+    // peers count, and else 0. No outcome shows either, so the state's digest needs this number.
     std::uint32_t take_effects() { return std::exchange(effects_, 0); }
     // Takes a piece of a restore. The last piece replaces the instance, unless it is rejected.
     MachineReply restore(const MachinePiece& piece, std::uint64_t index, WallTime clock,
@@ -126,6 +127,7 @@ private:
 
     MachineReply execute(MachineCommand command);
     void executed(std::uint64_t index, WallTime clock);
+    std::uint32_t checksum_of_small_state() const;
     void check_reply(std::uint64_t index, std::uint32_t checksum);
     void on_new_reply(std::uint64_t index);
     void on_new_state();
