@@ -36,6 +36,8 @@ std::string replay_command(const sim::RunOptions& run) {
         command += fmt::format(" --machine-commands {}", alone.commands);
     if (alone.oldest_version != usual.oldest_version)
         command += fmt::format(" --oldest-version {}", alone.oldest_version);
+    if (alone.timer_since != usual.timer_since)
+        command += fmt::format(" --timer-since {}", alone.timer_since);
     if (run.strikes)
         command += run.strikes->empty()
                        ? " --strikes none"

@@ -144,7 +144,8 @@ sim::Faults faults_from(std::string_view list, std::string_view where) {
 
 sim::MachineAloneOptions machine_alone_options(const Options& options, const MachineType* machine) {
     sim::MachineAloneOptions alone;
-    for (const std::string_view name : {"machine-only", "machine-commands", "oldest-version"}) {
+    for (const std::string_view name :
+         {"machine-only", "machine-commands", "oldest-version", "timer-since"}) {
         if (machine == nullptr && options.given(name))
             throw Failure(Exit::refused,
                           fmt::format("--{} needs a program with your own state machine", name),
@@ -157,6 +158,8 @@ sim::MachineAloneOptions machine_alone_options(const Options& options, const Mac
                          .value_or(options.on("interactive") ? 0 : alone.commands);
     alone.oldest_version = static_cast<std::uint32_t>(
         number_within(options, "oldest-version", 1, machine->version).value_or(1));
+    alone.timer_since = static_cast<std::uint32_t>(
+        number_within(options, "timer-since", 1, machine->version).value_or(0));
     return alone;
 }
 

@@ -108,8 +108,7 @@ void print_machine_warnings(const Output& output, const sim::RunOptions& run) tr
     if (run.machine == nullptr || run.machine_alone.commands == 0) return;
     const MachineGuard guard(run);
     output.out.flush();
-    for (const std::string& warning :
-         sim::machine_warnings(*run.machine, run.machine_alone.oldest_version))
+    for (const std::string& warning : sim::machine_warnings(*run.machine, run.machine_alone))
         output.note("warning: " + warning);
 } catch (const sim::MachineMistake& mistake) {
     throw Failure(Exit::sim_wrong, mistake.what());

@@ -69,6 +69,10 @@ std::vector<OptionSpec> make_sim_option_specs() {
          .value = "N",
          .help = "with your own state machine: oldest version from which to simulate an upgrade "
                  "(default 1)"},
+        {.name = "timer-since",
+         .value = "N",
+         .help = "with your own state machine: first version that has a timer; wake() must do "
+                 "nothing in earlier versions"},
         {.name = "jobs",
          .value = "N",
          .help = "number of seeds to run in parallel (default: one per CPU core)",

@@ -16,6 +16,7 @@ public:
         std::uint64_t commands = 0;
         std::uint32_t first_version = 1;
         std::uint64_t damaged_percent = 0;
+        std::uint32_t timer_since = 0;
     };
 
     MachineLife(const MachineType& type, const Plan& plan, Random& random, std::uint64_t& checked)
@@ -44,7 +45,10 @@ private:
             if (!due || *due > time) return;
             MachineCommand entry = entries_.entry_at(wakes < kWakesMax ? *due : time);
             entry.wakes = true;
-            check_.apply(entry);
+            if (entry.version < plan_.timer_since)
+                check_.wake_before_upgrade(entry);
+            else
+                check_.apply(entry);
         }
     }
 
@@ -83,7 +87,8 @@ void run_machine_alone(const MachineType& type, const MachineAloneOptions& optio
         const MachineLife::Plan plan{
             .commands = std::min({kCommands[life % std::size(kCommands)], share, left}),
             .first_version = type.version - static_cast<std::uint32_t>(life % versions),
-            .damaged_percent = kDamagedPercent[life % std::size(kDamagedPercent)]};
+            .damaged_percent = kDamagedPercent[life % std::size(kDamagedPercent)],
+            .timer_since = options.timer_since};
         MachineLife(type, plan, random, checked).run();
         left -= plan.commands;
     }

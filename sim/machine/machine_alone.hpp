@@ -12,6 +12,8 @@ struct MachineAloneOptions {
     std::uint64_t commands = 10'000;   // 0 skips the fast mode.
     std::uint32_t oldest_version = 1;  // It is at most the machine's version.
     bool only = false;                 // The run ends without a cluster.
+    // Programs before this version have no timer. It is 0 if the user has not stated a version.
+    std::uint32_t timer_since = 0;
 };
 
 // Gives the machine several lives, each from its initial state. The lives begin in each supported

@@ -38,6 +38,16 @@ MachineReply MachineCheck::apply(const MachineCommand& command, bool damaged) {
     return reply;
 }
 
+void MachineCheck::wake_before_upgrade(const MachineCommand& entry) {
+    const MachineStep save{MachineStep::Kind::save};
+    const std::string before = ask_reference(save).value;
+    if (apply(entry).events.empty() && ask_reference(save).value == before) return;
+    fail("wake() changes the state or publishes an event in version " +
+         std::to_string(entry.version) +
+         ", which has no timer, so the first upgraded node would diverge. Check entry.version in "
+         "wake()");
+}
+
 std::optional<WallTime> MachineCheck::wake_time() {
     const std::string time = compare({MachineStep::Kind::wake_time}).value;
     if (time.empty()) return std::nullopt;

@@ -29,6 +29,8 @@ public:
 
     // `damaged`: the machine has not drawn this command itself.
     MachineReply apply(const MachineCommand& command, bool damaged = false);
+    // Calls wake() at an entry at which the nodes with the older program do not call it.
+    void wake_before_upgrade(const MachineCommand& entry);
     std::optional<WallTime> wake_time();
     MachineReply query(std::string_view question);
     // These two return an empty string if the machine draws no such request now.

@@ -42,6 +42,25 @@ bool newest_version_shows(const MachineType& type, std::uint64_t seed) {
     return differs({MachineStep::Kind::hash}) || sorted_image(newer) != sorted_image(older);
 }
 
+// Returns true if wake() changes the state or publishes in the version before the newest one.
+bool timer_acts_before_upgrade(const MachineType& type, std::uint64_t seed) {
+    std::mt19937_64 random(seed);
+    MachineEntries entries(seed, kCommandsOfWarningLife, type.version - 1, type.version - 1);
+    MachineInstance instance(type, {});
+    for (std::uint64_t i = 0; i < kCommandsOfWarningLife; ++i) {
+        if (const MachineStep step = draw_step(instance, entries, random); !step.bytes.empty())
+            instance.run(step);
+        const std::string due = instance.run({MachineStep::Kind::wake_time}).reply.value;
+        MachineStep wake{MachineStep::Kind::apply, {}, entries.entry_at(entries.draw_time())};
+        wake.entry.wakes = true;
+        if (due.empty() || std::stoll(due) > wake.entry.time.value) continue;
+        const std::string before = sorted_image(instance);
+        if (!instance.run(wake).reply.events.empty() || sorted_image(instance) != before)
+            return true;
+    }
+    return false;
+}
+
 // Returns a command that changes the state although it is rejected, or an empty string. Only a
 // repetition counts, because any command may update a time or remove what has expired.
 std::string rejected_command_with_effect(const MachineType& type, std::uint64_t seed) {
@@ -63,11 +82,15 @@ std::string rejected_command_with_effect(const MachineType& type, std::uint64_t 
 
 }  // namespace
 
-std::vector<std::string> machine_warnings(const MachineType& type, std::uint32_t oldest_version) {
-    bool version_is_hidden = oldest_version < type.version;
+std::vector<std::string> machine_warnings(const MachineType& type,
+                                          const MachineAloneOptions& options) {
+    const bool upgrades = options.oldest_version < type.version;
+    bool version_is_hidden = upgrades, timer_may_be_early = false;
     std::string rejected;
     for (std::uint64_t seed = 1; seed <= kWarningLives; ++seed) {
         version_is_hidden = version_is_hidden && !newest_version_shows(type, seed);
+        if (upgrades && options.timer_since == 0 && !timer_may_be_early)
+            timer_may_be_early = timer_acts_before_upgrade(type, seed);
         if (rejected.empty()) rejected = rejected_command_with_effect(type, seed);
     }
     std::vector<std::string> warnings;
@@ -77,6 +100,11 @@ std::vector<std::string> machine_warnings(const MachineType& type, std::uint32_t
             std::to_string(type.version) +
             ", so it may use its new behavior or format before all nodes have it. Check "
             "entry.version in apply(), or let random_command() draw the changed commands");
+    if (timer_may_be_early)
+        warnings.push_back(
+            "wake() has an effect in version " + std::to_string(type.version - 1) +
+            ", so an upgraded node diverges unless that version has the same timer. Check "
+            "entry.version in wake(), or pass the first version that has a timer as --timer-since");
     if (!rejected.empty())
         warnings.push_back("the command " + in_report(rejected) +
                            " changes the state although it is rejected. Unless that is intended, "

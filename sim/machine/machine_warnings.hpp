@@ -6,12 +6,14 @@
 #include <string>
 #include <vector>
 
+#include "sim/machine/machine_alone.hpp"
 #include "storage/machine/machine_type.hpp"
 
 namespace raftbus::sim {
 
 // Returns one sentence and its advice for each finding. The result depends on no seed. Throws
 // MachineMistake if the machine cannot be created, or cannot draw a request.
-std::vector<std::string> machine_warnings(const MachineType& type, std::uint32_t oldest_version);
+std::vector<std::string> machine_warnings(const MachineType& type,
+                                          const MachineAloneOptions& options);
 
 }  // namespace raftbus::sim
