@@ -57,6 +57,7 @@ struct RaftOptions {
     Versions versions = kVersions;  // that this node speaks
     std::vector<Member> members;    // in force until the log says otherwise; includes this node
     // A member that has not been heard yet is assumed to support this version; 0 assumes nothing.
+    // The assumption ends at cluster version 12, where a machine or etcd's API begins to serve.
     std::uint32_t assumed_version = 0;
 
     // The id of this node's data directory. 0: it has none, and identities are not checked.

@@ -127,12 +127,14 @@ Configuration Formation::with_disks(const Survey& survey) const {
 
 // Returns the newest version that all members are known, or assumed, to support.
 std::uint32_t Formation::common_version() const {
+    // In a cluster that has served, a member that is down may really run an older release.
+    const std::uint32_t assumed =
+        log_.configuration().version < kKnowsMachines ? options_.assumed_version : 0;
     std::uint32_t version = options_.versions.newest;
     for (const Member& member : log_.configuration().members) {
         if (member.node == context_.self().node) continue;
         const auto known = speaks_.find(member.node);
-        version = std::min(
-            version, known == speaks_.end() ? options_.assumed_version : known->second.newest);
+        version = std::min(version, known == speaks_.end() ? assumed : known->second.newest);
     }
     return version;
 }
