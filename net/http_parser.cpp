@@ -8,6 +8,7 @@
 #include <boost/beast/http/status.hpp>
 #include <cctype>
 #include <charconv>
+#include <locale>
 
 namespace raftbus::net {
 namespace {
@@ -107,7 +108,7 @@ private:
     void on_field_impl(beast::http::field, Text name, Text value, Failure&) override {
         if (is_header_done()) return;  // The field is a trailer.
         std::string lower(view_of(name));
-        for (char& c : lower) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+        for (char& c : lower) c = std::tolower(c, std::locale::classic());
         head.headers.emplace_back(std::move(lower), view_of(value));
     }
     std::size_t on_body_impl(Text body, Failure&) override {

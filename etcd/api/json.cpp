@@ -6,6 +6,7 @@
 #include <cctype>
 #include <charconv>
 #include <cmath>
+#include <locale>
 #include <nlohmann/json.hpp>
 
 namespace raftbus::etcd::json {
@@ -93,8 +94,9 @@ bool is_name_of(std::string_view given, std::string_view field) {
     std::string camel_case;
     for (std::size_t i = 0; i < field.size(); ++i)
         if (field[i] != '_')
-            camel_case +=
-                i > 0 && field[i - 1] == '_' ? static_cast<char>(std::toupper(field[i])) : field[i];
+            camel_case += i > 0 && field[i - 1] == '_'
+                              ? std::toupper(field[i], std::locale::classic())
+                              : field[i];
     return given == camel_case;
 }
 

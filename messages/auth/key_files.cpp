@@ -6,11 +6,18 @@
 namespace raftbus::auth {
 namespace {
 
+// The locale of a program that embeds a node may separate the digits of one number by spaces.
+std::istringstream classic_stream(std::string_view text) {
+    std::istringstream in{std::string(text)};
+    in.imbue(std::locale::classic());
+    return in;
+}
+
 // Keeps the first fault.
 class KeyLines {
 public:
     explicit KeyLines(std::string_view text) {
-        std::istringstream in{std::string(text)};
+        std::istringstream in = classic_stream(text);
         for (std::string word, rest; in >> word && std::getline(in, rest);)
             lines_.emplace(word, rest);
     }
@@ -20,7 +27,7 @@ public:
     template <class T>
     T value(const std::string& word) {
         T value{};
-        if (lines_.count(word) != 1 || !(std::istringstream(lines_.find(word)->second) >> value))
+        if (lines_.count(word) != 1 || !(classic_stream(lines_.find(word)->second) >> value))
             fail("it must have exactly one line \"" + word + " …\"");
         return value;
     }
@@ -35,7 +42,7 @@ public:
         std::vector<NodeKey> peers;
         for (auto [line, end] = lines_.equal_range("peer"); line != end; ++line) {
             auto& [node, keys] = peers.emplace_back();
-            std::istringstream(line->second) >> node.value >> keys.current >> keys.previous >>
+            classic_stream(line->second) >> node.value >> keys.current >> keys.previous >>
                 keys.previous_until.value;
             if (!node || !is_key(keys.current) || !(keys.previous.empty() || is_key(keys.previous)))
                 fail("a line \"peer\" does not contain a node ID and a public key");

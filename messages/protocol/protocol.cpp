@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
+#include <locale>
 #include <span>
 
 #include "messages/protocol/operation_keys.hpp"
@@ -81,8 +82,8 @@ std::string camel_case(std::string_view name) {
     std::string text;
     for (std::size_t i = 0; i < name.size(); ++i)
         if (name[i] != '-')
-            text +=
-                i == 0 || name[i - 1] == '-' ? name[i] : static_cast<char>(std::tolower(name[i]));
+            text += i == 0 || name[i - 1] == '-' ? name[i]
+                                                 : std::tolower(name[i], std::locale::classic());
     return text;
 }
 

@@ -342,6 +342,7 @@ void add_caches(Exposition& out, const Observed& observed) {
 // The number in a line of /proc/self/status.
 std::uint64_t process_figure(std::string_view name) {
     std::ifstream lines("/proc/self/status");
+    lines.imbue(std::locale::classic());
     std::uint64_t figure = 0;
     for (std::string word; lines >> word;)
         if (word == name && lines >> figure) break;

@@ -2,8 +2,10 @@
 #include "node/library/embedded/embedded_settings.hpp"
 
 #include <algorithm>
+#include <filesystem>
 
 #include "node/config/sources.hpp"
+#include "node/config/table.hpp"
 #include "os/this_process.hpp"
 #include "storage/machine/machine_type.hpp"
 #include "toolkit/failure.hpp"
@@ -50,6 +52,20 @@ bool check_client_port(const Options& options, bool allowed) {
     return wanted;
 }
 
+// The host may change its working directory while the node runs.
+Options with_absolute_paths(Options options) {
+    for (const node_config::Row& row : node_config::kRows) {
+        const Setting* const given = options.find(row.name);
+        if (!std::holds_alternative<node_config::Path>(row.kind) || given == nullptr) continue;
+        // Only the start reads the key for a join, and its value need not be a path.
+        if (given->value.empty() || row.name == "join-key") continue;
+        Setting setting = *given;
+        setting.value = std::filesystem::absolute(setting.value);
+        options.replace(row.name, std::move(setting));
+    }
+    return options;
+}
+
 }  // namespace
 
 Options embedded_options(const embedded::Node::Options& given) {
@@ -71,9 +87,10 @@ Options embedded_options(const embedded::Node::Options& given) {
     for (const OptionSpec& spec : node_option_specs())
         if (const Setting* setting = switches.find(spec.name)) options.add(spec.name, *setting);
     // The variables RAFTBUS_… would configure all nodes of the process alike.
-    return read_node_options(std::move(options), [](const std::string& name) {
+    options = read_node_options(std::move(options), [](const std::string& name) {
         return name == "HOME" ? environment_variable(name) : std::nullopt;
     });
+    return with_absolute_paths(std::move(options));
 }
 
 NodeSettings embedded_settings(const Options& options, const MachineType& machine,

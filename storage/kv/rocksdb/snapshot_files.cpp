@@ -3,6 +3,7 @@
 
 #include <fcntl.h>
 #include <limits.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -163,10 +164,9 @@ DirectoryIntake::~DirectoryIntake() {
 bool DirectoryIntake::append(std::string_view bytes) {
     if (!expect(bytes.size())) return false;  // the log may have taken the reserve back
     if (!listed_) {
-        std::error_code error;
-        fs::create_directory(directory_, error);
-        if (is_shortage(error.value())) return false;
-        if (error) cannot("make", directory_, error.value());
+        const int error = ::mkdir(directory_.c_str(), 0750) == 0 || errno == EEXIST ? 0 : errno;
+        if (is_shortage(error)) return false;
+        if (error != 0) cannot("make", directory_, error);
         const std::size_t had = list_.size();
         list_ += bytes;
         if (!parse_list()) return true;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "storage/kv/rocksdb/state_directory.hpp"
 
+#include <sys/stat.h>
+
 #include <cerrno>
 #include <filesystem>
 #include <fstream>
@@ -73,7 +75,10 @@ Status prepare(const std::string& directory) {
     std::error_code error;
     const fs::path path = fs::absolute(directory, error);
     if (!error) restore_after_crash(path.string(), error);
-    if (!error) fs::create_directories(path, error);
+    if (!error) fs::create_directories(path.parent_path(), error);
+    // The mode protects the files inside, whatever the umask is.
+    if (!error && ::mkdir(path.c_str(), 0750) != 0 && errno != EEXIST)
+        error.assign(errno, std::generic_category());
     if (!error) fs::remove(path / kFlushFile, error);
     if (!error) remove_empty_logs(path, error);
     if (error) return Error{inaccessible(directory, error.message())};
