@@ -44,9 +44,13 @@ inline void use_signal_stack() {
     thread_local const SignalStack of_this_thread;
 }
 
+// It is true on each thread that has called enter_thread().
+inline thread_local bool is_node_thread = false;
+
 // Names the thread for the system's tools (15 characters are kept), and leaves all signals to the
 // main thread, except for those of its own faults.
 inline void enter_thread(const std::string& name) {
+    is_node_thread = true;
     sigset_t all;
     sigfillset(&all);
     for (const int fault : kFaultSignals) sigdelset(&all, fault);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// call_thread: the thread on which an embedded node runs its LocalCalls and the user's callbacks.
+// call_thread: the thread on which an embedded node runs its LocalCalls.
 #pragma once
 
 #include <functional>

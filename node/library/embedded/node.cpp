@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include <algorithm>
 #include <raftbus/node.hpp>
+#include <utility>
 
 #include "node/library/embedded/running_node.hpp"
 #include "node/library/machine_name.hpp"
@@ -30,6 +31,10 @@ cli::LocalCall query_call(std::string_view question, Node::Consistency consisten
             .done = std::move(done)};
 }
 
+void destroy_or_leak(const RunningNode* running) {
+    if (running != nullptr && running->can_be_destroyed()) delete running;
+}
+
 }  // namespace
 
 Node Node::start(std::string_view name, unsigned version,
@@ -47,19 +52,20 @@ Node Node::start(std::string_view name, unsigned version,
     }
 }
 
-Node::Node(std::unique_ptr<RunningNode> running) : running_(std::move(running)) {}
-Node::Node(Node&& other) noexcept = default;
+Node::Node(std::unique_ptr<RunningNode> running) : running_(running.release()) {}
+Node::Node(Node&& other) noexcept : running_(std::exchange(other.running_, nullptr)) {}
 
 // The callbacks that a stop ends may still call this node, so it stops before it loses its parts.
 Node& Node::operator=(Node&& other) noexcept {
     if (this == &other) return *this;
     stop();
-    running_ = std::move(other.running_);
+    destroy_or_leak(std::exchange(running_, std::exchange(other.running_, nullptr)));
     return *this;
 }
 
 Node::~Node() {
     stop();
+    destroy_or_leak(running_);
 }
 
 Node::Result Node::apply(std::string_view command, std::chrono::milliseconds timeout) {

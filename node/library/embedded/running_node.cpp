@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "node/library/embedded/running_node.hpp"
 
-#include <absl/cleanup/cleanup.h>
-
 #include <optional>
 
 #include "node/library/embedded/embedded_settings.hpp"
@@ -11,31 +9,49 @@
 namespace raftbus::embedded {
 namespace {
 
-// A callback that waited for a node could wait for its own thread.
-thread_local bool inside_callback = false;
+// Marks the calling thread as being inside a callback of a node, while the object exists. Such a
+// thread must not wait for a node, because it could wait for itself.
+class CallbackScope {
+public:
+    // `holds_node`: the node cannot stop until the callback returns.
+    CallbackScope(const RunningNode* node, bool holds_node)
+        : node_(node), holds_node_(holds_node), outer_(std::exchange(innermost_, this)) {}
+    CallbackScope(CallbackScope&&) = delete;
+    ~CallbackScope() { innermost_ = outer_; }
 
-void as_callback(const std::function<void()>& callback) {
-    const absl::Cleanup leave = [was_inside = std::exchange(inside_callback, true)] {
-        inside_callback = was_inside;
-    };
-    callback();
+    static bool any() { return innermost_ != nullptr; }
+    // The next two methods assume the worst for a node's thread that is in no callback, because
+    // that thread runs a method of some machine.
+    static bool belongs_to(const RunningNode* node) {
+        for (const CallbackScope* scope = innermost_; scope != nullptr; scope = scope->outer_)
+            if (scope->node_ == node) return true;
+        return in_machine();
+    }
+    static bool holds(const RunningNode* node) {
+        for (const CallbackScope* scope = innermost_; scope != nullptr; scope = scope->outer_)
+            if (scope->node_ == node && scope->holds_node_) return true;
+        return in_machine();
+    }
+
+private:
+    static bool in_machine() { return is_node_thread && !any(); }
+
+    static inline thread_local const CallbackScope* innermost_ = nullptr;
+    const RunningNode* const node_;
+    const bool holds_node_;
+    const CallbackScope* const outer_;
+};
+
+Node::Result call_in_child() {
+    return cli::not_executed(
+        "BAD_CALL",
+        "a child of fork() has none of the node's threads; start the node after the fork");
 }
 
 Node::LogLevel public_level(spdlog::level::level_enum level) {
     if (level >= spdlog::level::err) return Node::LogLevel::error;
     if (level == spdlog::level::warn) return Node::LogLevel::warning;
     return level == spdlog::level::info ? Node::LogLevel::info : Node::LogLevel::debug;
-}
-
-cli::NodeLogger::Output log_output(const Node::Options& given) {
-    if (!given.on_log) return {};
-    return [&given](spdlog::level::level_enum level, std::string_view line) {
-        try {
-            as_callback([&] { given.on_log(public_level(level), line); });
-        } catch (...) {
-            return;  // The log is the only place that could report this exception.
-        }
-    };
 }
 
 }  // namespace
@@ -45,21 +61,24 @@ RunningNode::RunningNode(MachineType machine, Node::Options options)
       given_(std::move(options)),
       options_(cli::embedded_options(given_)),
       settings_(cli::embedded_settings(options_, machine_, given_.allow_unbounded_client_port)),
-      logger_(settings_.log_level, settings_.log_format, log_output(given_)) {
+      logger_(settings_.log_level, settings_.log_format, log_output()) {
     std::promise<void> promise;
     std::future<void> started = promise.get_future();
     life_ = std::thread([this, promise = std::move(promise)]() mutable { live(promise); });
     try {
         started.get();
+        exit_hook_.emplace([this] { stop_at_exit(); });
     } catch (...) {
-        life_.join();
+        begin_stop();
+        join();
         throw;
     }
+    callbacks_.set_paused(false);
 }
 
 RunningNode::~RunningNode() {
     stop();
-    if (life_.joinable()) life_.join();  // A callback of another node may destroy this one.
+    join();  // A callback of another node may destroy this one.
 }
 
 void RunningNode::live(std::promise<void>& started) {
@@ -93,6 +112,7 @@ void RunningNode::live(std::promise<void>& started) {
     }
     instance.reset();
     calls_.close();
+    closed_.count_down();
 }
 
 cli::NodeHooks RunningNode::hooks() {
@@ -103,6 +123,22 @@ cli::NodeHooks RunningNode::hooks() {
             }};
 }
 
+cli::NodeLogger::Output RunningNode::log_output() {
+    if (!given_.on_log) return {};
+    return [this](spdlog::level::level_enum level, std::string_view line) {
+        if (!exiting_) return on_log(public_level(level), line);
+        callbacks_.post(
+            [this, level, kept = std::string(line)] { on_log(public_level(level), kept); });
+    };
+}
+
+void RunningNode::on_log(Node::LogLevel level, std::string_view line) try {
+    const CallbackScope scope(this, /*holds_node=*/true);
+    given_.on_log(level, line);
+} catch (...) {
+    return;  // The log is the only place that could report this exception.
+}
+
 void RunningNode::on_leader(Term term, NodeId leader) {
     const Node::Leadership now{leader.value, term.value, leader == settings_.id};
     {
@@ -111,13 +147,13 @@ void RunningNode::on_leader(Term term, NodeId leader) {
         if (before.leader == now.leader && (!leader || before.term == now.term)) return;
     }
     if (!given_.on_leadership) return;
-    calls_.post([this, now](cli::LocalCalls& /*calls*/) {
-        call_user("on_leadership", [&] { given_.on_leadership(now); });
-    });
+    callbacks_.post(
+        [this, now] { call_user("on_leadership", [&] { given_.on_leadership(now); }); });
 }
 
 void RunningNode::on_failure(const std::string& message, bool ends_process) {
-    if (given_.on_failure)
+    const CallbackScope scope(this, /*holds_node=*/true);
+    if (given_.on_failure && !exiting_)
         call_user("on_failure", [&] { given_.on_failure({message, ends_process}); });
     if (!ends_process) return;
     logger_.logger()->flush();
@@ -125,46 +161,86 @@ void RunningNode::on_failure(const std::string& message, bool ends_process) {
 }
 
 void RunningNode::call_user(const char* name, const std::function<void()>& callback) try {
-    as_callback(callback);
+    const CallbackScope scope(this, /*holds_node=*/false);
+    callback();
 } catch (...) {
     logger_.logger()->error("the callback {} threw an exception: {}", name,
                             current_exception_text());
 }
 
 void RunningNode::start_call(cli::LocalCall call) {
-    call.done = [this, done = std::move(call.done)](Node::Result result) {
-        if (done) call_user("of a call", [&] { done(std::move(result)); });
+    const auto done = std::make_shared<Node::Callback>(std::move(call.done));
+    const auto deliver = [this, done](Node::Result result) {
+        call_user("of a call", [&] {
+            // The destructors of what the callback has captured are the user's code too.
+            if (const Node::Callback own = std::exchange(*done, nullptr)) own(std::move(result));
+        });
     };
-    const auto shared = std::make_shared<cli::LocalCall>(std::move(call));
-    if (!calls_.post([shared](cli::LocalCalls& calls) { calls.start(std::move(*shared)); }))
-        shared->done(cli::node_has_stopped());
+    if (is_in_child()) return deliver(call_in_child());
+    call.done = [this, deliver](Node::Result result) {
+        callbacks_.post(
+            [deliver, result = std::move(result)]() mutable { deliver(std::move(result)); });
+    };
+    if (submit(std::move(call))) return;
+    if (!late_callbacks_.run([deliver] { deliver(cli::node_has_stopped()); }))
+        logger_.logger()->error(
+            "callbacks keep calling this stopped node, so their further calls get no result; do "
+            "not repeat a call after the error STOPPED");
 }
 
 Node::Result RunningNode::await_call(cli::LocalCall call) {
-    if (inside_callback)
+    if (is_in_child()) return call_in_child();
+    if (CallbackScope::any())
         return cli::not_executed(
             "BAD_CALL", "a callback must not wait for a node; pass a callback to the call instead");
     const auto promise = std::make_shared<std::promise<Node::Result>>();
     std::future<Node::Result> result = promise->get_future();
     call.done = [promise](Node::Result ended) { promise->set_value(std::move(ended)); };
-    start_call(std::move(call));
-    return result.get();
+    return submit(std::move(call)) ? result.get() : cli::node_has_stopped();
+}
+
+// Returns false, and drops the call, if the node has stopped.
+bool RunningNode::submit(cli::LocalCall call) {
+    return calls_.post(
+        [call = std::move(call)](cli::LocalCalls& calls) mutable { calls.start(std::move(call)); });
 }
 
 Node::Leadership RunningNode::leadership() const {
+    if (is_in_child()) return {};
     const std::scoped_lock lock(mutex_);
     return leadership_;
 }
 
-void RunningNode::stop() {
+void RunningNode::begin_stop() {
     calls_.post(&cli::LocalCalls::drain);
-    {
-        const std::scoped_lock lock(mutex_);
-        if (instance_ != nullptr) instance_->stop();
-    }
-    if (inside_callback) return;
+    const std::scoped_lock lock(mutex_);
+    if (instance_ != nullptr) instance_->stop();
+}
+
+void RunningNode::join() {
     const std::scoped_lock lock(joining_);
     if (life_.joinable()) life_.join();
+    callbacks_.close();
+}
+
+void RunningNode::stop() {
+    if (is_in_child() || (exiting_ && CallbackScope::holds(this))) return;
+    begin_stop();
+    if (!CallbackScope::any() && can_be_destroyed()) join();
+}
+
+bool RunningNode::can_be_destroyed() const {
+    return !is_in_child() && !CallbackScope::belongs_to(this);
+}
+
+// The callbacks may refer to objects that are gone, so they run only if the program still stops or
+// destroys the node.
+void RunningNode::stop_at_exit() {
+    callbacks_.set_paused(true);
+    exiting_ = true;
+    if (CallbackScope::holds(this)) return;
+    begin_stop();
+    closed_.wait();
 }
 
 }  // namespace raftbus::embedded

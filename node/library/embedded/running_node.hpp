@@ -4,13 +4,21 @@
 // Owns: the node's life from start to stop, and every call of the user's callbacks.
 #pragma once
 
+#include <unistd.h>
+
+#include <atomic>
 #include <future>
+#include <latch>
 #include <mutex>
+#include <optional>
 #include <raftbus/node.hpp>
 #include <thread>
 
 #include "node/instance.hpp"
 #include "node/library/embedded/call_thread.hpp"
+#include "node/library/embedded/callback_thread.hpp"
+#include "node/library/embedded/exit_hook.hpp"
+#include "node/library/embedded/late_callbacks.hpp"
 #include "storage/machine/machine_type.hpp"
 
 namespace raftbus::embedded {
@@ -30,19 +38,33 @@ public:
     Node::Result await_call(cli::LocalCall call);
     Node::Leadership leadership() const;
     void stop();
+    // Returns false if the destructor could not wait for the node's threads: in a child of fork(),
+    // or in an exit() that one of those threads has called. The owner must then leak the object.
+    bool can_be_destroyed() const;
 
 private:
     void live(std::promise<void>& started);
+    bool is_in_child() const { return ::getpid() != process_; }
+    bool submit(cli::LocalCall call);
+    void begin_stop();
+    void join();
+    void stop_at_exit();
     cli::NodeHooks hooks();
+    cli::NodeLogger::Output log_output();
+    void on_log(Node::LogLevel level, std::string_view line);
     void on_leader(Term term, NodeId leader);
     void on_failure(const std::string& message, bool ends_process);
     void call_user(const char* name, const std::function<void()>& callback);
 
+    const pid_t process_ = ::getpid();
+    std::atomic<bool> exiting_ = false;
     const MachineType machine_;
     const Node::Options given_;
     const cli::Options options_;
     const cli::NodeSettings settings_;
     cli::NodeLogger logger_;
+    cli::LateCallbacks late_callbacks_;
+    cli::CallbackThread callbacks_;
     cli::CallThread calls_;
 
     mutable std::mutex mutex_;  // It guards the following two members.
@@ -51,6 +73,8 @@ private:
 
     std::mutex joining_;  // Several threads may call stop().
     std::thread life_;
+    std::latch closed_{1};  // It opens when the instance is gone, and all calls have ended.
+    std::optional<cli::ExitHook> exit_hook_;  // It is last, because it uses the other members.
 };
 
 }  // namespace raftbus::embedded

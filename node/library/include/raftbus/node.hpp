@@ -21,6 +21,7 @@ class RunningNode;  // It is no part of the interface.
 // RAFTBUS_… variable, and changes no setting of the process. A process may hold several nodes.
 //
 // Any thread may call any method. Callbacks run on the node's threads, and must not destroy it.
+// exit() stops a node that still runs. A child of fork() cannot use its parent's node.
 class Node {
 public:
     enum class LogLevel : std::uint8_t { debug, info, warning, error };
@@ -97,7 +98,8 @@ public:
     Result query(std::string_view question, Consistency consistency = Consistency::linearizable,
                  std::chrono::milliseconds timeout = kTimeout);
     // These two return at once, and call `done` exactly once. Concurrent calls may be executed in
-    // any order. After the node has stopped, `done` runs before the method returns.
+    // any order. After the node has stopped, `done` runs before the method returns; if `done`
+    // calls again, the next callback follows it, and such a chain is cut off after two seconds.
     void apply(std::string_view command, Callback done,
                std::chrono::milliseconds timeout = kTimeout);
     void query(std::string_view question, Callback done,
@@ -113,7 +115,8 @@ public:
 private:
     explicit Node(std::unique_ptr<RunningNode> running);
 
-    std::unique_ptr<RunningNode> running_;
+    // The node owns this object. During an exit() in a callback, other threads may still use it.
+    RunningNode* running_;
 };
 
 }  // namespace embedded

@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "node/library/embedded/exit_hook.hpp"
+
+#include <unistd.h>
+
+#include <cstdlib>
+#include <mutex>
+#include <new>
+#include <utility>
+#include <vector>
+
+namespace raftbus::cli {
+namespace {
+
+struct ExitHooks {
+    const pid_t process = ::getpid();
+    std::mutex mutex;
+    std::vector<const std::function<void()>*> functions;
+};
+
+// The list is never destroyed, because a global node may outlive any other static object.
+ExitHooks& exit_hooks() {
+    static auto* const hooks = new ExitHooks;
+    return *hooks;
+}
+
+void run_exit_hooks() {
+    ExitHooks& hooks = exit_hooks();
+    if (hooks.process != ::getpid()) return;
+    const std::scoped_lock lock(hooks.mutex);
+    for (const auto* const function : std::exchange(hooks.functions, {})) (*function)();
+}
+
+}  // namespace
+
+// Each hook registers again, because its node may have created further static objects.
+ExitHook::ExitHook(std::function<void()> at_exit) : at_exit_(std::move(at_exit)) {
+    const std::scoped_lock lock(exit_hooks().mutex);
+    if (std::atexit(run_exit_hooks) != 0) throw std::bad_alloc();
+    exit_hooks().functions.push_back(&at_exit_);
+}
+
+ExitHook::~ExitHook() {
+    const std::scoped_lock lock(exit_hooks().mutex);
+    std::erase(exit_hooks().functions, &at_exit_);
+}
+
+}  // namespace raftbus::cli
