@@ -9,12 +9,14 @@
 #include <optional>
 
 #include "actors/gateway/gateway.hpp"
+#include "actors/replicator/replicator.hpp"
 #include "actors/state_machine/state_machine.hpp"
 #include "actors/storage/storage_actor.hpp"
 #include "bus/node.hpp"
 #include "bus/open_files.hpp"
 #include "clients/cpp/core/endpoints.hpp"
 #include "messages/peers/machine_cluster.hpp"
+#include "node/actor_tap.hpp"
 #include "node/discovery.hpp"
 #include "node/drop_in/damaged_member.hpp"
 #include "node/drop_in/member_process.hpp"
@@ -26,7 +28,6 @@
 #include "node/http/ports.hpp"
 #include "node/inspector.hpp"
 #include "node/join.hpp"
-#include "node/leader_tap.hpp"
 #include "node/logger.hpp"
 #include "node/machine/hosted_machine.hpp"
 #include "node/memory_budget.hpp"
@@ -542,6 +543,26 @@ std::unique_ptr<Actor> make_actor(ActorName name, Context& context, Parts& parts
     return nullptr;
 }
 
+// Makes the gateway and the replicator report to the hooks.
+std::unique_ptr<Actor> with_tap(std::unique_ptr<Actor> actor, ActorName name,
+                                const NodeHooks& hooks, const recording::Recorder& recorder) {
+    const auto of_gateway = [&hooks](const AnyMessage& message) {
+        if (const auto* changed = message.get_if<LeaderChanged>())
+            hooks.on_leader(changed->term, changed->leader);
+        if (const auto* judged = message.get_if<StateJudged>())
+            hooks.on_trouble(NodeTrouble::diverged, judged->diverged.has_value());
+        if (const auto* cluster = message.get_if<ClusterChanged>(); cluster && cluster->expelled)
+            hooks.on_trouble(NodeTrouble::removed, true);
+    };
+    const auto of_replicator = [&hooks, &recorder, reported = false](const AnyMessage&) mutable {
+        const bool lost = recorder.replicator().has_wrong_directory();
+        if (std::exchange(reported, lost) != lost) hooks.on_trouble(NodeTrouble::data_lost, lost);
+    };
+    if (name == ActorName::gateway) return std::make_unique<ActorTap>(std::move(actor), of_gateway);
+    if (name != ActorName::replicator) return actor;
+    return std::make_unique<ActorTap>(std::move(actor), of_replicator);
+}
+
 void log_start(spdlog::logger& log, const Parts& parts, const std::string& data) {
     const RecoveredLog& recovered = parts.log->recovered();
     const bool empty = recovered.last.index < parts.log->first();
@@ -623,8 +644,7 @@ struct NodeInstance::Assembly {
         parts.gateway.security = config.security();
         node = or_refuse(Node::open(config, [this](ActorName name, Context& context) {
             auto actor = make_actor(name, context, parts, settings, inspector, recorder);
-            if (name == ActorName::gateway && hooks.on_leader)
-                actor = std::make_unique<LeaderTap>(std::move(actor), hooks.on_leader);
+            if (hooks.on_leader) actor = with_tap(std::move(actor), name, hooks, recorder);
             return actor;
         }));
         if (backups)

@@ -18,11 +18,16 @@ namespace raftbus::cli {
 // Reads the node's options from their sources, as these are now. Throws Failure.
 using ReadOptions = std::function<Options()>;
 
+// Why a running node cannot serve. Of several reasons, the first one here matters most.
+enum class NodeTrouble : std::uint8_t { removed, data_lost, diverged };
+
 // What the program around a node adds to it. Each function runs on a thread of the node.
 struct NodeHooks {
     LocalClients* clients = nullptr;  // If it is set, it must outlive the instance.
     // Receives the term and its leader, or no ID, after each change. It may be empty.
     std::function<void(Term, NodeId)> on_leader = {};
+    // Receives each trouble when it begins or ends, perhaps repeatedly. It is set if on_leader is.
+    std::function<void(NodeTrouble, bool present)> on_trouble = {};
     // Runs after the failure has been logged. It must end the process, unless the cause is in the
     // user's machine; if it then returns, only the node stops.
     std::function<void(const std::string& message, bool of_machine)> on_failure;

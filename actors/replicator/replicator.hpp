@@ -113,6 +113,7 @@ public:
     bool settled() const { return fence_ == saved_term_ && held_.empty() && !log_.installing(); }
     // How far the log is known to match the leader's; 0 while leading.
     LogIndex matched() const;
+    bool has_wrong_directory() const;
 
 private:
     using FromLeader = std::variant<AppendEntries, Heartbeat>;
@@ -125,7 +126,6 @@ private:
     bool expelled(NodeId node) const;
     bool unformed() const;
     bool rebuilding() const;
-    bool has_wrong_directory() const;
     bool fit_to_vote() const;
     std::optional<Refusal> answer_to(const Propose& propose, const Envelope& envelope);
     void follow(const AppendEntries& append, const Envelope& envelope);

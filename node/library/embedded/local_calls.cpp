@@ -52,6 +52,7 @@ LocalCalls::LocalCalls(v1::detail::Loop& loop, LocalClients& gateway)
 void LocalCalls::start(LocalCall call) {
     constexpr std::size_t kValueBytesMax = 16 << 20;
     if (draining_) return call.done(node_has_stopped());
+    if (!health_.error.empty()) return call.done(not_executed(health_.error, health_.message));
     if (call.value.size() > kValueBytesMax)
         return call.done(not_executed("TOO_LARGE", "the request has " +
                                                        std::to_string(call.value.size()) +
@@ -69,7 +70,7 @@ void LocalCalls::start(LocalCall call) {
 // It never ends a call, so the callers' references stay valid.
 void LocalCalls::attempt(Pending& pending) {
     const LocalCall& call = pending.call;
-    if (draining_) return;
+    if (draining_ || !health_.error.empty()) return;
     if (call.writes && pending.session == 0) pending.session = session_;
     pending.awaits_session = call.writes && pending.session == 0;
     if (pending.awaits_session) {
@@ -173,6 +174,13 @@ void LocalCalls::finish(Pending& pending, LocalCall::Result result) {
     pending_.erase(std::uint64_t{pending.id});
     done(std::move(result));
     window.admit();
+}
+
+void LocalCalls::set_health(embedded::Node::Health health) {
+    health_ = std::move(health);
+    if (health_.error.empty()) return;
+    while (!pending_.empty())
+        fail(pending_.begin()->second, not_executed(health_.error, health_.message));
 }
 
 void LocalCalls::drain() {

@@ -40,6 +40,8 @@ public:
     void start(LocalCall call);
     // Takes the replies that have arrived.
     void read_replies();
+    // While the health has an error, all calls end at once with that error.
+    void set_health(embedded::Node::Health health);
     // Sends no further attempt, so the calls that are not in flight end.
     void drain();
     // Ends all calls, because no further reply will come.
@@ -81,6 +83,7 @@ private:
     std::uint64_t last_id_ = 0;
     std::uint64_t session_ = 0;          // It is 0 until a session is open.
     std::uint64_t session_request_ = 0;  // The ID of the SESSION in flight, or 0.
+    embedded::Node::Health health_;
     bool draining_ = false;
 };
 

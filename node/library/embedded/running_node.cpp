@@ -54,6 +54,25 @@ Node::LogLevel public_level(spdlog::level::level_enum level) {
     return level == spdlog::level::info ? Node::LogLevel::info : Node::LogLevel::debug;
 }
 
+Node::Health health_of(const std::set<cli::NodeTrouble>& troubles) {
+    if (troubles.empty()) return {};
+    switch (*troubles.begin()) {
+        case cli::NodeTrouble::removed:
+            return {
+                "REMOVED",
+                "this node was removed from the cluster; stop it, and delete its data directory"};
+        case cli::NodeTrouble::data_lost:
+            return {"DATA_LOST",
+                    "the cluster knows this node with another data directory; stop the node, and "
+                    "restore that directory or run raftbus repair"};
+        case cli::NodeTrouble::diverged:
+            break;
+    }
+    return {"DIVERGED",
+            "this node's state differs from that of the other nodes, as its log explains; stop the "
+            "node, and run raftbus repair --force"};
+}
+
 }  // namespace
 
 RunningNode::RunningNode(MachineType machine, Node::Options options)
@@ -118,6 +137,7 @@ void RunningNode::live(std::promise<void>& started) {
 cli::NodeHooks RunningNode::hooks() {
     return {.clients = &calls_.gateway(),
             .on_leader = std::bind_front(&RunningNode::on_leader, this),
+            .on_trouble = std::bind_front(&RunningNode::on_trouble, this),
             .on_failure = [this](const std::string& message, bool of_machine) {
                 on_failure(message, /*ends_process=*/!of_machine);
             }};
@@ -149,6 +169,21 @@ void RunningNode::on_leader(Term term, NodeId leader) {
     if (!given_.on_leadership) return;
     callbacks_.post(
         [this, now] { call_user("on_leadership", [&] { given_.on_leadership(now); }); });
+}
+
+// The lock keeps the changes in order, and each call after the callback sees the change.
+void RunningNode::on_trouble(cli::NodeTrouble trouble, bool present) {
+    const std::scoped_lock lock(mutex_);
+    const Node::Health before = health_of(troubles_);
+    if (present)
+        troubles_.insert(trouble);
+    else
+        troubles_.erase(trouble);
+    const Node::Health now = health_of(troubles_);
+    if (now.error == before.error) return;
+    calls_.post([now](cli::LocalCalls& calls) { calls.set_health(now); });
+    if (!given_.on_health) return;
+    callbacks_.post([this, now] { call_user("on_health", [&] { given_.on_health(now); }); });
 }
 
 void RunningNode::on_failure(const std::string& message, bool ends_process) {

@@ -12,6 +12,7 @@
 #include <mutex>
 #include <optional>
 #include <raftbus/node.hpp>
+#include <set>
 #include <thread>
 
 #include "node/instance.hpp"
@@ -53,6 +54,7 @@ private:
     cli::NodeLogger::Output log_output();
     void on_log(Node::LogLevel level, std::string_view line);
     void on_leader(Term term, NodeId leader);
+    void on_trouble(cli::NodeTrouble trouble, bool present);
     void on_failure(const std::string& message, bool ends_process);
     void call_user(const char* name, const std::function<void()>& callback);
 
@@ -67,9 +69,10 @@ private:
     cli::CallbackThread callbacks_;
     cli::CallThread calls_;
 
-    mutable std::mutex mutex_;  // It guards the following two members.
+    mutable std::mutex mutex_;  // It guards the following three members.
     cli::NodeInstance* instance_ = nullptr;
     Node::Leadership leadership_;
+    std::set<cli::NodeTrouble> troubles_;
 
     std::mutex joining_;  // Several threads may call stop().
     std::thread life_;

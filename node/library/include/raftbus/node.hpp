@@ -43,6 +43,13 @@ public:
         bool ends_process = false;
     };
 
+    // Whether this node can serve. A node with an error keeps running, but each call fails at once
+    // with that error. A missing leader or quorum is no such error.
+    struct Health {
+        std::string error;  // DIVERGED, REMOVED or DATA_LOST; it is empty if the node serves again.
+        std::string message;  // The cause and the remedy.
+    };
+
     struct Options {
         // The options of `raftbus node` without their hyphens, such as {"id", "1"}. They override
         // the file. A switch takes "true" or "false".
@@ -58,6 +65,8 @@ public:
         // Receives each change in order, perhaps before start() has returned.
         std::function<void(const Leadership&)> on_leadership;
         std::function<void(const Failure&)> on_failure;
+        // Receives each change, in order with those of on_leadership. A node begins as healthy.
+        std::function<void(const Health&)> on_health = {};
     };
 
     enum class Status : std::uint8_t {
