@@ -2,6 +2,8 @@
 // The user's machine inside the state: its commands, its stored form, its versions and its restore.
 #include <gmock/gmock.h>
 
+#include <locale>
+
 #include "tests/testing/counter_machine.hpp"
 #include "tests/testing/replica.hpp"
 
@@ -25,7 +27,8 @@ Value reply_in(const CommandOutcome& outcome) {
 }
 
 struct Node : Replica {
-    explicit Node(const MachineType& type) : Replica({.machine = &type}) {}
+    explicit Node(const MachineType& type, std::uint32_t version = kVersions.newest)
+        : Replica({.machine = &type}, version) {}
 
     std::string command(std::string_view bytes) {
         return std::string(reply_in(run({CommandKind::apply, {}, bytes}))["value"].text());
@@ -48,6 +51,13 @@ struct Node : Replica {
         Batch batch = testing::no_op_batch(next(), Term(1));
         batch.header.kind = BatchKind::config;
         batch.body = SharedBytes::own(encode_configuration(configuration));
+        apply(batch);
+    }
+    void tick_after(Duration pause) {
+        time = WallTime(time.value + pause.count());
+        Batch batch = testing::no_op_batch(next(), Term(1));
+        batch.header.kind = BatchKind::tick;
+        batch.header.time = time;
         apply(batch);
     }
     std::string stored(MachineRecord wanted) {
@@ -199,6 +209,97 @@ TEST(MachineState, BytesThatCannotBeLoadedAreRejected) {
     EXPECT_THAT(node.load({0, 5, "1 1 1\x01"})["value"].text(), HasSubstr("ends in a command"));
     EXPECT_TRUE(node.load({0, 99, "short"})["rejected"].is_true());
     EXPECT_EQ(node.ask("total"), "1");
+}
+
+// The global locale writes 1200 as "1,200" while this object exists.
+class GroupedDigits {
+public:
+    ~GroupedDigits() { std::locale::global(before_); }
+
+private:
+    struct Groups : std::numpunct<char> {
+        std::string do_grouping() const override { return "\3"; }
+    };
+    const std::locale before_ = std::locale::global({std::locale::classic(), new Groups});
+};
+
+TEST(MachineState, AnImageIsReadAsItWasWrittenWhateverTheLocaleIs) {
+    const MachineType type = counter();
+    Node modern(type), among_older(type, kKnowsImageInfo - 1);
+    modern->machine().use_classic_locale();
+    for (Node* const node : {&modern, &among_older}) {
+        {
+            const GroupedDigits locale;
+            node->command("add 1200");
+            node->flush();
+        }
+        Node installed(type);
+        installed.install_from(*node);
+        node->restart();
+        EXPECT_EQ(node->ask("total"), "1200");
+        EXPECT_EQ(installed.ask("total"), "1200");
+    }
+    EXPECT_EQ(modern.stored(MachineRecord::image), "1200 1 0");
+    EXPECT_EQ(among_older.stored(MachineRecord::image), "1,200 1 0");
+}
+
+TEST(MachineState, AnImageOfAnOlderReleaseIsReadInTheGlobalLocale) {
+    const MachineType type = counter();
+    const GroupedDigits locale;
+    Node node(type);
+    node.load({0, 9, "1,200 1 0"});
+    EXPECT_EQ(node.ask("total"), "1200");
+}
+
+TEST(MachineState, OnlyTheVersionThatSavedAStateComparesItsHash) {
+    const MachineType type = counter(Flaw::omits_field), newer = counter(Flaw::omits_field, 2);
+    Node node(type), peer(type), upgraded(newer);
+    node.command("add 1");
+    upgraded.install_from(node);
+    EXPECT_EQ(upgraded.ask("total"), "1");
+    const auto refuses = ThrowsMessage<MachineFailed>(HasSubstr("hash() differs after load()"));
+    EXPECT_THAT([&] { peer.install_from(node); }, refuses);
+    EXPECT_THAT([&] { node.restart(); }, refuses);
+    EXPECT_THAT(upgraded.load({0, 5, "1 1 0", 0, "\xff"})["value"].text(), HasSubstr("damaged"));
+}
+
+// This machine has the counter's alarm from version `since` on, and publishes nothing.
+MachineType with_timer(std::uint32_t version, std::uint32_t since) {
+    struct Timed : testing::CounterMachine {
+        Timed(bool knows_timer, std::uint32_t first) : knows(knows_timer), since(first) {}
+        std::optional<std::chrono::system_clock::time_point> wake_time() const override {
+            return knows ? CounterMachine::wake_time() : std::nullopt;
+        }
+        // The wake time stays as it is, so only the state shows the call.
+        void wake(const Entry& entry) override {
+            if (entry.version >= since) apply("add 100", entry);
+        }
+        const bool knows;
+        const std::uint32_t since;
+    };
+    return {.name = "counter", .version = version, .make = [=] {
+                return std::make_unique<Timed>(version >= since, since);
+            }};
+}
+
+TEST(MachineState, AnUpgradedProgramAgreesWithTheOlderOneAboutNewAndOldTimers) {
+    for (const std::uint32_t cluster : {kKnowsMachineActions, kKnowsSilentWakes}) {
+        for (const std::uint32_t since : {1U, 2U}) {
+            const MachineType first = with_timer(1, since), second = with_timer(2, since);
+            Node older(first, cluster), upgraded(second, cluster);
+            for (Node* const node : {&older, &upgraded}) {
+                node->announce(1, 1);
+                node->command("alarm 5");
+                node->tick_after(std::chrono::seconds(1));
+            }
+            EXPECT_EQ(upgraded->digest(), older->digest()) << cluster << " " << since;
+            EXPECT_EQ(upgraded->machine().recent_replies(), older->machine().recent_replies());
+            upgraded.restart();
+            upgraded.announce(1, 2);
+            upgraded.tick_after(std::chrono::seconds(1));
+            EXPECT_EQ(upgraded.ask("total"), since == 1 ? "200" : "100");
+        }
+    }
 }
 
 TEST(MachineState, WithoutAMachineItsCommandsDoNothing) {

@@ -97,7 +97,7 @@ class Examples(Installed):
 
     def test_the_job_queue_hands_out_a_job_again_after_its_claim_has_expired(self):
         jobs = self.build("jobs")
-        run(jobs, "sim", "--seeds", "1..2", "--duration", "5s")
+        self.assertNotIn("warning", run(jobs, "sim", "--seeds", "1..2", "--duration", "5s", "--timer-since", 2))
         cluster = self.enterContext(with_machine(Cluster(1), jobs))
         client, worker = MachineClient(cluster), self.enterContext(cluster.client(1))
         worker.done("WATCH", key="machine/ready")
@@ -110,6 +110,10 @@ class Examples(Installed):
         self.assertEqual(client.apply("claim 600"), "no job is ready")
         self.assertEqual(client.apply("finish 1"), "finished")
         self.assertEqual(client.query("counts"), "0 ready, 0 claimed, 1 finished")
+        for image in '3 1 1700 2 0 "4 a" 3 0 "b"', '3 1 2 0 "4 a" 3 0 "b"':  # These are versions 1 and 2.
+            self.assertFalse(cluster.ask(1, "LOAD", offset=0, value=image, image_bytes=len(image))["rejected"])
+            self.assertEqual(client.query("counts"), "2 ready, 0 claimed, 1 finished")
+            self.assertEqual([client.apply("claim 600") for _ in range(2)], ["2 4 a", "3 b"])
 
     def install_a_snapshot(self, cluster, wait_for_transfers):
         lost = cluster.node(cluster.others(cluster.wait_until_ready())[0])

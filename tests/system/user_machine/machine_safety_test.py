@@ -6,7 +6,7 @@ import sys
 import time
 import unittest
 
-from harness.cluster import PROGRAM, ROOT, eventually
+from harness.cluster import PROGRAM, ROOT, Cluster, eventually
 from raft.digest_test import diverged
 from user_machine.machine_test import Scene, metric
 from user_machine.machines import COUNTER, MachineClient, run, with_machine
@@ -80,6 +80,16 @@ class ChangedProgram(Scene):
         self.assertIn(f"entry {index} another reply", run(PROGRAM, "restore", backup, cluster=new, exits=2))
         run(PROGRAM, "restore", backup, "--accept-new-replies", cluster=new)
         self.assertEqual(MachineClient(new).query("total"), "14")
+
+    def test_a_restore_refuses_a_state_with_another_hash(self):
+        cluster, new = self.start(1, MACHINE_FLAW="omits_field"), self.start(1)
+        MachineClient(cluster).apply("add 7")
+        self.assertTrue(cluster.ask(1, "SNAPSHOT")["ok"])
+        backup = cluster.directory / "image.rbb"
+        run(PROGRAM, "backup", backup, cluster=cluster)
+        self.assertIn("hash() differs after load()", run(PROGRAM, "restore", backup, cluster=new, exits=2))
+        run(PROGRAM, "restore", backup, "--accept-new-replies", cluster=new)
+        self.assertEqual(MachineClient(new).query("total"), "7")
 
     def test_an_orderly_stop_saves_so_that_a_start_replays_nothing(self):
         cluster = self.start(1)
@@ -165,6 +175,9 @@ class Divergence(Scene):
         self.assertTrue(cluster.ask(node.number, "SNAPSHOT")["ok"])
         node.kill()
         cluster.start(node.number)
+        self.assert_stops(node, "loads another state than it has saved.* --accept-new-replies")
+        node.options = [*node.options, "--accept-new-replies"]
+        cluster.start(node.number)
         eventually(lambda: "after which hash() differs" in log_of(node), node.log_tail)
         found = diverged(cluster, node.number)
         self.assertEqual((found["cause"], found["first_to"], found["by_majority"]), ("hash", index, True))
@@ -244,6 +257,24 @@ class Actions(Scene):
         self.assertIn("machine/rang", run(PROGRAM, "audit", cluster=cluster))
         cluster.wait_until_equal()
         run(COUNTER, "trace", "check", cluster=cluster)
+
+    def test_a_quorum_of_a_new_cluster_has_commands_timers_and_events(self):
+        cluster = with_machine(Cluster())
+        self.addCleanup(cluster.__exit__, None, None, None)
+        cluster.start(1, 2)
+        cluster.wait_for_leader([1, 2])
+        MachineClient(cluster).apply("alarm 1")
+        eventually(lambda: cluster.ask(1, "GET", key="machine/rang").get("found"), "the timer publishes its event")
+        cluster.start(3)
+        cluster.wait_until_ready()
+        eventually(lambda: total_at(cluster, 3) == 100, "the third node catches up")
+
+    def test_the_simulator_finds_a_timer_that_acts_before_its_version(self):
+        sim = (COUNTER, "sim", "--seed", 1, "--machine-only", "--machine-commands", 2000)
+        self.assertIn("warning: wake() has an effect in version 1", run(*sim, MACHINE_VERSION="2"))
+        self.assertNotIn("wake()", run(*sim, "--timer-since", 1, MACHINE_VERSION="2"))
+        report = run(*sim, "--timer-since", 2, exits=10, MACHINE_VERSION="2")
+        self.assertRegex(report, "(?s)in version 1, which has no timer.*To replay it: .* --timer-since 2")
 
     def test_a_timer_fires_under_load_and_events_have_a_limit(self):
         cluster = self.start(1, ["--history", "16MiB"])
