@@ -21,6 +21,7 @@ Server::Server(const ServerOptions& options, LocalClients& gateway, spdlog::logg
       listeners_(options.listeners),
       names_users_(options.names_users),
       needs_user_(options.needs_user),
+      is_member_(options.member.has_value()),
       tls_(options.tls),
       logins_(
           options.logins, [&gateway] { gateway.wake_receiver(); },
@@ -63,10 +64,10 @@ Result<std::unique_ptr<Server>> Server::open(const ServerOptions& options, Local
         CHECK(!url.tls || server->tls_, "an https listener must not become plain");
         const net::TlsUse tls = also_plain ? net::TlsUse::optional : net::TlsUse::required;
         const Status bound =
-            server->sockets_.listen({url.address, url.path}, url.tls ? tls : net::TlsUse::never);
+            server->sockets_.listen({url.address, url.path}, url.tls ? tls : net::TlsUse::never,
+                                    url.tls && offer == Offer::metrics);
         if (bound) continue;
-        const char* const flag =
-            offer == Offer::pages ? "--listen-metrics-urls" : "--listen-client-urls";
+        const std::string_view flag = flag_of(offer);
         return Error{
             fmt::format("cannot listen for etcd clients on {}: {}; choose another address with {}",
                         url.location(), bound.error().message, options.member ? flag : "--etcd")};
@@ -92,11 +93,15 @@ std::unique_ptr<net::Session> Server::open_session(const net::Stream& stream,
     static_assert(kHttp2Start.size() <= net::Connection::kGreetingBytes);
     const bool is_grpc = greeting.starts_with(kHttp2Start);
     const Offer offer = listeners_[stream.listener()].offer;
-    if (is_grpc && offer == Offer::pages) return nullptr;
+    if (is_grpc ? !has_grpc(offer) : offer == Offer::grpc) {
+        sockets_.complain(fmt::format("refused {} on a URL of {}; send that client to a URL of {}",
+                                      is_grpc ? "gRPC" : "HTTP/1.1", flag_of(offer),
+                                      flag_of(is_grpc ? Offer::grpc : Offer::pages)));
+        return nullptr;
+    }
     // etcd's clients leave an endpoint only if it has no connection.
     if (is_grpc && !translator_.serves()) return nullptr;
-    const std::string name =
-        names_users_ && stream.tls() ? net::common_name_of_peer(*stream.tls()) : "";
+    const std::string name = user_of(stream, is_grpc);
     if (needs_user_ && name.empty()) {
         sockets_.complain("refused a TLS handshake from " + stream.peer() +
                           ": the certificate must have exactly one common name");
@@ -106,8 +111,17 @@ std::unique_ptr<net::Session> Server::open_session(const net::Stream& stream,
         translator_,
         {translator_.new_route(), auth::client_credential(name), stream.socket()},
         std::move(on_output),
-        offer != Offer::everything};
+        !has_json(offer)};
     return is_grpc ? make_grpc_session(std::move(context)) : make_json_session(std::move(context));
+}
+
+// Returns the empty string if the client's certificate names no user. A member follows etcd, which
+// takes the last common name, and only for gRPC.
+std::string Server::user_of(const net::Stream& stream, bool is_grpc) const {
+    if (!names_users_ || stream.tls() == nullptr) return {};
+    const std::vector<std::string> names = net::common_names_of_peer(*stream.tls());
+    const bool names_user = is_member_ ? is_grpc && !names.empty() : names.size() == 1;
+    return names_user ? names.back() : std::string();
 }
 
 void Server::on_woken() {

@@ -58,6 +58,7 @@ private:
     TranslatorOptions translator_options(const ServerOptions& options);
     std::unique_ptr<net::Session> open_session(const net::Stream& stream, std::string_view greeting,
                                                std::function<void()> on_output) override;
+    std::string user_of(const net::Stream& stream, bool is_grpc) const;
     int wake_descriptor() const override { return gateway_.reply_descriptor(); }
     void on_woken() override;
     void begin_turn(Moment now) override { translator_.advance(now); }
@@ -70,7 +71,7 @@ private:
     LocalClients& gateway_;
     spdlog::logger& log_;
     const std::vector<ListenUrl> listeners_;
-    const bool names_users_, needs_user_;
+    const bool names_users_, needs_user_, is_member_;
     std::optional<net::TlsContext> tls_;
     Logins logins_;
     Scrapes scrapes_;

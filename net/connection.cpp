@@ -39,13 +39,18 @@ bool Connection::read() {
     return true;
 }
 
+bool Connection::admit() {
+    is_admitted_ = true;
+    return take({});
+}
+
 bool Connection::take(std::string_view bytes) {
     if (session_) {
         session_->receive(bytes);
         return true;
     }
     greeting_ += bytes;
-    if (greeting_.size() < kGreetingBytes) return true;
+    if (!is_admitted_ || greeting_.size() < kGreetingBytes) return true;
     session_ = open_(stream_, greeting_);
     if (session_) session_->receive(std::exchange(greeting_, {}));
     return session_ != nullptr;

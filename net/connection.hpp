@@ -26,9 +26,12 @@ public:
     Connection(int socket, SSL_CTX* tls, OpenSession open, Moment now, std::size_t listener = 0);
     // Call it before the first read().
     void make_tls_optional() { stream_.make_tls_optional(); }
+    // Call it before the first read(). No session is then opened before admit().
+    void require_admission() { is_admitted_ = false; }
     Connection(Connection&&) = delete;
 
-    // These three methods return false if the connection is to be destroyed.
+    // These four methods return false if the connection is to be destroyed.
+    bool admit();
     // Reads a bounded number of bytes.
     bool read();
     // Writes a bounded number of bytes. `buffer` is an empty string whose memory the connections
@@ -39,7 +42,9 @@ public:
 
     // True if write() has more to do once the socket is writable.
     bool wants_write() const { return wants_write_; }
-    bool wants_input() const { return !session_ || session_->wants_input(); }
+    bool wants_input() const { return session_ ? session_->wants_input() : !awaits_admission(); }
+    // True if the handshake is complete, and the client's first bytes wait for admit().
+    bool awaits_admission() const { return !is_admitted_ && !greeting_.empty(); }
     // True if read() has more to do, although the socket may not be readable.
     bool has_input() const { return has_input_ && wants_input(); }
     bool committed() const { return session_ && session_->committed(); }
@@ -55,6 +60,7 @@ private:
     std::unique_ptr<Session> session_;  // It is null until then.
     std::string output_;
     std::size_t written_ = 0;  // The bytes of output_ that the socket has accepted.
+    bool is_admitted_ = true;
     bool wants_write_ = false;
     bool has_input_ = false;  // TLS has read ahead of the last record that it has returned.
     Moment progress_at_;      // When the socket was accepted, or last took or got output.

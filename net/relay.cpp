@@ -22,10 +22,6 @@ constexpr Duration kRelayCheckEvery = std::chrono::seconds(1);
 constexpr Duration kRelayComplainEvery = std::chrono::seconds(10);
 constexpr std::chrono::seconds kRelayIdle(10), kRelayProbeEvery(5);
 
-Result<int> connect_to(const SocketAddress& address) {
-    return address.path.empty() ? connect_tcp(address.tcp) : connect_unix(address.path);
-}
-
 }  // namespace
 
 Relay::Relay(RelayOptions options)
@@ -49,9 +45,13 @@ Relay::~Relay() {
 }
 
 Status Relay::start() {
-    for (TlsContext* const tls : {&server_tls_, &client_tls_})
+    for (TlsContext* const tls : {&server_tls_, &client_tls_}) {
         if (const Result<bool> loaded = tls->reload(); !loaded) return loaded.error();
-    bool polled = poll(EPOLL_CTL_ADD, stop_.fd(), Source::stop, 0, EPOLLIN);
+        if (const std::string fault = tls->fault_of_purpose(); !fault.empty())
+            options_.on_complaint(fault);
+    }
+    bool polled = poll(EPOLL_CTL_ADD, stop_.fd(), Source::stop, 0, EPOLLIN) &&
+                  poll(EPOLL_CTL_ADD, sources_.descriptor(), Source::names, 0, EPOLLIN);
     for (const Listener& listener : listeners_)
         for (const int socket : listener.sockets())
             polled = polled && poll(EPOLL_CTL_ADD, socket, Source::listener,
@@ -137,6 +137,8 @@ void Relay::on_event(std::uint64_t tag, std::uint32_t events) {
             return take_incoming(static_cast<int>(number));
         case Source::entrance:
             return take_outgoing(number);
+        case Source::names:
+            return admit_waiting();
         case Source::stop:
             return;
     }
@@ -189,18 +191,37 @@ void Relay::advance(std::uint64_t number, Splice::Side side, std::uint32_t event
     if (connection == connections_.end()) return;
     Carried& carried = connection->second;
     Splice& splice = *carried.splice;
-    if (!splice.advance(side, events)) return close(connection);
-    if (splice.established() && splice.socket(Splice::Side::local) < 0) {
-        if (!attach_target(splice)) return close(connection);
-        handshakes_.erase(number);
-    }
+    // While a connection awaits its admission, epoll reports only its end.
+    if (carried.awaits_admission() || !splice.advance(side, events)) return close(connection);
+    if (carried.awaits_admission()) return admit(connection);
     if (splice.has_received() && !std::exchange(carried.confirmed, true))
         note_trouble(carried.entrance, {});
     if (splice.has_backlog()) backlog_.insert(number);
     watch(connection);
 }
 
-bool Relay::attach_target(Splice& splice) {
+void Relay::admit(Connections::iterator connection) {
+    using Verdict = SourceCheck::Verdict;
+    Splice& splice = *connection->second.splice;
+    const Verdict verdict =
+        options_.checks_hosts ? sources_.judge(splice.secure(), now_, hosts()) : Verdict::passed;
+    if (verdict != Verdict::pending) {
+        if (!attach_target(splice, verdict == Verdict::passed)) return close(connection);
+        handshakes_.erase(connection->first);
+        backlog_.insert(connection->first);
+    }
+    watch(connection);
+}
+
+void Relay::admit_waiting() {
+    sources_.take_answers(now_);
+    for (auto next = connections_.begin(); next != connections_.end();) {
+        const auto connection = next++;
+        if (connection->second.awaits_admission()) admit(connection);
+    }
+}
+
+bool Relay::attach_target(Splice& splice, bool is_from_its_host) {
     const Stream& stream = splice.secure();
     const auto refuse = [&](const std::string& reason) {
         complain("refused a connection from " + stream.peer() + ": " + reason);
@@ -212,8 +233,8 @@ bool Relay::attach_target(Splice& splice) {
         return refuse("it asks for another protocol, so it may be a client, or a member of etcd");
     if (wants_service && !is_of_known_host(stream))
         return refuse("its certificate is not valid for the host of another member");
-    if (options_.checks_hosts && !is_of_plausible_host(stream))
-        return refuse("its certificate is valid neither for its address nor for a member's host");
+    if (!is_from_its_host && !tolerates_source(stream))
+        return refuse("its certificate does not name that address; " + options_.advice_on_hosts);
     if (connections_.size() - handshakes_.size() >= options_.connections_max)
         return refuse(std::to_string(options_.connections_max) + " connections are open");
     const Result<int> local = connect_unix(wants_service ? service->second : options_.target);
@@ -228,19 +249,27 @@ bool Relay::is_of_known_host(const Stream& stream) {
     });
 }
 
-bool Relay::is_of_plausible_host(const Stream& stream) {
+// The system's authorities sign certificates for anyone, so theirs must at least name a peer.
+bool Relay::tolerates_source(const Stream& stream) {
+    const auto is_named = [&](const std::string& host) {
+        return peer_is_valid_for(*stream.tls(), host);
+    };
+    if (options_.server.authority.empty() && std::ranges::none_of(hosts(), is_named)) return false;
+    return options_.server.tolerates("the certificate from " + stream.peer() +
+                                     " does not name that address; " + options_.advice_on_hosts);
+}
+
+std::set<std::string> Relay::hosts() {
     const std::scoped_lock lock(mutex_);
-    return stream.peer_proves_its_address() ||
-           std::ranges::any_of(hosts_, [&](const std::string& host) {
-               return peer_is_valid_for(*stream.tls(), host);
-           });
+    return hosts_;
 }
 
 void Relay::watch(Connections::iterator connection) {
     Carried& carried = connection->second;
     for (const Splice::Side side : {Splice::Side::secure, Splice::Side::local}) {
         const int socket = carried.splice->socket(side);
-        const std::uint32_t awaited = carried.splice->awaited(side);
+        const std::uint32_t awaited =
+            carried.awaits_admission() ? 0 : carried.splice->awaited(side);
         std::optional<std::uint32_t>& events = carried.events[static_cast<std::size_t>(side)];
         if (socket < 0 || events == awaited) continue;
         if (!poll(events ? EPOLL_CTL_MOD : EPOLL_CTL_ADD, socket,
@@ -270,7 +299,8 @@ void Relay::check_all() {
         const Carried& carried = connection->second;
         const Duration timeout =
             carried.splice->connecting() ? options_.connect_timeout : options_.handshake_timeout;
-        if (!carried.splice->established() && now_ - carried.begun >= timeout) close(connection);
+        const bool is_open = carried.splice->established() && !carried.awaits_admission();
+        if (!is_open && now_ - carried.begun >= timeout) close(connection);
     }
     const Result<bool> server = server_tls_.reload(), client = client_tls_.reload();
     if (!server || !client || *server || *client) options_.on_reload(server ? client : server);

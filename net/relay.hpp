@@ -15,6 +15,7 @@
 
 #include "messages/types.hpp"
 #include "net/listener.hpp"
+#include "net/source_check.hpp"
 #include "net/splice.hpp"
 #include "net/tls_context.hpp"
 #include "os/wakeup.hpp"
@@ -23,9 +24,9 @@ namespace raftbus::net {
 
 struct RelayOptions {
     TlsFiles server, client;
-    // An incoming certificate must be valid for its source address, or for a host to which an
-    // entrance has led. This restricts authorities that sign certificates for anyone.
+    // An incoming connection must pass the SourceCheck, unless `server` tolerates its failure.
     bool checks_hosts = false;
+    std::string advice_on_hosts = {};  // The next step for an operator after such a failure.
     // An incoming connection leads to this Unix socket, unless it asks for a service.
     std::string target;
     // The Unix sockets of the services, by their names in ALPN. A service admits only a certificate
@@ -86,10 +87,15 @@ private:
         Moment begun;
         bool confirmed = false;  // The entrance knows that the connection works.
         std::optional<std::uint32_t> events[2] = {};  // What epoll reports, for each side.
+
+        // True between the handshake of an incoming connection and the verdict on its source.
+        bool awaits_admission() const {
+            return splice->established() && splice->socket(Splice::Side::local) < 0;
+        }
     };
     using Connections = std::map<std::uint64_t, Carried>;  // The keys grow with each connection.
     // A tag of epoll has a source in its lowest bits, and a number in the others.
-    enum class Source : std::uint8_t { secure, local, listener, entrance, stop };
+    enum class Source : std::uint8_t { secure, local, listener, entrance, names, stop };
 
     void run(const std::stop_token& stop);
     void on_event(std::uint64_t tag, std::uint32_t events);
@@ -97,9 +103,12 @@ private:
     void take_incoming(int listener);
     void take_outgoing(EntranceId id);
     void advance(std::uint64_t number, Splice::Side side, std::uint32_t events);
-    bool attach_target(Splice& splice);
+    void admit(Connections::iterator connection);
+    void admit_waiting();
+    bool attach_target(Splice& splice, bool is_from_its_host);
     bool is_of_known_host(const Stream& stream);
-    bool is_of_plausible_host(const Stream& stream);
+    bool tolerates_source(const Stream& stream);
+    std::set<std::string> hosts();
     void watch(Connections::iterator connection);
     void close(Connections::iterator connection);
     void note_trouble(EntranceId id, std::string trouble);
@@ -116,6 +125,7 @@ private:
 
     // Only the relay's thread uses these members.
     Connections connections_;
+    SourceCheck sources_;
     std::set<std::uint64_t> handshakes_;  // The incoming connections that have no target yet.
     std::set<std::uint64_t> backlog_;     // These connections continue without an event.
     std::uint64_t last_connection_ = 0;

@@ -21,7 +21,7 @@ using namespace std::chrono_literals;
 
 // These tags of epoll are not numbers of clients.
 constexpr std::uint64_t kListenerTag = UINT64_MAX, kServiceTag = UINT64_MAX - 1,
-                        kStopTag = UINT64_MAX - 2;
+                        kStopTag = UINT64_MAX - 2, kNamesTag = UINT64_MAX - 3;
 constexpr Duration kCheckEvery = 1s, kComplainEvery = 10s;
 
 }  // namespace
@@ -39,8 +39,10 @@ Server::~Server() {
     if (epoll_ >= 0) ::close(epoll_);
 }
 
-Status Server::listen(const SocketAddress& address, TlsUse tls) {
+Status Server::listen(const SocketAddress& address, TlsUse tls, bool checks_source) {
     addresses_.emplace_back().tls = tls;
+    addresses_.back().checks_source = checks_source;
+    if (checks_source && !sources_) sources_.emplace();
     return addresses_.back().listener.listen(address);
 }
 
@@ -50,6 +52,7 @@ void Server::start() {
             poll(EPOLL_CTL_ADD, socket, kListenerTag, EPOLLIN);
     poll(EPOLL_CTL_ADD, service_.wake_descriptor(), kServiceTag, EPOLLIN);
     poll(EPOLL_CTL_ADD, stop_.fd(), kStopTag, EPOLLIN);
+    if (sources_) poll(EPOLL_CTL_ADD, sources_->descriptor(), kNamesTag, EPOLLIN);
     thread_ = std::jthread([this](const std::stop_token& stop) { run(stop); });
 }
 
@@ -105,12 +108,14 @@ void Server::on_event(std::uint64_t tag, std::uint32_t events) {
                 accept_all(socket, address);
     } else if (tag == kServiceTag) {
         service_.on_woken();
+    } else if (tag == kNamesTag) {
+        check_waiting_sources();
     } else if (const auto client = clients_.find(tag); client != clients_.end()) {
         with_output_.insert(tag);
         Connection& connection = *client->second.connection;
         const bool lives = connection.wants_input() ? events == EPOLLOUT || connection.read()
                                                     : (events & (EPOLLERR | EPOLLHUP)) == 0;
-        if (!lives) close(client);
+        if (!lives || (connection.awaits_admission() && !check_source(connection))) close(client);
     }
 }
 
@@ -156,7 +161,34 @@ void Server::admit(int socket, std::size_t address) {
         options_.tls != nullptr && use != TlsUse::never ? options_.tls->get() : nullptr;
     clients_[number] = {std::make_unique<Connection>(socket, tls, open, now_, address), EPOLLIN};
     if (use == TlsUse::optional) clients_[number].connection->make_tls_optional();
+    if (addresses_[address].checks_source) clients_[number].connection->require_admission();
     poll(EPOLL_CTL_ADD, socket, number, EPOLLIN);
+}
+
+// Returns false if the connection is to be closed.
+bool Server::check_source(Connection& connection) {
+    switch (sources_.value().judge(connection.stream(), now_)) {
+        case SourceCheck::Verdict::pending:
+            return true;
+        case SourceCheck::Verdict::passed:
+            return connection.admit();
+        case SourceCheck::Verdict::failed:
+            break;
+    }
+    complain("refused a connection from " + connection.stream().peer() +
+             ": its certificate does not name that address; use a certificate that names it, or "
+             "one that names no host");
+    return false;
+}
+
+void Server::check_waiting_sources() {
+    sources_.value().take_answers(now_);
+    for (auto next = clients_.begin(); next != clients_.end();) {
+        const auto client = next++;
+        if (!client->second.connection->awaits_admission()) continue;
+        with_output_.insert(client->first);
+        if (!check_source(*client->second.connection)) close(client);
+    }
 }
 
 void Server::flush() {

@@ -14,6 +14,7 @@
 
 #include "net/connection.hpp"
 #include "net/listener.hpp"
+#include "net/source_check.hpp"
 #include "net/tls_context.hpp"
 #include "os/wakeup.hpp"
 
@@ -74,8 +75,8 @@ public:
     ~Server();
 
     // Call listen() for each address, and then start(). The addresses are numbered from 0. The
-    // error gives only the reason.
-    Status listen(const SocketAddress& address, TlsUse tls);
+    // error gives only the reason. With `checks_source`, clients must pass the SourceCheck.
+    Status listen(const SocketAddress& address, TlsUse tls, bool checks_source = false);
     Status listen(const Endpoint& address) { return listen({address}, TlsUse::required); }
     void start();
 
@@ -95,6 +96,7 @@ private:
     struct Address {
         Listener listener;
         TlsUse tls = TlsUse::required;
+        bool checks_source = false;
     };
     using Clients = std::map<std::uint64_t, Client>;  // The keys grow with each connection.
 
@@ -105,6 +107,8 @@ private:
     void accept_all(int listener, std::size_t address);
     Clients::iterator oldest_uncommitted();
     void admit(int socket, std::size_t address);
+    bool check_source(Connection& connection);
+    void check_waiting_sources();
     void flush();
     void close(Clients::iterator client);
     void check_all();
@@ -115,6 +119,7 @@ private:
     const ServerOptions options_;
     const int epoll_;
     std::deque<Address> addresses_;
+    std::optional<SourceCheck> sources_;  // It is set if an address needs it.
     Wakeup stop_{[] {}};
     bool accepting_ = true;                // It is false while a further connection would not fit.
     std::set<std::uint64_t> with_output_;  // These clients are flushed at the end of the turn.

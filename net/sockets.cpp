@@ -82,6 +82,10 @@ Result<int> connect_unix(const std::string& path) {
     });
 }
 
+Result<int> connect_to(const SocketAddress& address) {
+    return address.path.empty() ? connect_tcp(address.tcp) : connect_unix(address.path);
+}
+
 Result<int> listen_unix(const std::string& path) {
     return unix_socket(path, [](int socket, const sockaddr* address) {
         return ::bind(socket, address, sizeof(sockaddr_un)) == 0 &&

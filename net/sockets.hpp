@@ -28,6 +28,8 @@ Result<int> connect_tcp(const Endpoint& address);
 std::string connect_error(int socket);
 
 Result<int> connect_unix(const std::string& path);
+// Calls connect_tcp() or connect_unix().
+Result<int> connect_to(const SocketAddress& address);
 // The file must not exist.
 Result<int> listen_unix(const std::string& path);
 // Removes the socket that an earlier process has left at the path. Fails if another kind of file

@@ -69,8 +69,10 @@ bool Stream::has_read_ahead() const {
     return tls_ != nullptr && SSL_has_pending(tls_) == 1;
 }
 
-bool Stream::peer_proves_its_address() const {
-    return tls_ != nullptr && peer_is_valid_for(*tls_, address_);
+bool Stream::is_unix() const {
+    int family = 0;
+    socklen_t size = sizeof family;
+    return ::getsockopt(socket_, SOL_SOCKET, SO_DOMAIN, &family, &size) == 0 && family == AF_UNIX;
 }
 
 std::string Stream::peer() const {

@@ -45,8 +45,9 @@ public:
     const std::string& handshake_error() const { return handshake_error_; }
     // With TLS, returns the peer's address and the subject of its certificate, for the log.
     std::string peer() const;
-    // Returns true if the peer's certificate is valid for the address that it connects from.
-    bool peer_proves_its_address() const;
+    // With TLS over TCP, returns the address that an accepted connection comes from.
+    const std::string& address() const { return address_; }
+    bool is_unix() const;
     // Returns the protocol that the handshake has selected, or the empty string.
     std::string_view protocol() const;
     // True if TLS has read bytes ahead, which a poll of the socket does not report.

@@ -6,13 +6,13 @@
 #include <openssl/x509v3.h>
 
 #include <algorithm>
-#include <array>
 #include <ctime>
 #include <filesystem>
 #include <fstream>
 #include <utility>
 
-#include "messages/endpoint.hpp"
+#include "net/certificate_chain.hpp"
+#include "net/certificate_names.hpp"
 
 namespace raftbus::net {
 namespace {
@@ -46,44 +46,23 @@ int select_first_protocol(SSL*, const unsigned char** chosen, unsigned char* siz
     return SSL_TLSEXT_ERR_OK;
 }
 
-// Returns the empty string if the host is a name.
-std::string numeric_address_of(const std::string& host) {
-    const auto kind = host_kind(host);
-    if (!kind || *kind == HostKind::name) return {};
-    return host.starts_with('[') ? host.substr(1, host.find_first_of("%]") - 1) : host;
-}
-
-// As in Go, only the alternative names count, and a wildcard must be a whole label.
-constexpr unsigned kHostRules =
-    X509_CHECK_FLAG_NEVER_CHECK_SUBJECT | X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS;
-
-bool is_valid_for(X509* certificate, const std::string& host) {
-    if (host.starts_with('.')) return false;  // OpenSSL would accept every subdomain.
-    const bool is_bare_ipv6 = !host.starts_with('[') && host.find(':') != std::string::npos;
-    const std::string address = is_bare_ipv6 ? host : numeric_address_of(host);
-    return (address.empty()
-                ? X509_check_host(certificate, host.data(), host.size(), kHostRules, nullptr)
-                : X509_check_ip_asc(certificate, address.c_str(), 0)) == 1;
-}
-
-std::string common_name_in(const X509* certificate) {
-    const X509_NAME* subject = X509_get_subject_name(certificate);
-    const int position = X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
-    if (position < 0 || X509_NAME_get_index_by_NID(subject, NID_commonName, position) >= 0)
-        return {};
-    unsigned char* text = nullptr;
-    const int size = ASN1_STRING_to_UTF8(
-        &text, X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, position)));
-    std::string name;
-    if (size > 0) name.assign(reinterpret_cast<const char*>(text), static_cast<std::size_t>(size));
-    OPENSSL_free(text);
-    return name;
+// Compares a server's certificate with the host that expect_host() has stored.
+int mismatch_of_host(X509_STORE_CTX* check) {
+    X509* const certificate = X509_STORE_CTX_get0_cert(check);
+    X509_VERIFY_PARAM* const expected = X509_STORE_CTX_get0_param(check);
+    if (const char* const name = X509_VERIFY_PARAM_get0_host(expected, 0))
+        return is_valid_for(certificate, name) ? X509_V_OK : X509_V_ERR_HOSTNAME_MISMATCH;
+    char* const address = X509_VERIFY_PARAM_get1_ip_asc(expected);
+    const bool matches = address != nullptr && is_valid_for(certificate, address);
+    OPENSSL_free(address);
+    return matches ? X509_V_OK : X509_V_ERR_IP_ADDRESS_MISMATCH;
 }
 
 bool is_allowed(X509* certificate, const TlsPolicy& policy) {
     const auto names_it = [&](const std::string& host) { return is_valid_for(certificate, host); };
+    const std::vector<std::string> names = common_names_in(certificate);
     return (policy.common_names.empty() ||
-            std::ranges::count(policy.common_names, common_name_in(certificate)) > 0) &&
+            (!names.empty() && std::ranges::count(policy.common_names, names.back()) > 0)) &&
            (policy.hosts.empty() || std::ranges::any_of(policy.hosts, names_it));
 }
 
@@ -136,31 +115,51 @@ std::int64_t expiry_of_authorities(SSL_CTX* context) {
 }
 
 // OpenSSL discards a certificate that it refuses, so the subject is noted during the check.
-void note_subject(const SSL* connection, X509_STORE_CTX* check) {
-    if (auto* subject = static_cast<std::string*>(SSL_get_app_data(connection))) {
-        std::array<char, 256> text{};
-        X509_NAME_oneline(X509_get_subject_name(X509_STORE_CTX_get0_cert(check)), text.data(),
-                          text.size());
-        *subject = text.data();
-    }
+void note_subject(X509_STORE_CTX* check) {
+    const auto* connection = static_cast<const SSL*>(
+        X509_STORE_CTX_get_ex_data(check, SSL_get_ex_data_X509_STORE_CTX_idx()));
+    if (auto* subject = static_cast<std::string*>(SSL_get_app_data(connection)))
+        *subject = subject_of(X509_STORE_CTX_get0_cert(check));
 }
 
 Error unusable(const std::string& path, const std::string& expected) {
     return {path + " cannot be used (" + tls_error_text() + "): it must hold " + expected};
 }
 
+// Explains why OpenSSL has just refused to load the node's own certificate.
+Error unusable_certificate(const std::string& path, const SSL_CTX* context) {
+    if (ERR_GET_REASON(ERR_peek_error()) == SSL_R_CA_MD_TOO_WEAK)
+        return {path + " has a weak signature, such as SHA-1: have it signed with SHA-256"};
+    Error error = unusable(path, "this node's certificate in PEM format");
+    const std::vector<std::string> weak = weak_keys_in(path, SSL_CTX_get_security_level(context));
+    if (weak.empty()) return error;
+    return {weak.front() + ": reissue it with a stronger key, such as RSA with 3072 bits"};
+}
+
 }  // namespace
 
-// OpenSSL calls this function for each certificate of the chain, and last for the peer's own.
-int TlsContext::check_peer(int verified, X509_STORE_CTX* check) {
-    const auto* connection = static_cast<const SSL*>(
-        X509_STORE_CTX_get_ex_data(check, SSL_get_ex_data_X509_STORE_CTX_idx()));
-    note_subject(connection, check);
-    if (verified == 0 || X509_STORE_CTX_get_error_depth(check) > 0) return verified;
-    auto* const self = static_cast<TlsContext*>(SSL_CTX_get_app_data(SSL_get_SSL_CTX(connection)));
-    const int objection = self->objection_to_peer(check);
-    X509_STORE_CTX_set_error(check, objection);
-    return objection == X509_V_OK ? 1 : 0;
+// This function replaces OpenSSL's verification.
+int TlsContext::check_peer(X509_STORE_CTX* check, void* self) {
+    auto* const context = static_cast<TlsContext*>(self);
+    note_subject(check);
+    ERR_set_mark();  // The errors of the chains that were tried must not reach the handshake.
+    int fault = context->fault_of_peer(check);
+    ERR_pop_to_mark();
+    if (fault == X509_V_OK) fault = context->objection_to_peer(check);
+    X509_STORE_CTX_set_error(check, fault);
+    return fault == X509_V_OK ? 1 : 0;
+}
+
+// Returns OpenSSL's code for the reason why the peer has not proved its identity, or X509_V_OK.
+int TlsContext::fault_of_peer(X509_STORE_CTX* check) const {
+    const bool is_server = role_ == TlsRole::relay_client;
+    int fault = verify_chain(check, is_server ? Purpose::server : Purpose::client);
+    if (fault == X509_V_OK && is_server) fault = mismatch_of_host(check);
+    if (fault == X509_V_OK || X509_verify_cert(check) != 1) return fault;
+    const std::string text = "the certificate " + subject_of(X509_STORE_CTX_get0_cert(check)) +
+                             " or its authority is faulty (" +
+                             X509_verify_cert_error_string(fault) + "); reissue it";
+    return files_.tolerates(text) ? X509_V_OK : fault;
 }
 
 // Returns OpenSSL's code for the reason to refuse a verified peer, or X509_V_OK.
@@ -196,25 +195,38 @@ Result<bool> TlsContext::reload() {
     if (const Status loaded = load_authorities(fresh.get()); !loaded) return loaded.error();
     if (const Status configured = configure(fresh.get()); !configured) return configured.error();
     context_ = fresh;
-    expires_ = expiry_of_chain(fresh.get());
+    expires_ = files_.certificate.empty() ? 0 : expiry_of_chain(fresh.get());
     authority_expires_ = files_.authority.empty() ? 0 : expiry_of_authorities(fresh.get());
     return true;
 }
 
+std::vector<std::string> TlsContext::weak_authorities() const {
+    return weak_keys_in(files_.authority, SSL_CTX_get_security_level(get()));
+}
+
+std::string TlsContext::fault_of_purpose(const SSL_CTX* context) const {
+    X509* const own = SSL_CTX_get0_certificate(context);
+    if (role_ != TlsRole::relay_client && !allows_purpose(own, Purpose::server))
+        return files_.certificate + " is not a server's certificate: " + files_.advice_on_purpose;
+    if (role_ == TlsRole::relay_client && !files_.authority.empty() &&
+        !allows_purpose(own, Purpose::client))
+        return files_.certificate +
+               " cannot authenticate this node to its peers: issue it with the extended key usage "
+               "clientAuth";
+    return {};
+}
+
 Status TlsContext::load_files(SSL_CTX* context) const {
+    if (role_ == TlsRole::relay_client && files_.certificate.empty()) return Done{};
     // OpenSSL would otherwise ask the terminal for the password of an encrypted key.
     SSL_CTX_set_default_passwd_cb(context, [](char*, int, int, void*) { return 0; });
     if (SSL_CTX_use_certificate_chain_file(context, files_.certificate.c_str()) != 1)
-        return unusable(files_.certificate, "this node's certificate in PEM format");
-    X509* const own = SSL_CTX_get0_certificate(context);
-    if (role_ == TlsRole::relay_client && !files_.authority.empty() &&
-        X509_check_purpose(own, X509_PURPOSE_SSL_CLIENT, 0) != 1)
-        return Error{files_.certificate +
-                     " cannot authenticate this node to its peers: issue it with the extended key "
-                     "usage clientAuth"};
-    if (role_ != TlsRole::relay_client && X509_check_purpose(own, X509_PURPOSE_SSL_SERVER, 0) != 1)
-        return Error{files_.certificate +
-                     " is not a server's certificate: " + files_.advice_on_purpose};
+        return unusable_certificate(files_.certificate, context);
+    // A relay may have no peers, so it only refuses to replace a fit certificate by an unfit one.
+    if (role_ == TlsRole::http_server || (context_ && fault_of_purpose().empty()))
+        if (const std::string fault = fault_of_purpose(context); !fault.empty())
+            return Error{fault};
+    const X509* const own = SSL_CTX_get0_certificate(context);
     // At the start there is no better certificate, and the node's other ports must still open.
     if (context_ && X509_cmp_current_time(X509_get0_notAfter(own)) < 0)
         return Error{files_.certificate + " has expired"};
@@ -239,8 +251,8 @@ Status TlsContext::load_authorities(SSL_CTX* context) {
     // After the start, a faulty list refuses handshakes, but does not hold back new certificates.
     if (!context_ && !files_.revocations.empty())
         if (Status read = revoked_.refresh(); !read) return read;
-    SSL_CTX_set_app_data(context, this);
-    SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, check_peer);
+    SSL_CTX_set_cert_verify_callback(context, check_peer, this);
+    SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
     X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context), X509_V_FLAG_PARTIAL_CHAIN);
     return Done{};
 }
@@ -271,9 +283,9 @@ void record_peer_subject(SSL& connection, std::string& subject) {
     SSL_set_app_data(&connection, &subject);
 }
 
-std::string common_name_of_peer(const SSL& connection) {
+std::vector<std::string> common_names_of_peer(const SSL& connection) {
     const X509* certificate = SSL_get0_peer_certificate(&connection);
-    return certificate ? common_name_in(certificate) : std::string();
+    return certificate ? common_names_in(certificate) : std::vector<std::string>();
 }
 
 bool peer_is_valid_for(const SSL& connection, const std::string& host) {
@@ -284,7 +296,8 @@ bool peer_is_valid_for(const SSL& connection, const std::string& host) {
 void expect_host(SSL& connection, const std::string& host) {
     const std::string address = numeric_address_of(host);
     X509_VERIFY_PARAM* const check = SSL_get0_param(&connection);
-    X509_VERIFY_PARAM_set_hostflags(check, kHostRules);
+    X509_VERIFY_PARAM_set_hostflags(
+        check, X509_CHECK_FLAG_NEVER_CHECK_SUBJECT | X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS);
     const int stored = address.empty() ? X509_VERIFY_PARAM_set1_host(check, host.c_str(), 0)
                                        : X509_VERIFY_PARAM_set1_ip_asc(check, address.c_str());
     if (stored != 1) throw std::bad_alloc();

@@ -5,6 +5,7 @@
 #include <openssl/types.h>
 
 #include <atomic>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -28,8 +29,12 @@ struct TlsPolicy {
 
 enum class TlsRole : std::uint8_t { http_server, relay_server, relay_client };
 
+// Decides whether a connection may continue although etcd would refuse it. The text describes the
+// fault and its remedy.
+using Tolerance = std::function<bool(const std::string& fault)>;
+
 struct TlsFiles {
-    std::string certificate, key;
+    std::string certificate, key;  // Only a client may have none.
     // If it is set, every client must present a certificate that one of these authorities has
     // signed. An intermediate authority is trusted without its root.
     std::string authority = {};
@@ -40,6 +45,8 @@ struct TlsFiles {
     bool trusts_system = false;
     // The other side must present no certificate that this revocation list names.
     std::string revocations = {};
+    // It is asked about a certificate that OpenSSL's rules accept, but those of Go refuse.
+    Tolerance tolerates = [](const std::string&) { return true; };
 
     // Returns false if the other side may present any certificate, and a client none.
     bool verifies() const { return !authority.empty() || trusts_system; }
@@ -59,10 +66,16 @@ public:
     // own chain, and of the authorities (0 without any). Any thread may call them.
     std::int64_t expires() const { return expires_; }
     std::int64_t authority_expires() const { return authority_expires_; }
+    // Returns why peers will refuse the loaded certificate in this role, or the empty string.
+    std::string fault_of_purpose() const { return fault_of_purpose(get()); }
+    // Describes each loaded authority whose key is too weak to be trusted.
+    std::vector<std::string> weak_authorities() const;
 
 private:
-    static int check_peer(int verified, X509_STORE_CTX* check);
+    static int check_peer(X509_STORE_CTX* check, void* self);
+    int fault_of_peer(X509_STORE_CTX* check) const;
     int objection_to_peer(X509_STORE_CTX* check);
+    std::string fault_of_purpose(const SSL_CTX* context) const;
     Status load_files(SSL_CTX* context) const;
     Status load_authorities(SSL_CTX* context);
     Status configure(SSL_CTX* context) const;
@@ -78,8 +91,8 @@ private:
 // While the connection verifies its peer, it stores the subject of the peer's certificate in
 // `subject`, in printable ASCII. The string must outlive the connection.
 void record_peer_subject(SSL& connection, std::string& subject);
-// Returns the empty string unless the peer's certificate has exactly one common name.
-std::string common_name_of_peer(const SSL& connection);
+// Returns none if the peer has no certificate.
+std::vector<std::string> common_names_of_peer(const SSL& connection);
 // `host` is a name or a numeric address, as in an endpoint.
 bool peer_is_valid_for(const SSL& connection, const std::string& host);
 // Makes the handshake of a client fail unless the server's certificate is valid for `host`.

@@ -110,8 +110,8 @@ EtcdPort::EtcdPort(const NodeSettings& settings, const Options& options, bool ne
         url.address.port = server_->port(i);
         const char* const with_tls = also_plain ? " with and without TLS" : " with TLS";
         log.info("serving {} on {}{}",
-                 offer == etcd::Offer::pages ? "metrics and probes" : "etcd's API", url.location(),
-                 url.tls ? with_tls : "");
+                 has_grpc(offer) || has_json(offer) ? "etcd's API" : "metrics and probes",
+                 url.location(), url.tls ? with_tls : "");
     }
 }
 

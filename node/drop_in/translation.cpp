@@ -10,6 +10,7 @@
 
 #include "bus/peers/endpoint.hpp"
 #include "etcd/services/cluster/cluster.hpp"
+#include "net/trials.hpp"
 #include "node/config/table.hpp"
 #include "node/drop_in/damaged_member.hpp"
 #include "node/drop_in/member_settings.hpp"
@@ -37,6 +38,14 @@ constexpr std::string_view kReservedOptions[] = {
     "id",      "data",    "peer",     "join",          "discover",     "initial-nodes",
     "learner", "cluster", "client",   "trace",         "http",         "metrics",
     "etcd",    "keys",    "key-file", "insecure-bind", "plain-client", "config"};
+
+// OpenSSL would offer more cipher suites for TLS 1.2 than Go does.
+constexpr const char* kCipherSuitesOfGo =
+    "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256,TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256,"
+    "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384,TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384,"
+    "TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305,TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305,"
+    "TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA,TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA,"
+    "TLS_ECDHE_ECDSA_WITH_AES_256_CBC_SHA,TLS_ECDHE_RSA_WITH_AES_256_CBC_SHA";
 
 std::vector<Url> urls_in(const Setting& setting, UrlUse use) {
     if (setting.value.empty()) return {};
@@ -211,22 +220,22 @@ private:
     }
 
     void read_client_urls() {
-        const Offer usual =
-            flags_.on("enable-grpc-gateway") ? Offer::everything : Offer::grpc_and_pages;
+        const bool has_gateway = flags_.on("enable-grpc-gateway");
+        const Offer usual = has_gateway ? Offer::everything : Offer::grpc_and_pages;
         const auto listen = [&](FlagName flag, Offer offer) {
             const std::vector<Url> urls = urls_in(flags_[flag], UrlUse::listen);
             for (const Url& url : urls) {
                 if (url.tls && !flags_.given("cert-file") && !flags_.on("auto-tls"))
                     refuse(flags_[flag], "has a URL with TLS, but no certificate is given",
                            "set --cert-file and --key-file, or --auto-tls");
-                if (offer != Offer::pages && !url.tls) warn_of_plain_clients(url);
+                if ((has_grpc(offer) || has_json(offer)) && !url.tls) warn_of_plain_clients(url);
             }
             for (const Url& url : bound_urls(urls))
                 add_listener(member_.client_listeners, url, offer);
         };
-        listen("listen-client-urls", usual);
-        listen("listen-client-http-urls", usual);
-        listen("listen-metrics-urls", Offer::pages);
+        listen("listen-client-urls", flags_.given("listen-client-http-urls") ? Offer::grpc : usual);
+        listen("listen-client-http-urls", has_gateway ? Offer::json_and_pages : Offer::pages);
+        listen("listen-metrics-urls", Offer::metrics);
         member_.self.client_urls = flags_.given("advertise-client-urls")
                                        ? urls_in(flags_["advertise-client-urls"], UrlUse::publish)
                                        : urls_in(flags_["listen-client-urls"], UrlUse::listen);
@@ -288,6 +297,9 @@ private:
         files.policy = {tls_version_in(flags_["tls-min-version"]),
                         tls_version_in(flags_["tls-max-version"]),
                         split_list(flags_["cipher-suites"].value)};
+        if (files.policy.cipher_suites.empty())
+            files.policy.cipher_suites = split_list(kCipherSuitesOfGo);
+        files.tolerates = [](const std::string&) { return false; };
         files.advice_on_purpose = "issue it with the extended key usage serverAuth";
         if (files.policy.oldest > files.policy.newest)
             refuse(flags_["tls-min-version"], "is above --tls-max-version");
@@ -297,7 +309,7 @@ private:
     void read_client_tls() {
         const auto has_tls = [](const etcd::ListenUrl& one) { return one.url.tls; };
         const auto protects_keys = [](const etcd::ListenUrl& one) {
-            return one.url.tls && one.offer != Offer::pages;
+            return one.url.tls && one.offer != Offer::metrics;
         };
         const std::string next = "use https in --listen-client-urls, or remove the flag";
         if (std::ranges::none_of(member_.client_listeners, protects_keys))
@@ -320,6 +332,32 @@ private:
         member_.client_tls->revocations = flags_["client-crl-file"].value;
         member_.client_tls->policy.hosts = allowed_names_in(flags_["client-cert-allowed-hostname"]);
         member_.client_cert_auth = flags_.on("client-cert-auth");
+        restrict_plain_gateway(*member_.client_tls);
+    }
+
+    // etcd's JSON gateway is a client of its gRPC URLs. If those refuse the gateway's certificate,
+    // a URL without TLS gives no access to the keys.
+    void restrict_plain_gateway(const net::TlsFiles& server) {
+        const auto has_plain_grpc = [](const etcd::ListenUrl& one) {
+            return !one.url.tls && has_grpc(one.offer);
+        };
+        if (!server.verifies() || std::ranges::any_of(member_.client_listeners, has_plain_grpc))
+            return;
+        for (etcd::ListenUrl& listener : member_.client_listeners) {
+            if (listener.offer != Offer::json_and_pages ||
+                (listener.url.tls && !listener.also_plain))
+                continue;
+            const net::TlsFiles gateway = flags_.given("client-cert-file")
+                                              ? given_files("client-cert-file", "client-key-file")
+                                              : net::TlsFiles{server.certificate, server.key};
+            const Status admitted = net::try_handshake(server, gateway, "localhost");
+            if (admitted) return;
+            listener.offer = Offer::pages;
+            member_.warnings.push_back(fmt::format(
+                "as in etcd, {} serves no JSON, because {} is not valid for a client ({}); to "
+                "serve JSON there, set --client-cert-file and --client-key-file",
+                listener.url.location(), gateway.certificate, admitted.error().message));
+        }
     }
 
     void read_peer_urls() {
@@ -368,6 +406,7 @@ private:
             files->policy.hosts = allowed_names_in(flags_["peer-cert-allowed-hostname"]);
         }
         if (!flags_.given("peer-trusted-ca-file")) trust_system_for_peers(tls);
+        tls.checks_hosts = !flags_.on("peer-skip-client-san-verification");
         member_.peer_tls = std::move(tls);
     }
 
@@ -376,8 +415,6 @@ private:
     void trust_system_for_peers(PeerTls& tls) {
         tls.client.trusts_system = true;
         tls.server.trusts_system = flags_.on("peer-client-cert-auth");
-        tls.checks_hosts =
-            tls.server.trusts_system && !flags_.on("peer-skip-client-san-verification");
         if (!tls.server.trusts_system)
             refuse_any({"peer-cert-allowed-cn", "peer-cert-allowed-hostname", "peer-crl-file"},
                        "needs an authority to check certificates with",
