@@ -12,6 +12,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "bus/auth/known_keys.hpp"
@@ -113,6 +114,7 @@ private:
     std::uint64_t links_made_ = 0;
     std::string endpoint_;  // where this node tells its peers to connect
     std::map<NodeId, Wanted> wanted_;
+    std::set<NodeId> heard_;  // These peers have connected to this node.
     Frames frames_;
 };
 

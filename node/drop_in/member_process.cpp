@@ -6,12 +6,15 @@
 
 #include <filesystem>
 #include <fstream>
+#include <sstream>
 
 #include "bus/peers/endpoint.hpp"
 #include "messages/peers/converted_cluster.hpp"
 #include "net/sockets.hpp"
 #include "node/drop_in/automatic_certificate.hpp"
 #include "node/drop_in/first_start.hpp"
+#include "node/drop_in/rehearsal_of_listeners.hpp"
+#include "node/drop_in/rehearsal_of_tls.hpp"
 #include "node/drop_in/switch_from_etcd.hpp"
 #include "node/drop_in/tls_tunnels.hpp"
 #include "node/drop_in/url_dialer.hpp"
@@ -58,6 +61,15 @@ void refuse_recovery_without_data(Disk& disk, const Identity& identity) {
                       "(docs/start/migrate/etcd.md)");
 }
 
+// The client URLs open only after the switch, when etcd can no longer be started.
+void refuse_unusable_client_urls(const EtcdMemberSettings& member) {
+    std::ostringstream unused;
+    Findings findings(unused);
+    rehearse_client_tls(member, findings);
+    rehearse_listeners(member, false, findings);
+    findings.throw_first_objection();
+}
+
 std::string bind_text(const etcd::Url& url) {
     if (url.is_unix()) return ipc_endpoint(url.path);
     return url.address.port == 0 ? fmt::format("tcp://{}:*", url.address.host) : url.address.text();
@@ -75,13 +87,15 @@ std::string_view tls_security_of(const EtcdMemberSettings& member) {
 EtcdMemberProcess::EtcdMemberProcess(NodeSettings& settings, spdlog::logger& log)
     : member_(settings.ports.etcd.member),
       log_(log),
-      sockets_(checked_directory(member_->directory)) {
+      sockets_(checked_directory(member_->directory)),
+      leniency_(settings.data, has_identity(settings.data), log) {
     for (const std::string& note : member_->notes) log.info("{}", note);
     for (const std::string& warning : member_->warnings) log.warn("{}", warning);
     for (const AutomaticCertificate& wanted : member_->automatic_certificates)
         provide_certificate(wanted, log);
     open_peer_listeners();
     settings.id = prepare_directory(settings);
+    leniency_.on_directory_ready();
     origin_ = stored_origin(settings.data);
     settings.client = "ipc://" + sockets_.path_of(settings.id, SocketDirectory::kClient);
     settings.trace = "ipc://" + sockets_.path_of(settings.id, SocketDirectory::kTrace);
@@ -106,8 +120,9 @@ void EtcdMemberProcess::open_peer_listeners() {
                                       removed.error().message),
                           "choose another address with --listen-peer-urls");
     }
-    if (member_->peer_tls) tunnels_ = std::make_unique<TlsTunnels>(*member_, sockets_, log_);
-    dialer_ = std::make_unique<UrlDialer>(*member_, tunnels_.get());
+    if (member_->peer_tls)
+        tunnels_ = std::make_unique<TlsTunnels>(*member_, sockets_, leniency_, log_);
+    dialer_ = std::make_unique<UrlDialer>(*member_, tunnels_.get(), &leniency_);
 }
 
 PeerAccess EtcdMemberProcess::peer_access(const NodeSettings& settings) const {
@@ -123,6 +138,7 @@ NodeId EtcdMemberProcess::prepare_directory(const NodeSettings& settings) const 
     const EtcdDirectory directory{member_->directory, member_->wal_directory, settings.data};
     switch (content_of_directory(directory)) {
         case DirectoryContent::etcd_data:
+            refuse_unusable_client_urls(*member_);
             switch_from_etcd(directory, settings, peer_access(settings), log_);
             break;
         case DirectoryContent::node_data:

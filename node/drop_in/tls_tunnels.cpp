@@ -24,7 +24,7 @@ bool has_own_authority(const EtcdMemberSettings& settings) {
 }
 
 net::RelayOptions relay_options(const EtcdMemberSettings& settings, const SocketDirectory& sockets,
-                                spdlog::logger& log) {
+                                PeerLeniency& leniency, spdlog::logger& log) {
     const PeerTls& tls = settings.peer_tls.value();
     net::RelayOptions options{.server = tls.server,
                               .client = tls.client,
@@ -33,6 +33,11 @@ net::RelayOptions relay_options(const EtcdMemberSettings& settings, const Socket
                               .connections_max = relayed_connections_max(),
                               .connect_timeout = settings.link.connect_timeout,
                               .handshake_timeout = settings.link.handshake_timeout};
+    options.advice_on_hosts =
+        "if that is a member, add the address to its certificate, or set "
+        "--peer-skip-client-san-verification on all members";
+    for (net::TlsFiles* const files : {&options.server, &options.client})
+        files->tolerates = std::bind_front(&PeerLeniency::tolerates, &leniency);
     if (has_own_authority(settings))
         for (const std::string_view kind : kToolSockets)
             options.services[service_of(kind)] = sockets.path_of(kind);
@@ -70,10 +75,10 @@ private:
 };
 
 TlsTunnels::TlsTunnels(const EtcdMemberSettings& settings, const SocketDirectory& sockets,
-                       spdlog::logger& log)
+                       PeerLeniency& leniency, spdlog::logger& log)
     : sockets_(sockets),
       serves_tools_(has_own_authority(settings)),
-      relay_(relay_options(settings, sockets, log)) {
+      relay_(relay_options(settings, sockets, leniency, log)) {
     for (const etcd::Url& url : settings.peer_listeners) {
         if (!url.tls) continue;
         if (const Status bound = relay_.listen({url.address, url.path}); !bound)
