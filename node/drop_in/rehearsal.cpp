@@ -6,11 +6,15 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <csignal>
 #include <cstdlib>
 #include <filesystem>
 
-#include "messages/auth/keyring.hpp"
+#include "node/drop_in/findings.hpp"
 #include "node/drop_in/member_settings.hpp"
+#include "node/drop_in/rehearsal_of_listeners.hpp"
+#include "node/drop_in/rehearsal_of_peers.hpp"
+#include "node/drop_in/rehearsal_of_tls.hpp"
 #include "node/drop_in/translation.hpp"
 #include "node/takeover/state_choice.hpp"
 #include "node/takeover/takeover.hpp"
@@ -21,10 +25,6 @@
 
 namespace raftbus::cli::drop_in {
 namespace {
-
-void print_finding(std::ostream& out, std::string_view topic, std::string_view text) {
-    out << fmt::format("{:<13}{}\n", topic, text) << std::flush;
-}
 
 Failure scratch_failure(const std::string& cause) {
     return {Exit::not_executed, "cannot rehearse the conversion: " + cause,
@@ -64,19 +64,13 @@ public:
           member_(*settings.ports.etcd.member),
           directory_{member_.directory, member_.wal_directory, settings.data},
           scratch_parent_(std::move(scratch_parent)),
-          out_(out) {}
+          findings_(out) {}
 
     void run() {
         for (const std::string& note : member_.notes) print("flags", note);
         for (const std::string& warning : member_.warnings) print("warning", warning);
-        if (member_.client_tls) check_certificate(net::TlsRole::http_server, *member_.client_tls);
-        if (member_.peer_tls) {
-            const net::TlsFiles &server = member_.peer_tls->server,
-                                &client = member_.peer_tls->client;
-            check_certificate(net::TlsRole::relay_server, server);
-            if (client.certificate != server.certificate)
-                check_certificate(net::TlsRole::relay_client, client);
-        }
+        rehearse_client_tls(member_, findings_);
+        has_usable_peer_files_ = rehearse_peer_files(member_, findings_);
         check_outputs();
         try {
             check_directory();
@@ -84,7 +78,9 @@ public:
             if (failure.exit != Exit::refused) throw;
             object(failure);
         }
-        if (obstacle_) throw Failure(*obstacle_);
+        rehearse_listeners(member_, is_etcd_stopped_, findings_);
+        print_unchecked();
+        findings_.throw_first_objection();
         if (doubt_) throw Failure(*doubt_);
         print("result", "this member is ready for raftbus etcd");
     }
@@ -98,34 +94,33 @@ private:
         Duration time{};
     };
 
-    void print(std::string_view topic, std::string_view text) { print_finding(out_, topic, text); }
-    void object(const Failure& failure) {
-        print("refused", failure.text("; "));
-        if (!obstacle_)
-            obstacle_.emplace(Exit::refused,
-                              fmt::format("the switch would fail: {}", failure.what()),
-                              failure.next);
+    void print(std::string_view topic, std::string_view text) { findings_.print(topic, text); }
+    void object(const Failure& failure) { findings_.object(failure); }
+
+    void check_peers(const StateReport& report) {
+        const bool has_peers = report.members.size() > 1 && !member_.recover;
+        const ReportedMember* const self = report.find(report.member);
+        if (self != nullptr && has_usable_peer_files_)
+            rehearse_peer_handshake(
+                member_, etcd::parse_urls(self->url, etcd::UrlUse::advertise).value().front(),
+                has_peers, findings_);
+        if (!has_peers) return;
+        rehearse_peers(member_, report, has_usable_peer_files_ && !is_etcd_stopped_, findings_);
+        if (is_etcd_stopped_)
+            print("not checked",
+                  "whether the other members run and admit this one, because etcd is stopped");
+        print("not checked", "the flags and data of the other members; run --check on each");
     }
 
-    void check_certificate(net::TlsRole role, const net::TlsFiles& files) {
-        constexpr std::int64_t kMicrosecondsPerSecond = 1'000'000;
-        const std::string_view use = role == net::TlsRole::http_server ? "clients" : "peers";
-        if (std::ranges::count(member_.automatic_certificates, files.certificate,
-                               &AutomaticCertificate::certificate) > 0)
-            return print("certificate", fmt::format("an automatic one for {}", use));
-        net::TlsContext context(files, role);
-        if (const Result<bool> loaded = context.reload(); !loaded)
-            return object({Exit::refused, loaded.error().message});
-        for (const auto& [file, expires] : {std::pair(files.certificate, context.expires()),
-                                            {files.authority, context.authority_expires()}}) {
-            if (file.empty()) continue;
-            const WallTime end(expires * kMicrosecondsPerSecond);
-            print("certificate",
-                  fmt::format("{} for {}, valid until {}", file, use, auth::date_text(end)));
-            // A bundle of authorities often keeps an expired one.
-            if (end < wall_now() && file == files.certificate)
-                object({Exit::refused, "the certificate " + file + " has expired", "renew it"});
-        }
+    void print_unchecked() {
+        if (member_.client_tls && member_.client_tls->verifies())
+            print("not checked",
+                  "the clients' certificates; unlike etcd, raftbus refuses weak keys, such as RSA "
+                  "with 1024 bits");
+        if (member_.client_tls)
+            print("not checked", "whether the clients trust this member's certificate");
+        if (!is_etcd_stopped_)
+            print("not checked", "whether another program than this member uses one of its ports");
     }
 
     // The node creates missing directories, except for that of its log.
@@ -162,6 +157,7 @@ private:
             throw Failure(Exit::refused, directory_.data + " has no data of etcd",
                           "pass the member's real flags and variables, above all --data-dir");
         const bool running = EtcdDatabase::is_in_use(directory_.database_path());
+        is_etcd_stopped_ = !running;
         print("directory", fmt::format("{}, on which etcd is {}", directory_.data,
                                        running ? "running" : "stopped"));
         const Trial trial = convert_patiently(running);
@@ -173,6 +169,7 @@ private:
                           trial.conversion.state.keys, report.revision, trial.leases, trial.users));
         check_space(trial);
         print_downtime(trial);
+        check_peers(report);
         if (running)
             warn_of_stale_wal_file();
         else
@@ -283,20 +280,22 @@ private:
     const EtcdMemberSettings& member_;
     const EtcdDirectory directory_;
     const std::string scratch_parent_;
-    std::ostream& out_;
-    std::optional<Failure> obstacle_;  // The first reason for which the switch would fail.
-    std::optional<Failure> doubt_;     // Why the outcome depends on the other members.
+    Findings findings_;
+    bool has_usable_peer_files_ = false;
+    bool is_etcd_stopped_ = false;  // The directory has data of etcd, and no process uses it.
+    std::optional<Failure> doubt_;  // Why the outcome depends on the other members.
 };
 
 }  // namespace
 
 void rehearse_switch(const FlagValues& flags, const Environment& environment, std::ostream& out) {
     watch_interrupts();
+    std::signal(SIGPIPE, SIG_IGN);  // A peer may close its connection at any time.
     // The translation stops at the first of these flags.
     for (const Flag& flag : kFlags)
         if (flag.use == Use::refused && flags.setting_of(flag).value != flag.fallback)
-            print_finding(out, "refused",
-                          fmt::format("--{} is not supported; {}", flag.name, flag.text));
+            Findings(out).print("refused",
+                                fmt::format("--{} is not supported; {}", flag.name, flag.text));
     const Translation node = translate(flags, environment, [](const std::string&) {});
     Rehearsal(node.settings, environment("TMPDIR").value_or("/tmp"), out).run();
 }

@@ -2,8 +2,8 @@
 // rehearsal: `raftbus etcd --check`, which predicts whether a member can switch from etcd.
 //
 // The rehearsal runs the translation of the flags and the conversion of a real start, but converts
-// into a temporary directory. It opens no port, takes no lasting lock, and changes nothing in the
-// data directory, so etcd may keep running.
+// into a temporary directory. It listens on no port, takes no lasting lock, and changes nothing in
+// the data directory, so etcd may keep running.
 #pragma once
 
 #include <ostream>
