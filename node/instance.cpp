@@ -16,6 +16,7 @@
 #include "bus/open_files.hpp"
 #include "clients/cpp/core/endpoints.hpp"
 #include "messages/peers/machine_cluster.hpp"
+#include "messages/peers/member_advice.hpp"
 #include "node/actor_tap.hpp"
 #include "node/discovery.hpp"
 #include "node/drop_in/damaged_member.hpp"
@@ -154,7 +155,8 @@ Identity identity_for(Disk& disk, const NodeSettings& settings,
             Exit::refused,
             fmt::format("{} is empty, but --expect-existing means that node {} has run before",
                         settings.data, settings.id.value),
-            fmt::format("restore the directory; if its data is lost, run raftbus repair {} --node "
+            fmt::format("put the original directory back; if its data is lost, run raftbus repair "
+                        "{} --node "
                         "{}; for a first start, omit --expect-existing",
                         settings.data, settings.id.value));
     const bool belongs = known && known->node == settings.id;
@@ -652,10 +654,8 @@ struct NodeInstance::Assembly {
                 std::bind_front(&BackupScheduler::back_up_soon, backups.get()));
         if (etcd_member)
             parts.recorder->gateway().on_removed([this] {
-                log.warn(
-                    "this member was removed from the cluster, and stops; to run it again, delete "
-                    "its "
-                    "data directory, and add it with etcdctl member add");
+                log.warn("this member was removed from the cluster, and stops; to run it again, {}",
+                         add_member_advice());
                 etcd_port.drain();
             });
     }

@@ -5,6 +5,7 @@
 
 #include "messages/peers/converted_cluster.hpp"
 #include "messages/peers/machine_cluster.hpp"
+#include "messages/peers/member_advice.hpp"
 #include "messages/raft/membership.hpp"
 
 namespace raftbus {
@@ -20,14 +21,13 @@ std::string next_step(const Versions& a, std::string_view who_a, const Versions&
 std::string different_copies(std::string_view peers_cluster, std::string_view own_cluster) {
     return fmt::format(
         "the members have not converted the same keys, users and members from etcd: the peer has "
-        "\"{}\", but this node has \"{}\". If a quorum serves, remove the member that differs, "
-        "and add it again with an empty data directory. Otherwise undo the switch on all members, "
-        "and repeat it (docs/start/migrate/etcd.md)",
-        peers_cluster, own_cluster);
+        "\"{}\", but this node has \"{}\". If a quorum serves, find the member that differs, and "
+        "{}. Otherwise undo the switch on all members, and repeat it (docs/start/migrate/etcd.md)",
+        peers_cluster, own_cluster, replace_member_advice());
 }
 
 // Returns the next step for the operator of `raftbus etcd`, which is the same on both sides.
-std::string_view advice_for_member(RefusalCause cause) {
+std::string advice_for_member(RefusalCause cause) {
     switch (cause) {
         case RefusalCause::wrong_cluster:
             return "use the same --initial-cluster and --initial-cluster-token on all members, and "
@@ -38,16 +38,15 @@ std::string_view advice_for_member(RefusalCause cause) {
             return "use the same --initial-cluster on all founding members, and add a new member "
                    "with etcdctl member add";
         case RefusalCause::duplicate_id:
-            return "stop the later process; an additional member needs etcdctl member add and an "
-                   "empty --data-dir";
+            return "stop the later process; to make it an additional member, " +
+                   add_member_advice();
         case RefusalCause::another_formation:
-            return "stop the members whose data you do not need, move their --data-dir away, and "
-                   "replace them with etcdctl member remove and etcdctl member add";
+            return "for each member whose data you do not need, " + replace_member_advice();
         case RefusalCause::another_disk:
-            return "restore the original --data-dir, or replace the member with etcdctl member "
-                   "remove and etcdctl member add";
-        case RefusalCause::wrong_version:
+            return "put the original --data-dir back, or " + replace_member_advice();
         case RefusalCause::removed:
+            return "to run it again, " + add_member_advice();
+        case RefusalCause::wrong_version:
             break;
     }
     return {};
@@ -110,9 +109,8 @@ std::string refusal_reason(const PeerRefusal& r, NodeId self, std::string_view c
                           " or the wrong --id; stop this process. An additional node needs an "
                           "empty data directory, --join and a new --id");
         case RefusalCause::removed:
-            return who +
-                   fmt::format("node {} was removed from the cluster; stop it and delete its data",
-                               self.value);
+            return advise(fmt::format("node {} was removed from the cluster", self.value),
+                          "; stop it and delete its data");
         case RefusalCause::another_formation:
             return advise(
                 fmt::format("it belongs to the cluster with ID {}, but this node's data belongs to "
@@ -171,7 +169,7 @@ std::string tell_refusing(RefusalCause cause, const Preamble& sender, NodeId sel
                 fmt::format(
                     "two processes are running with node ID {}, and the later one is refused",
                     sender.from.value),
-                "; stop it, or give it an empty data directory and a new --id");
+                "; stop it, or give it an empty data directory, --join and a new --id");
         case RefusalCause::removed:
             return fmt::format("refused node {}: it was removed from the cluster",
                                sender.from.value);

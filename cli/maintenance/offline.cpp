@@ -99,7 +99,7 @@ std::string members_text(const Inspection& found) {
     return "unknown";
 }
 
-void refuse_member_directory(const std::string& directory, const char* next) {
+void refuse_member_directory(const std::string& directory, const std::string& next) {
     if (!drop_in::is_member_directory(directory)) return;
     throw Failure(Exit::refused, directory + " belongs to a member of raftbus etcd", next);
 }
@@ -141,7 +141,7 @@ void print_inspection(const Output& output, const std::string& directory, const 
     }
     if (drop_in::is_member_directory(directory + "/..")) {
         output.out << "The member cannot start with this directory, or fails when it reads the "
-                   << "damaged part. Next: " << drop_in::kReplaceMemberAdvice << '\n';
+                   << "damaged part. Next: " << drop_in::damaged_member_advice() << '\n';
         return;
     }
     output.out << "A node cannot start with this directory, or fails when it reads the damaged "

@@ -43,7 +43,7 @@ enum class Access { read, write };
 // not exist or is in use.
 std::unique_ptr<Disk> open_existing(const std::string& directory, Access access);
 // Throws Failure with the step `next` if this is the --data-dir of a member of `raftbus etcd`.
-void refuse_member_directory(const std::string& directory, const char* next);
+void refuse_member_directory(const std::string& directory, const std::string& next);
 // Reads everything, and shows progress. Throws Failure if the directory is not a node's.
 Inspection inspect_directory(const Session& session, Disk& disk, const std::string& directory);
 void print_inspection(const Output& output, const std::string& directory, const Inspection& found);

@@ -284,7 +284,7 @@ private:
 };
 
 Exit run_repair(Session& session) {
-    refuse_member_directory(session.options.words[0], drop_in::kReplaceMemberAdvice);
+    refuse_member_directory(session.options.words[0], drop_in::damaged_member_advice());
     const OwnerKept kept(session.options.words[0]);
     try {
         return Repair(session, session.options.words[0]).run();

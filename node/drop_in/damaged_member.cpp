@@ -6,12 +6,19 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "messages/peers/member_advice.hpp"
 #include "storage/disk/posix_disk.hpp"
 #include "storage/inspection.hpp"
 #include "toolkit/display.hpp"
 #include "toolkit/failure.hpp"
 
 namespace raftbus::cli::drop_in {
+
+std::string damaged_member_advice() {
+    return replace_member_advice() +
+           ". If no quorum can serve, start an intact member with --force-new-cluster, or restore "
+           "a snapshot; both lose the writes that their copy lacks (docs/operations/recovery.md)";
+}
 
 bool is_member_directory(const std::string& directory) {
     namespace fs = std::filesystem;
@@ -32,7 +39,7 @@ void refuse_damaged_member(const std::string& node_directory) {
     throw Failure(
         Exit::refused,
         fmt::format("the data in {} is damaged: {}{}", node_directory, place, escaped(damage.what)),
-        kReplaceMemberAdvice);
+        damaged_member_advice());
 }
 
 }  // namespace raftbus::cli::drop_in

@@ -11,10 +11,7 @@ namespace raftbus::cli::drop_in {
 // The node's files are in this subdirectory of etcd's --data-dir.
 inline constexpr const char* kNodeSubdirectory = "raftbus";
 
-inline constexpr const char* kReplaceMemberAdvice =
-    "replace the member: run etcdctl member remove and etcdctl member add, and start it with an "
-    "empty --data-dir. If no quorum serves, start an intact member with --force-new-cluster, or "
-    "restore a snapshot (docs/operations/recovery.md)";
+std::string damaged_member_advice();
 
 // Returns true for the --data-dir of a member, and false for a node's own directory.
 bool is_member_directory(const std::string& directory);

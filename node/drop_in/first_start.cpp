@@ -11,6 +11,7 @@
 #include "bus/peers/inquiry.hpp"
 #include "messages/fnv.hpp"
 #include "messages/peers/converted_cluster.hpp"
+#include "messages/peers/member_advice.hpp"
 #include "node/drop_in/damaged_member.hpp"
 #include "node/options.hpp"
 #include "os/clock.hpp"
@@ -101,7 +102,7 @@ Result<Identity> identity_in(const ClusterDescription& cluster, const etcd::Url&
                       fmt::format("member {:x} with the peer URL {} has run before, but this data "
                                   "directory is empty",
                                   self->node.value, own_url.text()),
-                      std::string("put the directory back, or ") + kReplaceMemberAdvice);
+                      "put the directory back, or " + damaged_member_advice());
     Identity identity{cluster.name, self->node};
     for (const Member& member : members)
         identity.members.push_back({member.node, member.voter, member.peer});
@@ -163,8 +164,8 @@ Identity founding_identity(const EtcdMemberSettings& settings, const PeerAccess&
                               fmt::format("this data directory is empty, but a cluster runs at {}, "
                                           "and {}",
                                           peer, identity.error().message),
-                              "restore the directory, run etcdctl member add, or correct "
-                              "--initial-cluster");
+                              "correct --data-dir or --initial-cluster; to join that cluster, " +
+                                  add_member_advice());
             }
             const std::string obstacle =
                 obstacle_to_founding(answer, wait.waited() < access.election_timeout);
@@ -192,7 +193,8 @@ Identity joining_identity(const EtcdMemberSettings& settings, PeerDialer& dialer
         throw Failure(Exit::refused,
                       "--initial-cluster-state is existing, but the data directory is empty and "
                       "--initial-cluster lists no other member",
-                      "list the members as etcdctl member add prints them, or use the state new");
+                      "list the members as etcdctl member add prints them; the state new would "
+                      "found a separate, empty cluster");
     const Moment end = steady_now() + std::max(kJoinWithinMin, 2 * settings.link.address_timeout);
     for (;; std::this_thread::sleep_for(kAskAgainAfter)) {
         std::vector<std::string> obstacles;

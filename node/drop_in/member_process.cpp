@@ -10,8 +10,10 @@
 
 #include "bus/peers/endpoint.hpp"
 #include "messages/peers/converted_cluster.hpp"
+#include "messages/peers/member_advice.hpp"
 #include "net/sockets.hpp"
 #include "node/drop_in/automatic_certificate.hpp"
+#include "node/drop_in/damaged_member.hpp"
 #include "node/drop_in/first_start.hpp"
 #include "node/drop_in/rehearsal_of_listeners.hpp"
 #include "node/drop_in/rehearsal_of_tls.hpp"
@@ -57,8 +59,8 @@ void refuse_recovery_without_data(Disk& disk, const Identity& identity) {
         throw Failure(Exit::refused,
                       "this member has not received the cluster's data yet, which "
                       "--force-new-cluster needs",
-                      "use another member, or undo the switch on this one "
-                      "(docs/start/migrate/etcd.md)");
+                      "use another member; if all others are lost, undo the switch on this one, "
+                      "which loses the writes since its etcd stopped (docs/start/migrate/etcd.md)");
 }
 
 // The client URLs open only after the switch, when etcd can no longer be started.
@@ -152,9 +154,7 @@ NodeId EtcdMemberProcess::prepare_directory(const NodeSettings& settings) const 
             throw Failure(Exit::refused,
                           fmt::format("raftbus has run on {}, but its data in {} is missing",
                                       directory.data, directory.node),
-                          "put that directory back, or undo the switch "
-                          "(docs/start/migrate/etcd.md); to start without data, also move member/ "
-                          "away");
+                          "put that directory back, or " + damaged_member_advice());
         case DirectoryContent::nothing:
             break;
     }
@@ -179,7 +179,8 @@ NodeId EtcdMemberProcess::prepare_identity(const NodeSettings& settings) const {
             Exit::refused,
             fmt::format("{} has no data, which {} needs", member_->directory,
                         member_->recover ? "--force-new-cluster" : "RAFTBUS_EXPECT_EXISTING"),
-            "correct --data-dir, or remove that setting to create an empty member");
+            "correct --data-dir; if the data is lost, remove that setting when you " +
+                replace_member_advice());
     const std::uint64_t own_disk = known ? known->disk : 0;
     Identity identity = member_->initial.exists
                             ? joining_identity(*member_, *dialer_, own_disk, log_)

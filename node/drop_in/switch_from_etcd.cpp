@@ -8,6 +8,7 @@
 #include <charconv>
 
 #include "messages/peers/converted_cluster.hpp"
+#include "messages/peers/member_advice.hpp"
 #include "node/sd_notify.hpp"
 #include "node/takeover/state_choice.hpp"
 #include "node/takeover/takeover.hpp"
@@ -26,7 +27,7 @@ Failure refusal_as_removed(const StateReport& own) {
             fmt::format("this directory belongs to etcd's member {:x}, which is not in the "
                         "cluster's list of members",
                         own.member),
-            "move the data directory away, and add a new member with etcdctl member add"};
+            add_member_advice()};
 }
 
 Destination destination_of(const StateReport& chosen, const StateReport& own) {
@@ -114,11 +115,12 @@ private:
             const std::optional<std::uint64_t> revision = first_revision_of(answer.cluster->name);
             if (!revision) continue;
             if (own_.revision > *revision)
-                throw Failure(Exit::refused,
-                              fmt::format("this member has etcd's revision {}, but the cluster at "
-                                          "{} has begun with revision {}",
-                                          own_.revision, peer, *revision),
-                              "to discard this member's data, move its data directory away");
+                throw Failure(
+                    Exit::refused,
+                    fmt::format("this member has etcd's revision {}, but the cluster at "
+                                "{} has begun with revision {}",
+                                own_.revision, peer, *revision),
+                    "to give up the writes that only this member has, " + replace_member_advice());
             return enter(*answer.cluster, std::nullopt);
         }
         return std::nullopt;
@@ -137,8 +139,7 @@ private:
                 fmt::format("member {:x} has run in the cluster before, but this data directory "
                             "has only etcd's older data",
                             self->node.value),
-                "to restore the cluster, stop all members first; to repair only this member, "
-                "replace it (docs/operations/membership.md)");
+                restored_member_advice());
         Identity identity{cluster.name, self->node};
         for (const Member& member : members)
             identity.members.push_back({member.node, member.voter, member.peer});

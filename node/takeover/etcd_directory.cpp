@@ -69,7 +69,8 @@ bool is_unused_conversion(const std::string& node) {
                     "store may have writes that the other lacks",
                     directory.data),
         fmt::format("on every member, move {} away to continue with the data in member/, or move "
-                    "{}/member away to continue with the data of raftbus",
+                    "{}/member away to continue with the data of raftbus; the writes that only the "
+                    "other store has are lost",
                     directory.node, directory.data));
 }
 

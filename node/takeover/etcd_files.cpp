@@ -17,6 +17,7 @@
 #include "etcd/api/decoding.hpp"
 #include "etcd/database/raft_members.hpp"
 #include "messages/check.hpp"
+#include "messages/peers/member_advice.hpp"
 #include "storage/disk/posix_calls.hpp"
 #include "storage/disk/run_sorter.hpp"
 #include "toolkit/display.hpp"
@@ -27,11 +28,6 @@ namespace raftbus::cli {
 namespace {
 
 constexpr std::size_t kSortMemoryBytes = 32 << 20;
-
-constexpr std::string_view kUseEtcdSnapshot =
-    "save a snapshot of a healthy member with etcdctl snapshot save, and use that. If the other "
-    "members serve as raftbus etcd already, move only this member's data directory away instead, "
-    "and start it again (docs/start/migrate/etcd.md)";
 
 class EtcdFile final : public etcd::database::File {
 public:
@@ -85,8 +81,9 @@ auto refusing_damage(const std::string& name, const Read& read) {
     try {
         return read();
     } catch (const etcd::Malformed& error) {
-        throw EtcdDamaged(Exit::refused, fmt::format("{} is damaged: {}", name, error.what()),
-                          std::string(kUseEtcdSnapshot));
+        throw EtcdDamaged(
+            Exit::refused, fmt::format("{} is damaged: {}", name, error.what()),
+            "for an import, use an intact snapshot. For a switch, " + unusable_member_advice());
     } catch (const etcd::database::UnknownStorageVersion& version) {
         throw Failure(Exit::refused,
                       fmt::format("{} has the storage version {}, but this release reads only the "
@@ -151,7 +148,8 @@ std::vector<NumberedFile> wal_files_in(const std::string& directory) {
             Exit::refused,
             fmt::format("cannot find etcd's WAL in {}{}, so etcd's database may lack writes",
                         directory, error ? " (" + error.message() + ")" : ""),
-            fmt::format("pass etcd's --wal-dir if it had one; otherwise {}", kUseEtcdSnapshot));
+            fmt::format("pass etcd's --wal-dir if it had one; otherwise {}",
+                        unusable_member_advice()));
     auto first = files.end() - 1;
     while (first != files.begin() && (first - 1)->sequence + 1 == first->sequence) --first;
     files.erase(files.begin(), first);
@@ -191,10 +189,8 @@ etcd::database::RaftMembers replay_members(const std::string& snapshot_directory
             if (fault.empty()) fault = fmt::format("{}: {}", snapshot.path, error.what());
         }
     }
-    throw Failure(
-        Exit::refused, "cannot determine etcd's members from " + fault,
-        "replace this member in etcd, or save a snapshot of a healthy member and restore it "
-        "with etcdutl on all members (docs/start/migrate/etcd.md)");
+    throw Failure(Exit::refused, "cannot determine etcd's members from " + fault,
+                  unusable_member_advice());
 }
 
 }  // namespace
@@ -229,7 +225,7 @@ etcd::database::WalSummary EtcdDatabase::read_wal(const std::string& wal_directo
         throw Failure(Exit::refused,
                       fmt::format("{} ends at Raft entry {}, and {} lacks a file of later entries",
                                   name_, included, wal_directory),
-                      std::string(kUseEtcdSnapshot));
+                      unusable_member_advice());
     etcd::database::WalReader wal(summary());
     for (const NumberedFile& file : files)
         refusing_damage(file.path, [&] { wal.read(EtcdFile(file.path), &file == &files.back()); });
@@ -265,11 +261,12 @@ std::vector<etcd::database::MemberRecord> EtcdDatabase::read_members(
                 member.name = record->name;
     }
     if (!removed && !std::ranges::all_of(members, &MemberRecord::learner)) return members;
-    throw Failure(Exit::refused,
-                  fmt::format("{} belongs to member {:x}, which is not in etcd's list of members",
-                              name_, wal.member),
-                  "if that member was removed or has never caught up, move its data directory "
-                  "away; otherwise restore a snapshot with etcdutl on all members");
+    throw Failure(
+        Exit::refused,
+        fmt::format("{} belongs to member {:x}, which is not in etcd's list of members", name_,
+                    wal.member),
+        "if etcdctl member list lacks that member too, skip its removal in these steps: " +
+            unusable_member_advice());
 }
 
 std::uint64_t EtcdDatabase::each_key(

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "messages/peers/member_advice.hpp"
 #include "toolkit/display.hpp"
 
 namespace raftbus::cli {
@@ -13,9 +14,6 @@ namespace {
 constexpr std::string_view kRunEtcdAgain =
     "stop the clients, start etcd again on all members, wait until it is healthy, and stop it with "
     "SIGTERM (etcd 3.4 must write a key first)";
-constexpr std::string_view kDiscardOrRestore =
-    "move the data directory of the member with the wrong data away, and start that member again; "
-    "or restore one snapshot on all members (docs/start/migrate/etcd.md)";
 
 std::string owner_of(const StateReport& report) {
     const ReportedMember* const self = report.find(report.member);
@@ -53,7 +51,7 @@ bool contradict(const StateReport& a, const StateReport& b) {
 Failure refusal_of_pair(const StateReport& a, const StateReport& b, const std::string& reason) {
     return {Exit::refused,
             fmt::format("{} and {} cannot form one cluster: {}", owner_of(a), owner_of(b), reason),
-            std::string(kDiscardOrRestore)};
+            "find the member that differs from the majority; " + unusable_member_advice()};
 }
 
 Failure refusal_of_lost_writes(const StateReport& report, std::string_view remedy) {
@@ -187,8 +185,7 @@ bool has_data_of(const StateReport& own, const StateReport& other) {
 Failure restored_beside(const std::string& other) {
     return {Exit::refused,
             fmt::format("this member was restored from a snapshot, but {} was not", other),
-            "to restore the cluster, stop all members and restore the snapshot on each; to repair "
-            "only this member, replace it (docs/operations/membership.md)"};
+            restored_member_advice()};
 }
 
 std::optional<Failure> objection_to(const StateReport& chosen, const StateReport& own) {

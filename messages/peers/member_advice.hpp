@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: MPL-2.0
+// member_advice: the steps with which a member of `raftbus etcd` gives up its data.
+//
+// An empty member whose --initial-cluster lists only itself founds a second cluster, and kubeadm
+// gives its first member such flags. A supervisor may restart a member at any moment. Every message
+// therefore uses these steps, which change the flags before they touch a directory.
+#pragma once
+
+#include <string>
+
+namespace raftbus {
+
+// Returns the steps for a member that the cluster does not list.
+inline std::string add_member_advice() {
+    return "run etcdctl member add, give the member the --initial-cluster that this command prints "
+           "and --initial-cluster-state existing, and only then move its --data-dir and any "
+           "--wal-dir away and start it";
+}
+
+inline std::string replace_member_advice() {
+    return "replace the member: stop it, run etcdctl member remove, " + add_member_advice();
+}
+
+// Returns the steps for a member whose files of etcd cannot take part in the switch.
+inline std::string unusable_member_advice() {
+    return "if the other members do not serve, start etcd on them again; then " +
+           replace_member_advice() +
+           ". Without a quorum of intact members, restore a file from etcdctl snapshot save on all "
+           "members, which loses all later writes (docs/start/migrate/etcd.md)";
+}
+
+// Returns the steps for a member with older data than the cluster that has run with it.
+inline std::string restored_member_advice() {
+    return "to restore the cluster, which loses all later writes, stop all members and restore the "
+           "snapshot on each (docs/operations/etcd.md); to keep the cluster's data, " +
+           replace_member_advice();
+}
+
+}  // namespace raftbus
