@@ -42,7 +42,8 @@ inline constexpr Flag kFlags[] = {
     // ---- the member
     {"name", "NAME", Use::honoured, "default", "this member's name"},
     {"data-dir", "DIR", Use::honoured, "", "data directory (default NAME.etcd)"},
-    {"wal-dir", "DIR", Use::honoured, "", "where etcd kept its WAL; only read when moving in"},
+    {"wal-dir", "DIR", Use::honoured, "",
+     "where etcd kept its WAL; the switch reads and fences it"},
     {"config-file", "FILE", Use::honoured, "", "YAML file that replaces all flags and variables"},
     {"listen-client-urls", "URLS", Use::honoured, "http://localhost:2379",
      "where to serve clients"},

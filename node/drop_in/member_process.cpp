@@ -155,11 +155,28 @@ NodeId EtcdMemberProcess::prepare_directory(const NodeSettings& settings) const 
                           fmt::format("raftbus has run on {}, but its data in {} is missing",
                                       directory.data, directory.node),
                           "put that directory back, or " + damaged_member_advice());
+        case DirectoryContent::only_wal:
+            if (member_->initial.exists) break;
+            throw Failure(
+                Exit::refused,
+                fmt::format(
+                    "{} has no data, but the WAL in {} shows that this member has run before",
+                    directory.data, directory.wal),
+                "put the data directory back, or " + damaged_member_advice());
         case DirectoryContent::nothing:
             break;
     }
     const NodeId node = prepare_identity(settings);
     fence_etcd(directory);
+    try {
+        fence_wal(directory);
+    } catch (const DiskFailed& failed) {
+        // An older release has only read that directory, and its members must keep starting.
+        log_.warn(
+            "cannot fence etcd's outdated WAL: {}; make --wal-dir writable, and restart this "
+            "member",
+            failed.what());
+    }
     return node;
 }
 

@@ -31,6 +31,22 @@ constexpr std::string_view kFenceAdvice =
 constexpr std::string_view kKeptDatabaseSuffix = ".before-raftbus";
 // This empty file in the node's directory records that the fence was complete.
 constexpr std::string_view kFencedMark = "/etcd-fenced";
+// etcd takes this name for the newest file of its WAL, and exits because it is a directory. etcd
+// would truncate an invalid regular file, and continue.
+constexpr std::string_view kWalFence = "/ffffffffffffffff-0000000000000000.wal";
+constexpr std::string_view kWalFenceAdvice =
+    "This WAL is outdated. If etcd replayed it over a snapshot, it would corrupt the data.\n"
+    "See docs/start/migrate/etcd.md for the way back to etcd.\n";
+
+void create_directory_durably(const std::filesystem::path& path) {
+    if (::mkdir(path.c_str(), S_IRWXU) != 0 && errno != EEXIST)
+        posix::fail("cannot create", path.string(), errno);
+    sync_directory(path.parent_path().string());
+}
+
+bool has_separate_wal(const EtcdDirectory& directory) {
+    return !directory.wal.empty() && has_wal_files(directory.wal);
+}
 
 void write_durably(const std::string& path, std::string_view content) {
     const std::string temporary = path + ".new";
@@ -98,7 +114,8 @@ DirectoryContent content_of_directory(const EtcdDirectory& directory) {
     if (!exists_or_fail(directory.node + "/identity")) {
         if (fenced) return only_fence;
         const bool has_wal = exists_or_fail(directory.data + std::string(kEtcdWalPath));
-        return has_database || has_wal ? etcd_data : nothing;
+        if (has_database || has_wal) return etcd_data;
+        return has_separate_wal(directory) ? only_wal : nothing;
     }
     if (!has_database) return node_data;
     if (exists_or_fail(directory.node + std::string(kFencedMark))) refuse_two_stores(directory);
@@ -114,11 +131,8 @@ void fence_etcd(const EtcdDirectory& directory) {
     const std::string database = directory.database_path();
     if (!is_fence(database)) {
         const std::filesystem::path snapshots = std::filesystem::path(database).parent_path();
-        for (const std::filesystem::path& path : {snapshots.parent_path(), snapshots}) {
-            if (::mkdir(path.c_str(), S_IRWXU) != 0 && errno != EEXIST)
-                posix::fail("cannot create", path.string(), errno);
-            sync_directory(path.parent_path().string());
-        }
+        create_directory_durably(snapshots.parent_path());
+        create_directory_durably(snapshots);
         const std::string kept = database + std::string(kKeptDatabaseSuffix);
         if (::rename(database.c_str(), kept.c_str()) != 0 && errno != ENOENT)
             posix::fail("cannot rename", database, errno);
@@ -126,6 +140,30 @@ void fence_etcd(const EtcdDirectory& directory) {
     }
     const std::string mark = directory.node + std::string(kFencedMark);
     if (!exists_or_fail(mark)) write_durably(mark, {});
+}
+
+void fence_wal(const EtcdDirectory& directory) {
+    if (!has_separate_wal(directory)) return;
+    const std::string fence = directory.wal + std::string(kWalFence), note = fence + "/README";
+    if (is_fence(note)) return;
+    create_directory_durably(fence);
+    write_durably(note, std::string(kFenceHeading).append(kWalFenceAdvice));
+}
+
+void require_fenceable_wal(const EtcdDirectory& directory) {
+    if (!has_separate_wal(directory)) return;
+    if (const std::string fence = directory.wal + std::string(kWalFence); exists_or_fail(fence))
+        throw Failure(
+            Exit::refused,
+            fmt::format("an earlier switch has fenced the WAL in {}, but {} has a database of etcd",
+                        directory.wal, directory.data),
+            fmt::format("if that database is from a snapshot, move both directories away, and "
+                        "restore it again with --wal-dir; only if it is the former "
+                        "db.before-raftbus, delete {} (docs/start/migrate/etcd.md)",
+                        fence));
+    if (::access(directory.wal.c_str(), W_OK) != 0)
+        throw Failure(Exit::refused, with_reason("cannot write to " + directory.wal),
+                      "the switch must fence --wal-dir, so run raftbus as the user that runs etcd");
 }
 
 }  // namespace raftbus::cli

@@ -34,6 +34,7 @@ enum class DirectoryContent : std::uint8_t {
     etcd_data,  // The node's directory is missing, or has a conversion that was never used.
     node_data,
     only_fence,  // A node has run here, and its directory is gone.
+    only_wal,    // The data directory is empty, but --wal-dir shows that the member has run.
 };
 
 // Changes nothing. Refuses a directory in which both etcd and the node may have writes.
@@ -43,6 +44,12 @@ bool is_fence(const std::string& database_path);
 // Makes the fence durable, and keeps etcd's database beside it. The node's directory must have an
 // identity. Does nothing if the fence is complete.
 void fence_etcd(const EtcdDirectory& directory);
+
+// Keeps etcd from replaying a WAL in --wal-dir, which outlives a restore of the data directory.
+// Does nothing if there is no such WAL, or if that fence is complete.
+void fence_wal(const EtcdDirectory& directory);
+// Refuses a --wal-dir that is fenced already, or that this user cannot fence.
+void require_fenceable_wal(const EtcdDirectory& directory);
 
 // Like std::filesystem::exists(), but refuses a path that this user cannot examine.
 bool exists_or_fail(const std::string& path);

@@ -200,6 +200,11 @@ std::vector<std::string> preallocated_wal_files(const std::string& wal_directory
     return files_with_extension(wal_directory, ".tmp", unknown);
 }
 
+bool has_wal_files(const std::string& wal_directory) {
+    std::error_code unknown;  // etcd also takes an unreadable directory for an empty one.
+    return !files_with_extension(wal_directory, ".wal", unknown).empty();
+}
+
 EtcdDatabase::EtcdDatabase(const std::string& path, const std::string& name)
     : path_(path),
       name_(name.empty() ? path : name),

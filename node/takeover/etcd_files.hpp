@@ -31,6 +31,9 @@ struct EtcdDamaged : Failure {
 // WAL, so a remaining file shows that etcd was killed.
 std::vector<std::string> preallocated_wal_files(const std::string& wal_directory);
 
+// Returns true if etcd would find a WAL in the directory.
+bool has_wal_files(const std::string& wal_directory);
+
 class EtcdDatabase {
 public:
     struct Unlocked {};

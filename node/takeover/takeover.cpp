@@ -67,6 +67,7 @@ void refusing_disk_errors(const std::function<void()>& work) try {
 Conversion convert_etcd_data(const EtcdDirectory& directory, EtcdDatabase& database,
                              const std::string& scratch,
                              const EtcdDatabase::OnProgress& on_progress) {
+    require_fenceable_wal(directory);
     StateReport report = read_state_report(directory, database);
     const ConvertedState state = convert_state(database, scratch, report.nodes(), on_progress);
     report.revision = state.applied.index.value;
