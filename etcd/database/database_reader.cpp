@@ -133,6 +133,7 @@ DatabaseReader::DatabaseReader(const File& file) : bolt_(file) {
     read_leases();
     read_auth();
     read_members();
+    read_alarms();
 }
 
 void DatabaseReader::read_meta() {
@@ -186,6 +187,13 @@ void DatabaseReader::read_members() {
     });
 }
 
+void DatabaseReader::read_alarms() {
+    bolt_.each(kAlarmBucket, [this](std::string_view name, std::string_view) {
+        const auto alarm = decode_record<AlarmRecord>(name, "an alarm");
+        if (alarm.type == AlarmRecord::kCorrupt) summary_.corrupt_members.push_back(alarm.member);
+    });
+}
+
 // A compaction may have removed the newest change if that was a deletion. An empty store has
 // revision 1.
 std::uint64_t DatabaseReader::each_change(const Visit& visit, const OnProgress& on_progress) {
@@ -198,7 +206,7 @@ std::uint64_t DatabaseReader::each_change(const Visit& visit, const OnProgress& 
         if (record.empty() && !deletes) return;  // etcdutl --bump-revision writes such a record.
         const KeyVersion key = decode_key_version(record);
         if (!deletes) check_key_version(key, revision);
-        visit(key.key, deletes ? std::string_view() : record);
+        visit(key.key, deletes ? std::string_view() : record, revision);
         on_progress(std::min(bolt_.bytes_read(), bolt_.bytes()), bolt_.bytes());
     });
     return newest;

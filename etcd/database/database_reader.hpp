@@ -32,6 +32,8 @@ struct Summary {
     AuthRecords auth;
     std::vector<MemberRecord> members;  // They can be wrong unless has_true_members().
     unsigned minor_version = 0;  // It is 5 for a cluster of etcd 3.5, and 0 if it is unknown.
+    // The members for which the alarm CORRUPT is raised. The id is 0 if etcd could not tell.
+    std::vector<std::uint64_t> corrupt_members = {};
 
     // Before 3.5, only changes of keys, users and roles advance the consistent index.
     bool has_exact_index() const { return minor_version >= 5; }
@@ -63,7 +65,8 @@ public:
 
     // Visits all changes that the database retains, the oldest first. `record` is empty for a
     // deletion, and is otherwise valid for decode_key_version(). Returns etcd's current revision.
-    using Visit = std::function<void(std::string_view key, std::string_view record)>;
+    using Visit =
+        std::function<void(std::string_view key, std::string_view record, std::uint64_t revision)>;
     std::uint64_t each_change(const Visit& visit, const OnProgress& on_progress);
 
 private:
@@ -71,6 +74,7 @@ private:
     void read_leases();
     void read_auth();
     void read_members();
+    void read_alarms();
 
     BoltReader bolt_;
     Summary summary_;

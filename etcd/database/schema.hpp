@@ -15,7 +15,7 @@ namespace raftbus::etcd::database {
 inline constexpr std::string_view kKeyBucket = "key", kLeaseBucket = "lease", kMetaBucket = "meta",
                                   kAuthBucket = "auth", kUserBucket = "authUsers",
                                   kRoleBucket = "authRoles", kMemberBucket = "members",
-                                  kClusterBucket = "cluster";
+                                  kClusterBucket = "cluster", kAlarmBucket = "alarm";
 inline constexpr std::string_view kConsistentIndexKey = "consistent_index",
                                   kFinishedCompactionKey = "finishedCompactRev",
                                   kScheduledCompactionKey = "scheduledCompactRev",
@@ -35,6 +35,17 @@ struct LeaseRecord {
         use(1, "ID", self.id);
         use(2, "TTL", self.ttl);
         use(3, "RemainingTTL", self.remaining_ttl);
+    }
+};
+
+// The encoded record is a key of the bucket.
+struct AlarmRecord {
+    static constexpr std::int32_t kCorrupt = 2;
+    std::uint64_t member = 0;
+    std::int32_t type = 0;
+    static void fields(auto& self, auto&& use) {
+        use(1, "memberID", self.member);
+        use(2, "alarm", self.type);
     }
 };
 

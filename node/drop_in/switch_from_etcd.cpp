@@ -68,9 +68,22 @@ public:
                 wait_.pause(text_of(*missing));
             else if (own_.restored && !has_tried_all())
                 wait_.pause("waiting to learn whether the other members were restored too");
+            else if (is_any_converting() &&
+                     !unverified_part_of(std::get<StateReport>(choice)).empty())
+                wait_.pause(
+                    "waiting for a member that is converting its data, to verify the newest state");
             else
                 return destination_of(std::get<StateReport>(choice), own_);
         }
+    }
+
+    std::string unverified_part_of(const std::optional<StateReport>& chosen) {
+        if (!chosen)
+            return "the cluster's data is not verified against this member's copy, because an "
+                   "older release has made the switch";
+        std::vector<StateReport> reports = collect_reports();
+        reports.push_back(own_);
+        return unverified_part(*chosen, reports);
     }
 
 private:
@@ -91,6 +104,11 @@ private:
 
     static bool is_converting(const PeerAnswer& answer) {
         return answer.origin.from_etcd && !answer.origin.own;
+    }
+
+    bool is_any_converting() const {
+        return std::ranges::any_of(answers_,
+                                   [](const auto& one) { return is_converting(one.second); });
     }
 
     bool has_tried_all() const {
@@ -177,7 +195,11 @@ Destination find_destination(const StateReport& own, const EtcdMemberSettings& s
         return destination_of(own, own);
     }
     try {
-        return DestinationSearch(own, settings, access, log).run();
+        DestinationSearch search(own, settings, access, log);
+        Destination destination = search.run();
+        if (const std::string part = search.unverified_part_of(destination.chosen); !part.empty())
+            log.warn("{}", part);
+        return destination;
     } catch (const Failure& failure) {
         // The other members need this member's report to reach their own verdicts.
         if (failure.exit == Exit::refused && own.members.size() > 1)

@@ -147,9 +147,14 @@ ConvertedState convert_state(EtcdDatabase& database, const std::string& director
         database.summary().leases.size() > most)
         refuse_etcd_data(fmt::format("it has more than {} leases", most), "revoke some leases");
     StateConversion conversion(database.summary(), directory);
-    const std::uint64_t revision = database.each_key(
-        directory, std::bind_front(&StateConversion::add, &conversion), on_progress);
-    return conversion.finish(revision, members);
+    KeyChecksummer checksummer(directory);
+    const std::uint64_t revision =
+        database.each_key(directory, std::bind_front(&StateConversion::add, &conversion),
+                          on_progress, std::bind_front(&KeyChecksummer::add, &checksummer));
+    ConvertedState state = conversion.finish(revision, members);
+    state.checksums =
+        checksummer.finish(std::max<std::uint64_t>(database.summary().compacted, 1), revision);
+    return state;
 }
 
 }  // namespace raftbus::cli

@@ -8,6 +8,7 @@
 
 #include "messages/raft/membership.hpp"
 #include "node/takeover/etcd_files.hpp"
+#include "node/takeover/key_checksums.hpp"
 
 namespace raftbus::cli {
 
@@ -17,6 +18,7 @@ struct ConvertedState {
     std::uint64_t fingerprint = 0;
     std::uint64_t keys = 0;
     std::uint64_t keys_of_lost_leases = 0;  // These keys name a lease that etcd does not have.
+    KeyChecksums checksums = {};
 };
 
 // Returns the time of a lease, within the bounds of etcd.

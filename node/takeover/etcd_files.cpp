@@ -277,12 +277,16 @@ std::vector<etcd::database::MemberRecord> EtcdDatabase::read_members(
 std::uint64_t EtcdDatabase::each_key(
     const std::string& scratch_directory,
     const std::function<void(const etcd::database::KeyVersion&)>& visit,
-    const OnProgress& on_progress) {
+    const OnProgress& on_progress, const etcd::database::DatabaseReader::Visit& on_change) {
     return refusing_damage(name_, [&] {
         etcd::database::verify_hash(*file_, std::bind_front(on_progress, "verifying"));
         RunSorter sorter(scratch_directory, kSortMemoryBytes);
-        const std::uint64_t revision = reader_->each_change(
-            std::bind_front(&RunSorter::add, &sorter), std::bind_front(on_progress, "reading"));
+        const auto add = [&](std::string_view key, std::string_view record, std::uint64_t at) {
+            sorter.add(key, record);
+            if (on_change) on_change(key, record, at);
+        };
+        const std::uint64_t revision =
+            reader_->each_change(add, std::bind_front(on_progress, "reading"));
         for (RunSorter::Cursor record(sorter); record.valid();) {
             if (!record.value().empty()) visit(etcd::database::decode_key_version(record.value()));
             record.next();

@@ -62,12 +62,14 @@ public:
 
     // Checks the whole file, and then visits the current version of each key, in the order of the
     // keys. Returns etcd's revision. A temporary file in `scratch_directory` takes up to the size
-    // of the database; a failure of that file throws DiskFailed.
+    // of the database; a failure of that file throws DiskFailed. Before the first visit,
+    // `on_change` receives every change that the database retains.
     using OnProgress =
         std::function<void(std::string_view step, std::uint64_t done, std::uint64_t all)>;
     std::uint64_t each_key(const std::string& scratch_directory,
                            const std::function<void(const etcd::database::KeyVersion&)>& visit,
-                           const OnProgress& on_progress);
+                           const OnProgress& on_progress,
+                           const etcd::database::DatabaseReader::Visit& on_change = {});
 
 private:
     const std::string path_, name_;

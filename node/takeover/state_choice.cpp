@@ -41,6 +41,8 @@ std::string contradiction(const StateReport& a, const StateReport& b) {
     if (have_different_openings(a, b) || has_impossible_revision(a, b) ||
         has_impossible_revision(b, a))
         return "their Raft logs have different histories, as after a restore of only some members";
+    if (const auto keys = compare_keys(a.checksums, b.checksums); keys && !keys->equal)
+        return fmt::format("they have different data at revision {}", keys->revision);
     return {};
 }
 
@@ -180,6 +182,28 @@ private:
 // The fingerprint has no passwords.
 bool has_data_of(const StateReport& own, const StateReport& other) {
     return own.fingerprint == other.fingerprint && own.applied >= other.accounts_changed;
+}
+
+std::string unverified_part(const StateReport& chosen, const std::vector<StateReport>& reports) {
+    if (chosen.members.size() == 1) return {};
+    std::uint64_t verified = 0;
+    for (const StateReport& other : reports) {
+        if (other.member == chosen.member) continue;
+        if (other.fingerprint == chosen.fingerprint) return {};
+        if (const auto keys = compare_keys(chosen.checksums, other.checksums); keys && keys->equal)
+            verified = std::max(verified, keys->revision);
+    }
+    std::string part = "its leases, users and roles";
+    if (verified == 0)
+        part +=
+            ", and all keys, because no other member has reported a revision that this copy "
+            "retains";
+    else if (verified < chosen.revision)
+        part +=
+            fmt::format(", and the writes of revisions {} to {}", verified + 1, chosen.revision);
+    return fmt::format(
+        "the cluster begins with the data of {}; not verified against a second copy: {}",
+        owner_of(chosen), part);
 }
 
 Failure restored_beside(const std::string& other) {

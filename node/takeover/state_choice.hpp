@@ -33,6 +33,10 @@ std::optional<Failure> objection_to(const StateReport& chosen, const StateReport
 // Returns the refusal for a restored member that has found `other`, which was not restored.
 Failure restored_beside(const std::string& other);
 
+// Returns a warning about the part of the chosen state that no report of a second member confirms;
+// empty if there is no such part, or no second member.
+std::string unverified_part(const StateReport& chosen, const std::vector<StateReport>& reports);
+
 // Returns true if the conversion of `own` can take the place of the conversion of `other`.
 bool has_data_of(const StateReport& own, const StateReport& other);
 

@@ -14,6 +14,7 @@
 #include "messages/raft/membership.hpp"
 #include "messages/result.hpp"
 #include "node/takeover/etcd_directory.hpp"
+#include "node/takeover/key_checksums.hpp"
 
 namespace raftbus::cli {
 
@@ -56,8 +57,9 @@ struct StateReport {
     std::uint64_t last_applicable = 0;
     std::string missing_writes = {};  // It describes those writes for a message.
 
-    // These two fields are set by the conversion.
+    // These fields are set by the conversion.
     std::uint64_t revision = 0, fingerprint = 0;
+    KeyChecksums checksums = {};  // An older release sends none.
 
     // Returns null if the member is not in the list.
     const ReportedMember* find(std::uint64_t id) const;
@@ -86,6 +88,7 @@ struct StateReport {
         use(16, "missing_writes", self.missing_writes);
         use(17, "revision", self.revision);
         use(18, "fingerprint", self.fingerprint);
+        use(19, "checksums", self.checksums);
     }
 };
 

@@ -2,12 +2,14 @@
 #include "node/takeover/takeover.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <spdlog/logger.h>
 
 #include <algorithm>
 #include <filesystem>
 
 #include "messages/check.hpp"
+#include "messages/peers/member_advice.hpp"
 #include "node/join.hpp"
 #include "node/sd_notify.hpp"
 #include "node/takeover/converted_log.hpp"
@@ -62,6 +64,22 @@ void refusing_disk_errors(const std::function<void()>& work) try {
                   "etcd's database; the next start repeats it");
 }
 
+void refuse_corrupt_alarm(const etcd::database::Summary& summary, const StateReport& report) {
+    if (summary.corrupt_members.empty()) return;
+    std::vector<std::string> names;
+    for (const std::uint64_t id : summary.corrupt_members) {
+        const ReportedMember* const member = report.find(id);
+        names.push_back(member != nullptr ? member->text() : "an unknown member");
+    }
+    throw Failure(
+        Exit::refused,
+        fmt::format("etcd's alarm CORRUPT is raised for {}, so the members may have different data",
+                    fmt::join(names, " and ")),
+        fmt::format("while etcd runs, find the member that differs with etcdctl endpoint hashkv "
+                    "--cluster, and {}. Then run etcdctl alarm disarm, and repeat the switch",
+                    replace_member_advice()));
+}
+
 }  // namespace
 
 Conversion convert_etcd_data(const EtcdDirectory& directory, EtcdDatabase& database,
@@ -69,9 +87,11 @@ Conversion convert_etcd_data(const EtcdDirectory& directory, EtcdDatabase& datab
                              const EtcdDatabase::OnProgress& on_progress) {
     require_fenceable_wal(directory);
     StateReport report = read_state_report(directory, database);
+    refuse_corrupt_alarm(database.summary(), report);
     const ConvertedState state = convert_state(database, scratch, report.nodes(), on_progress);
     report.revision = state.applied.index.value;
     report.fingerprint = state.fingerprint;
+    report.checksums = state.checksums;
     return {std::move(report), state};
 }
 

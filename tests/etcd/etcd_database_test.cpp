@@ -112,8 +112,9 @@ TEST(EtcdDatabase, KeepsKeysLeasesAndUsersAndIsCompactedAfterItsRevision) {
         etcd_database(50, {{"a", 7, 40, 3, "new", -5}, {"b", 2, 2, 1}}, {{9, 60}, {-5, 2}}, auth));
     DatabaseReader reader(file);
     std::vector<std::string> records;
-    EXPECT_EQ(reader.each_change([&](auto, auto one) { records.emplace_back(one); }, no_progress),
-              51U);
+    EXPECT_EQ(
+        reader.each_change([&](auto, auto one, auto) { records.emplace_back(one); }, no_progress),
+        51U);
     ASSERT_EQ(records.size(), 2U);
     const KeyVersion key = decode_key_version(records[0]);
     EXPECT_EQ(std::tie(key.key, key.value, key.create_revision, key.mod_revision, key.version),
@@ -128,7 +129,7 @@ TEST(EtcdDatabase, KeepsKeysLeasesAndUsersAndIsCompactedAfterItsRevision) {
 
 TEST(EtcdDatabase, AKeyFromTheFutureIsRefused) {
     const MemoryFile file(etcd_database(50, {{"a", 7, 51, 3}}));
-    EXPECT_THROW(DatabaseReader(file).each_change([](auto, auto) {}, no_progress), Malformed);
+    EXPECT_THROW(DatabaseReader(file).each_change([](auto, auto, auto) {}, no_progress), Malformed);
 }
 
 TEST(EtcdDatabase, TheHashOfASnapshotIsVerified) {

@@ -29,7 +29,7 @@ std::string database_of_pages(std::string_view input) {
 void check_etcd_database(std::string_view input) {
     const etcd_samples::MemoryFile file(database_of_pages(input));
     std::uint64_t visited_bytes = 0, newest = 0;
-    const auto visit = [&](std::string_view key, std::string_view record) {
+    const auto visit = [&](std::string_view key, std::string_view record, std::uint64_t) {
         CHECK(!key.empty(), "no key is empty");
         visited_bytes += record.size();
         if (record.empty()) return;

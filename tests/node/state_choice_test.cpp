@@ -81,6 +81,21 @@ TEST(StateChoice, AMemberThatIsBehindDoesNotDecideBetweenDifferentDataAtOneIndex
     EXPECT_EQ(verdict(stopped_at(1, 20), {stopped_at(2, 20), damaged}), "20");
 }
 
+TEST(StateChoice, ANewerStateMustAgreeWithAnOlderOneAtACommonRevision) {
+    StateReport behind = stopped_at(1, 10), damaged = stopped_at(2, 11), intact = stopped_at(3, 11);
+    behind.checksums = {{10, 1, "good"}};
+    intact.checksums = {{11, 1, "nextgood"}};
+    damaged.checksums = {{11, 1, "NEXTGOOD"}};
+    damaged.fingerprint = 99;
+    EXPECT_EQ(verdict(behind, {damaged}), "waits");
+    EXPECT_EQ(verdict(damaged, {behind}), "waits");
+    EXPECT_EQ(verdict(behind, {damaged, intact}), "11");
+    EXPECT_EQ(verdict(damaged, {behind, intact}), "refuses");
+    EXPECT_TRUE(objection_to(damaged, behind));
+    EXPECT_TRUE(unverified_part(intact, {behind, damaged, intact}).ends_with("revisions 11 to 11"));
+    EXPECT_EQ(unverified_part(intact, {behind, stopped_at(2, 11)}), "");
+}
+
 TEST(StateChoice, AHigherIndexThatNoQuorumHasLoggedBelongsToAnotherHistory) {
     const StateReport foreign = stopped_at(3, 500);
     EXPECT_EQ(verdict(stopped_at(1, 20), {stopped_at(2, 20), foreign}), "20");
