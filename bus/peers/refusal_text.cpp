@@ -18,12 +18,20 @@ std::string next_step(const Versions& a, std::string_view who_a, const Versions&
                        a.newest < b.newest ? who_a : who_b);
 }
 
+// The side with a quorum may consist of members that were emptied.
+std::string advice_for_two_clusters() {
+    return "check which side has your keys. For each member whose data you do not need, " +
+           replace_member_advice() +
+           ". If the side with your keys has no quorum, stop all members, and start an intact "
+           "member with --force-new-cluster, which loses the writes that it lacks "
+           "(docs/operations/recovery.md)";
+}
+
 std::string different_copies(std::string_view peers_cluster, std::string_view own_cluster) {
     return fmt::format(
         "the members have not converted the same keys, users and members from etcd: the peer has "
-        "\"{}\", but this node has \"{}\". If a quorum serves, find the member that differs, and "
-        "{}. Otherwise undo the switch on all members, and repeat it (docs/start/migrate/etcd.md)",
-        peers_cluster, own_cluster, replace_member_advice());
+        "\"{}\", but this node has \"{}\". To end the split, {}",
+        peers_cluster, own_cluster, advice_for_two_clusters());
 }
 
 // Returns the next step for the operator of `raftbus etcd`, which is the same on both sides.
@@ -41,7 +49,7 @@ std::string advice_for_member(RefusalCause cause) {
             return "stop the later process; to make it an additional member, " +
                    add_member_advice();
         case RefusalCause::another_formation:
-            return "for each member whose data you do not need, " + replace_member_advice();
+            return advice_for_two_clusters();
         case RefusalCause::another_disk:
             return "put the original --data-dir back, or " + replace_member_advice();
         case RefusalCause::removed:

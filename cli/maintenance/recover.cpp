@@ -5,6 +5,7 @@
 #include "cli/maintenance/offline.hpp"
 #include "cli/runner.hpp"
 #include "cli/verb.hpp"
+#include "messages/peers/member_advice.hpp"
 #include "messages/text.hpp"
 #include "node/drop_in/damaged_member.hpp"
 #include "os/clock.hpp"
@@ -141,8 +142,9 @@ Exit run_recover(Session& session) {
         if (session.output.format == Format::json) {
             print_json(session.output, record(found, plan, yes));
         } else if (yes && drop_in::is_member_directory(directory + "/..")) {
-            session.output.out << "done: this member is the only voter. Add the other members with "
-                                  "etcdctl member add, and start each with an empty --data-dir.\n";
+            session.output.out << "done: this member is the only voter. Remove --force-new-cluster "
+                                  "from its flags. For each other member, "
+                               << add_member_advice() << ".\n";
         } else if (yes) {
             session.output.out << fmt::format(
                 "done: node {} is the only voter. Start it, then add nodes with --join and IDs "
