@@ -38,6 +38,7 @@
 #include "recording/data/recorder.hpp"
 #include "recording/recorder.hpp"
 #include "storage/disk/posix_disk.hpp"
+#include "storage/inspection.hpp"
 #include "storage/kv/rocksdb/archive.hpp"
 #include "storage/kv/rocksdb/open_state.hpp"
 #include "storage/log/identity.hpp"
@@ -287,8 +288,19 @@ void remember(const Parts& parts, const NodeSettings& settings) {
 }
 
 // A cluster never goes back to an older version, so neither may its data.
+// Opening the log would create a first segment, beside which the missing ones cannot be put back.
+void refuse_state_without_log(Disk& disk, const std::string& data) {
+    const auto is_segment = [](const std::string& name) { return name.starts_with("seg-"); };
+    if (std::ranges::any_of(disk.list(), is_segment)) return;
+    const Inspection found = inspect(disk, data, [](auto, auto, auto) {});
+    if (!found.log || !found.state) return;
+    const Result<bool> together = judge_together(*found.log, found.state->applied, found.installed);
+    if (!together) throw Failure(Exit::refused, data + ": " + together.error().message);
+}
+
 std::unique_ptr<Log> open_known_log(const Parts& parts, const LogOptions& options,
                                     const std::string& data) {
+    refuse_state_without_log(*parts.disk, data);
     auto log = open_log(*parts.disk, parts.identity, options);
     // After a compaction, only the state may show why the log cannot be read.
     if (const auto newer = log ? std::nullopt : KvArchive::newer_format(data + "/state"))
