@@ -78,7 +78,8 @@ struct SessionExpired {
 // done now.
 struct OutcomeForgotten {
     std::uint64_t newest = 0;  // number in that session
-    RAFTBUS_FIELDS(OutcomeForgotten, newest);
+    bool executed = false;     // The number is recent, but the session had no room for its outcome.
+    RAFTBUS_FIELDS(OutcomeForgotten, newest, executed);
 };
 // The command's author may not do that, at its place in the log. Nothing was done.
 struct Denied {

@@ -154,7 +154,7 @@ Sessions::Verdict Sessions::use(std::uint64_t id, std::uint64_t seq, std::uint64
         return OutcomeForgotten{session.newest};
     const std::string* const outcome = session.outcomes.find(seq);
     if (outcome == nullptr) return Fresh{};
-    if (outcome->empty()) return OutcomeForgotten{session.newest};
+    if (outcome->empty()) return OutcomeForgotten{.newest = session.newest, .executed = true};
     const std::optional<CommandOutcome> remembered = decode_outcome(*outcome);
     CHECK(remembered.has_value(), "what was remembered can be read");
     return *remembered;
