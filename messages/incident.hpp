@@ -73,6 +73,9 @@ struct Incident {
         no_root_user,
         no_root_role,
         root_needed,
+        // These reasons name the stage that cannot keep up with the writes.
+        commit_overload,
+        apply_overload,
     };
 
     Kind kind = started;
@@ -114,10 +117,25 @@ inline constexpr std::string_view kIncidentReasonNames[] = {"",
                                                             "not-permitted",
                                                             "no-root-user",
                                                             "no-root-role",
-                                                            "root-needed"};
-static_assert(std::size(kIncidentReasonNames) == std::size_t(Incident::Reason::root_needed) + 1);
+                                                            "root-needed",
+                                                            "commit-overload",
+                                                            "apply-overload"};
+static_assert(std::size(kIncidentReasonNames) == std::size_t(Incident::Reason::apply_overload) + 1);
 constexpr std::string_view to_string(Incident::Reason reason) {
     return kIncidentReasonNames[static_cast<std::size_t>(reason)];
+}
+
+// Takes a reason as it is on the wire. Returns `none` unless it names an overloaded stage.
+constexpr Incident::Reason overload_named(std::string_view name) {
+    using enum Incident::Reason;
+    if (name == to_string(commit_overload)) return commit_overload;
+    return name == to_string(apply_overload) ? apply_overload : none;
+}
+// Describes one of those two reasons.
+constexpr std::string_view overload_text(Incident::Reason reason) {
+    return reason == Incident::Reason::commit_overload
+               ? "writes arrive faster than the log commits them"
+               : "writes arrive faster than the state machine applies them";
 }
 
 // A sync or a request is worth an incident from this time on.

@@ -41,7 +41,8 @@ enum GatewayTimer : TimerId {
     kRenewals,
     kCatchUp,
     kRepeatCampaign,
-    kBatchDelay
+    kBatchDelay,
+    kSampleLog
 };
 
 // Requests that are answered at their deadlines in one turn, which then takes some milliseconds.
@@ -72,6 +73,11 @@ std::uint64_t bytes_of(const ClientFrame& frame, const client::Decoded& decoded)
            (scan && scan->sort ? 2 * SortedKeys::kKeyBytesMax : 0);
 }
 
+// Leases must survive a flood of other requests, and probes must get an answer.
+bool may_use_reserve(Op op) {
+    return op == kOp<client::Renew> || op == kOp<client::Status>;
+}
+
 template <class... Functions>
 struct Overloaded : Functions... {
     using Functions::operator()...;
@@ -91,7 +97,7 @@ Gateway::Gateway(Context& context, const GatewayOptions& options)
       replies_(context, in_flight_,
                {options.unread_bytes_max, options.unread_bytes_per_client_max}),
       writes_(context, options_, in_flight_, replies_,
-              {kRetryWrites, kMoreAnswers, kPieces, kBatchDelay}),
+              {kRetryWrites, kMoreAnswers, kPieces, kBatchDelay, kSampleLog}),
       reads_(context, in_flight_, replies_, kRetryReads, options),
       renewals_(context,
                 {in_flight_, replies_, writes_, reads_, std::bind_front(&Gateway::author, this),
@@ -123,6 +129,7 @@ Gateway::Gateway(Context& context, const GatewayOptions& options)
     writes_.guarded_by(access_);
     reads_.guarded_by(access_);
     status_.guarded_by(access_);
+    status_.ask_overload_by([this] { return writes_.overload(); });
 }
 
 void Gateway::start() {
@@ -176,13 +183,15 @@ std::optional<Failure> Gateway::refusal_of(const ClientFrame& frame, const clien
         return Failure{.code = ErrorCode::busy,
                        .message = "this node is stopping: send the request to another one",
                        .reason = Incident::Reason::stopping};
-    if (const auto full = in_flight_.full(frame.route.view(), bytes_of(frame, decoded)))
-        return Failure{ErrorCode::busy, *full};
     const auto& request = std::get<client::Request>(decoded.outcome);
+    const Op op = client::op_of(request.operation);
+    const std::uint64_t bytes = bytes_of(frame, decoded);
+    if (const auto full = in_flight_.full(frame.route.view(), bytes);
+        full && !(may_use_reserve(op) && in_flight_.fits_reserve(frame.route.view(), bytes)))
+        return Failure{ErrorCode::busy, *full};
     if (request.needs_version && !waits)
         if (const auto refusal = versions_.refusal(*request.needs_version))
             return Failure{ErrorCode::unsupported, *refusal};
-    const Op op = client::op_of(request.operation);
     if (info_of(op).has(client::kLong) || decoded.id.size() >= kInlineBytesMax)
         if (const auto full = replies_.unread().full(frame.route.view()))
             return Failure{ErrorCode::busy, *full};
@@ -466,6 +475,7 @@ void Gateway::on(const ReplicatorReport& report, const Envelope&) {
     elections_.on_members(report);
     status_.on_report(report);
     watches_.on_report(report);
+    writes_.on_report(report, applied_);
 }
 
 void Gateway::on(const PeerUp& peer, const Envelope&) {

@@ -168,9 +168,7 @@ std::vector<Proposals::Decided> Proposals::applied(const OutcomesReady& ready) {
             continue;  // another node made it in this node's name
         const std::optional<Batch> batch = take(outcome.proposal);
         for (std::size_t i = 0; i < batch->commands.size(); ++i)
-            done.push_back(
-                {batch->commands[i].key, &outcome.outcomes[i],
-                 i < outcome.last_changes.size() ? outcome.last_changes[i] : StoreRevision()});
+            done.push_back(Decided::of(batch->commands[i].key, outcome, i));
     }
     while (!proposed_.empty() && batches_.at(proposed_.begin()->second).term < ready.term)
         wait_again(proposed_.begin()->first);

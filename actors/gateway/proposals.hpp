@@ -61,6 +61,11 @@ public:
     // however often one arrives, that node appends it at most once, and always gives the same
     // answer. A second node that claims to lead the term might refuse what the first has appended.
     std::vector<Outgoing> repeat(Term term, NodeId leader);
+    // Returns a proposal that is outstanding.
+    Propose message_of(ProposalNumber proposal) const {
+        return outgoing(batches_.at(proposed_.at(proposal))).message;
+    }
+    ProposalNumber newest() const { return last_proposal_; }
     bool outstanding(ProposalNumber proposal) const { return proposed_.contains(proposal); }
     std::size_t outstanding_count() const { return proposed_.size(); }
 
@@ -76,6 +81,12 @@ public:
         RequestKey key;
         const CommandOutcome* outcome = nullptr;
         StoreRevision last_change;  // The store's revision after the command.
+
+        static Decided of(RequestKey key, const BatchOutcome& batch, std::size_t position) {
+            const bool known = position < batch.last_changes.size();
+            return {key, &batch.outcomes[position],
+                    known ? batch.last_changes[position] : StoreRevision()};
+        }
     };
     // The state machine has applied entries: returns the requests in them with their outcomes,
     // which point into `ready`. Proposals that are certainly not in the log wait again.

@@ -159,6 +159,7 @@ void GatewayStatus::answer(const Asked& asked) {
         .alarms = alarms_known_to(context_.self().node, asked.election->leader, *asked.replicator,
                                   *asked.state),
         .backend_quota = asked.state->backend_quota,
+        .overload = to_string(overload_()),
     };
     if (asked.for_bus) tell_bus(asked, status);
     for (const RequestKey key : asked.keys) {

@@ -40,6 +40,7 @@ public:
     void on_peer_up(NodeId peer);
     void on_leader_changed(const LeaderChanged& changed);
     void guarded_by(const GatewayAccess& access) { access_ = &access; }
+    void ask_overload_by(std::function<Incident::Reason()> ask) { overload_ = std::move(ask); }
     void on_connected(const ClientsConnected& connected) {
         connected_ = {connected.connected, connected.refused};
     }
@@ -75,7 +76,8 @@ private:
     InFlight& in_flight_;
     Replies& replies_;
     const VersionGate& versions_;
-    const GatewayAccess* access_ = nullptr;  // The gateway sets it before its first turn.
+    const GatewayAccess* access_ = nullptr;       // The gateway sets it before its first turn.
+    std::function<Incident::Reason()> overload_;  // Likewise.
     Moment started_;
     std::map<NodeId, Introduction> introductions_;
     std::map<NodeId, Moment> introduced_;  // when this node last told each peer where it is

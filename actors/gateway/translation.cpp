@@ -265,7 +265,7 @@ Command command_of(const client::Operation& operation, const GatewayOptions& opt
 }
 
 std::optional<std::uint64_t> expensive_steps(const Command& command) {
-    if (command.kind == CommandKind::quota) return 1;
+    if (command.kind == CommandKind::quota || command.kind == CommandKind::apply) return 1;
     if (command.kind != CommandKind::transaction) return 0;
     const Result<Transaction> read = read_transaction(command.value);
     if (!read) return std::nullopt;

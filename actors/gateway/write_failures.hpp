@@ -42,11 +42,19 @@ inline Failure not_taken() {
         "no leader accepted the write before its deadline, so the write was not executed");
 }
 
-// The deadline has passed while the write waited for expensive writes to be applied.
+// The deadline has passed while the write waited for earlier writes to be applied.
 inline Failure paced() {
     return not_executed(ErrorCode::busy,
-                        "the write waited too long behind APPENDs or transactions on ranges: send "
-                        "fewer of them at once, or allow a longer timeout");
+                        "the write waited too long behind earlier writes, and was not executed: "
+                        "send fewer writes at once, or allow a longer timeout");
+}
+
+// The write would have to wait too long for the stage that `reason` names.
+inline Failure overloaded(Incident::Reason reason) {
+    return {.code = ErrorCode::busy,
+            .message = "overload: " + std::string(overload_text(reason)) +
+                       ", so the write was not executed: send fewer writes",
+            .reason = reason};
 }
 
 // The leader refused the proposal, so it has not appended it. nullopt: another leader may take it,
@@ -238,6 +246,11 @@ inline Failure reply_dropped(const std::string& why) {
 
 // Sent again under a `seq` whose outcome its session no longer keeps.
 inline Failure outcome_forgotten(const OutcomeForgotten& forgotten) {
+    if (forgotten.executed)
+        return maybe_executed(ErrorCode::too_large,
+                              "an earlier attempt has executed the write, but its session had no "
+                              "room to keep the reply: do not repeat the write, and read to learn "
+                              "its outcome");
     return maybe_executed(ErrorCode::bad_request,
                           "field 'seq' is so old that the write's outcome is no longer known: the "
                           "session's newest is " +

@@ -19,8 +19,33 @@ static_assert(kHoldMin <= kHoldMax);
 // Numbers of proposals start at a random point, so that those of before a restart are not reused.
 constexpr std::uint64_t kProposalsFrom = std::uint64_t{1} << 62;
 
-// Stands for the batch of a write that waits in the pacer.
-constexpr BatchNumber kPaced{UINT64_MAX};
+// These stand for the batch of a write that waits in a pacer, or for its first attempt.
+constexpr BatchNumber kPaced{UINT64_MAX}, kJoined{UINT64_MAX - 1};
+
+constexpr Duration kSampleEvery = 25ms;
+// A proposal that is not in an idle log after this time was probably lost.
+constexpr Duration kProposalLostAfter = 1s;
+// STATUS reports an overload for this long after the last refusal.
+constexpr Duration kOverloadShownFor = 2s;
+// What even the smallest write counts against the window of bytes.
+constexpr std::uint64_t kPacedWriteBytes = 128;
+constexpr std::size_t kRefusedAtOnce = 4'096;
+
+// Leases, sessions and an operator's remedies must work under overload.
+bool bypasses_pacer(CommandKind kind) {
+    return kind == CommandKind::renew || kind == CommandKind::session ||
+           kind == CommandKind::keys || kind == CommandKind::setting;
+}
+
+WritePacer::Write waiting_write(RequestKey key, const Command& command, WritePacer::Cost cost) {
+    std::string packed;
+    append_command(packed, command);
+    return {key, SharedBytes::own(std::move(packed)), cost};
+}
+
+Command command_in(const WritePacer::Write& write) {
+    return CommandReader(write.command.view()).next().value();
+}
 
 client::WriteReply success(client::Op op, const Written& written) {
     if (op == client::kOp<client::Delete>) return {written.revision, written.found};
@@ -47,6 +72,8 @@ GatewayWrites::GatewayWrites(Context& context, const GatewayOptions& options, In
       replies_(replies),
       proposals_(in_flight, options.batch_bytes_max,
                  ProposalNumber(context.random(kProposalsFrom))),
+      pacers_{{in_flight, WritePacer::Target::keys}, {in_flight, WritePacer::Target::machine}},
+      sampling_{.next = Timer(context, timers.sample)},
       delay_(options.batching),
       delay_end_(context, timers.delay),
       announcement_(options.machine_version),
@@ -67,19 +94,29 @@ void GatewayWrites::add(RequestKey key, Command command, std::uint64_t expensive
             command.author.time_ms = static_cast<std::uint64_t>(
                 std::max<std::int64_t>(context_.wall_time().value / 1'000, 0));
     }
-    if (expensive_steps == 0 && pacer_.idle()) return propose(key, command, 0);
-    const std::string_view route = in_flight_.find(key)->route.view();
-    if (pacer_.admits(route, expensive_steps)) return propose(key, command, expensive_steps);
-    std::string packed;
-    append_command(packed, command);
-    in_flight_.set_batch(key, kPaced);
-    pacer_.hold({key, SharedBytes::own(std::move(packed)), expensive_steps}, in_flight_);
+    // The leader has its own queue for huge writes, which other writes pass.
+    const std::uint64_t bytes = command.key.size() + command.value.size();
+    const WritePacer::Cost cost{expensive_steps,
+                                kPacedWriteBytes + (bytes < pieces_.huge_bytes ? bytes : 0)};
+    if (overdue_.empty() || !overdue_.has_attempt_of(command)) return pace(key, command, cost);
+    in_flight_.set_batch(key, kJoined);
+    overdue_.join(command, waiting_write(key, command, cost));
 }
 
-void GatewayWrites::propose(RequestKey key, const Command& command, std::uint64_t expensive_steps) {
+void GatewayWrites::pace(RequestKey key, const Command& command, WritePacer::Cost cost) {
+    WritePacer& pacer = command.kind == CommandKind::apply ? pacers_.machine : pacers_.keys;
+    const Moment now = context_.now();
+    if (pacer.admits(key, cost, now) || bypasses_pacer(command.kind))
+        return pacer.proposed(propose(key, command), cost, now);
+    if (pacer.refuses(key, now)) return replies_.give(key, refusal_by(pacer));
+    in_flight_.set_batch(key, kPaced);
+    pacer.hold(waiting_write(key, command, cost));
+}
+
+BatchNumber GatewayWrites::propose(RequestKey key, const Command& command) {
     const BatchNumber batch = proposals_.add(key, command);
     in_flight_.set_batch(key, batch);
-    if (expensive_steps > 0) pacer_.proposed(batch, expensive_steps, context_.now());
+    return batch;
 }
 
 void GatewayWrites::announce_if_due() {
@@ -87,19 +124,96 @@ void GatewayWrites::announce_if_due() {
     const std::optional<RequestKey> key = announcement_.begin_if_due(in_flight_, context_.now());
     if (!key) return;
     const std::uint64_t numbers[] = {context_.self().node.value, announcement_.version()};
-    propose(*key, {.kind = CommandKind::announce, .value = pack_numbers(numbers)}, 0);
+    propose(*key, {.kind = CommandKind::announce, .value = pack_numbers(numbers)});
 }
 
-void GatewayWrites::release_paced() {
-    pacer_.finish([&](BatchNumber batch) { return proposals_.pending(batch); }, context_.now());
-    while (const auto write = pacer_.release(in_flight_))
-        propose(write->key, CommandReader(write->command.view()).next().value(), write->steps);
+void GatewayWrites::release_paced(WritePacer& pacer) {
+    const Moment now = context_.now();
+    for (std::size_t refused = 0; refused < kRefusedAtOnce;) {
+        const std::optional<WritePacer::Write> write = pacer.release(now);
+        if (!write) return;
+        if (pacer.too_late(write->key, now)) {
+            replies_.give(write->key, refusal_by(pacer));
+            ++refused;
+        } else {
+            pacer.proposed(propose(write->key, command_in(*write)), write->cost, now);
+        }
+    }
+    if (!more_.running()) more_.start(Duration(0));
+}
+
+void GatewayWrites::finish_paced(WritePacer::Ended how) {
+    pacers_.stale = false;
+    for (WritePacer* pacer : pacers())
+        pacer->finish([this](BatchNumber batch) { return proposals_.pending(batch); }, how,
+                      context_.now());
+}
+
+client::Failure GatewayWrites::refusal_by(const WritePacer& pacer) {
+    if (pacer.bottleneck() == Incident::Reason::none) return write_failures::paced();
+    overload_.stage = pacer.bottleneck();
+    overload_.shown_until = context_.now() + kOverloadShownFor;
+    return write_failures::overloaded(overload_.stage);
+}
+
+// No further outcome is expected for those of these proposals whose clients have stopped waiting.
+void GatewayWrites::settle(ProposalNumber first, ProposalNumber last) {
+    for (WritePacer* pacer : pacers()) pacer->settled(first, last);
+    pacers_.stale = true;
+    resume_retries(first, last);
+}
+
+void GatewayWrites::resume_retries(ProposalNumber first, ProposalNumber last) {
+    if (overdue_.empty()) return;
+    for (const OverdueWrites::Retry& retry : overdue_.take(first, last))
+        if (in_flight_.has(retry.write.key))
+            pace(retry.write.key, command_in(retry.write), retry.write.cost);
+}
+
+Duration GatewayWrites::oldest_age() const {
+    return std::max(pacers_.keys.oldest_age(context_.now()),
+                    pacers_.machine.oldest_age(context_.now()));
+}
+
+void GatewayWrites::sample() {
+    pacers_.stale = true;  // An abandoned batch may have become too old.
+    overdue_.prune(in_flight_);
+    resume_retries({}, overdue_.overdue_before(context_.now() - WritePacer::kAbandonedFor));
+    if (oldest_age() >= kSampleEvery) context_.tell(ActorName::replicator, AskReport{});
+}
+
+void GatewayWrites::on_report(const ReplicatorReport& report, LogIndex applied) {
+    const Moment now = context_.now();
+    const Duration since = now - std::exchange(sampling_.reported, now);
+    if (std::min(report.commit, report.end.durable) > applied) return;
+    for (WritePacer* pacer : pacers()) pacer->committing(std::min(since, 2 * kSampleEvery), now);
+    const bool idle = std::max(report.last, report.leader_commit) <= applied;
+    if (idle && std::min(oldest_age(), now - sampling_.repeated) >= kProposalLostAfter)
+        repeat_lost();
+}
+
+// A lost proposal must not keep a window closed. The leader recognizes the copy of a recent one.
+void GatewayWrites::repeat_lost() {
+    sampling_.repeated = context_.now();
+    settle({}, proposals_.newest());
+    if (!leader_.leader) return;
+    for (Proposals::Outgoing& outgoing : proposals_.repeat(leader_.term, leader_.leader)) {
+        const std::uint64_t later = proposals_.newest().value - outgoing.message.proposal.value;
+        if (later < kProposalsOutstandingMax && outgoing.message.body.size() < pieces_.huge_bytes)
+            send(std::move(outgoing));
+    }
 }
 
 void GatewayWrites::send_waiting() {
     CHECK(proposals_.outstanding_count() <= kProposalsOutstandingMax);
     given_ = 0;
-    if (!pacer_.idle()) release_paced();
+    if (pacers_.stale) finish_paced(WritePacer::Ended::dropped);
+    if (pacers_.keys.holds_writes()) release_paced(pacers_.keys);
+    if (pacers_.machine.holds_writes()) release_paced(pacers_.machine);
+    if ((pacers_.keys.needs_samples() || pacers_.machine.needs_samples() ||
+         overdue_.has_retries()) &&
+        leader_.leader && !sampling_.next.running())
+        sampling_.next.start(kSampleEvery);
     if (!late_.empty() && !more_.running()) more_.start(Duration(0));
     // If an entry of a later term is applied, the leader was replaced, and its successor is not
     // known yet.
@@ -166,6 +280,7 @@ void GatewayWrites::on_peer_up(NodeId peer) {
 }
 
 void GatewayWrites::repeat() {
+    resume_retries({}, proposals_.newest());
     huge_.clear();
     body_.reset();
     if (!leader_.leader) return;  // on_leader_changed repeats
@@ -174,7 +289,8 @@ void GatewayWrites::repeat() {
 }
 
 void GatewayWrites::on_leader_changed(const LeaderChanged& leader) {
-    if (leader.term != leader_.term) pacer_.settled({});
+    for (WritePacer* pacer : pacers()) pacer->on_leader_changed(context_.now());
+    if (leader.term != leader_.term) settle({}, proposals_.newest());
     delay_.reset();
     leader_ = leader;
     hold_for_ = kHoldMin;
@@ -183,7 +299,7 @@ void GatewayWrites::on_leader_changed(const LeaderChanged& leader) {
 }
 
 void GatewayWrites::on_refused(const ProposeRefused& refused) {
-    pacer_.settled(refused.proposal);
+    settle(refused.proposal, refused.proposal);
     if (const auto failure = write_failures::refused(refused.why)) {
         for (const RequestKey key : refused.why == Refusal::no_space
                                         ? proposals_.give_up_all_but_deletions(refused.proposal)
@@ -205,34 +321,48 @@ void GatewayWrites::hold() {
 void GatewayWrites::on_outcomes(const OutcomesReady& ready) {
     applied_term_ = std::max(applied_term_, ready.term);
     last_change_ = ready.last_change;
-    for (const BatchOutcome& batch : ready.batches) {
-        delay_.applied(batch.proposal, context_.now());
-        pacer_.settled(batch.proposal);
-    }
-    if (ready.skipped)
+    if (ready.skipped) {
         for (const RequestKey key : proposals_.lose(ready.term))
             replies_.give(key, write_failures::outcome_skipped());
-    for (const auto& [key, outcome, last_change] : proposals_.applied(ready)) {
-        const InFlightRequest* request = in_flight_.find(key);
-        if (request == nullptr) continue;  // its client was told TIMEOUT
-        CHECK(bool(request->batch), "a write is in a batch until its outcome is known");
-        in_flight_.fix_revision(key, last_change);
-        if (request->internal && std::holds_alternative<Written>(*outcome))
-            announcement_.on_written(key);
-        if (const auto* result = std::get_if<Transacted>(&*outcome); result && result->deleting) {
-            deleting_.push_back({key, result->deleting});
-            in_flight_.set_batch(key, BatchNumber());
-        } else if (too_much_at_once(reply_bytes(*outcome))) {
-            late_.push_back({key, request->op, *outcome});
-            in_flight_.set_batch(key, BatchNumber());
-        } else {
-            give(key, request->op, *outcome);
-        }
+        settle({}, proposals_.newest());
+    }
+    if (pacers_.stale) finish_paced(WritePacer::Ended::dropped);
+    for (const Proposals::Decided& decided : proposals_.applied(ready)) on_outcome(decided);
+    for (const BatchOutcome& batch : ready.batches) {
+        delay_.applied(batch.proposal, context_.now());
+        if (overdue_.empty()) continue;
+        for (const OverdueWrites::Retry& retry : overdue_.take(batch.proposal, batch.proposal))
+            if (retry.count == batch.outcomes.size())
+                on_outcome(Proposals::Decided::of(retry.write.key, batch, retry.position));
+    }
+    if (!ready.batches.empty()) {
+        settle({}, ready.batches.back().proposal);
+        finish_paced(WritePacer::Ended::applied);
     }
     for (const Transacted& ended : ready.deletions)
         for (const Deleting& waiting : deleting_)
             if (waiting.revision == ended.deleting) give_answer(waiting.key, ended);
     std::erase_if(deleting_, [this](const Deleting& one) { return !in_flight_.has(one.key); });
+}
+
+void GatewayWrites::on_outcome(const Proposals::Decided& decided) {
+    const RequestKey key = decided.key;
+    const CommandOutcome& outcome = *decided.outcome;
+    const InFlightRequest* request = in_flight_.find(key);
+    if (request == nullptr) return;  // its client was told TIMEOUT
+    CHECK(bool(request->batch), "a write is in a batch until its outcome is known");
+    in_flight_.fix_revision(key, decided.last_change);
+    if (request->internal && std::holds_alternative<Written>(outcome))
+        announcement_.on_written(key);
+    if (const auto* result = std::get_if<Transacted>(&outcome); result && result->deleting) {
+        deleting_.push_back({key, result->deleting});
+        in_flight_.set_batch(key, BatchNumber());
+    } else if (too_much_at_once(reply_bytes(outcome))) {
+        late_.push_back({key, request->op, outcome});
+        in_flight_.set_batch(key, BatchNumber());
+    } else {
+        give(key, request->op, outcome);
+    }
 }
 
 bool GatewayWrites::too_much_at_once(std::uint64_t bytes) {
@@ -302,15 +432,25 @@ void GatewayWrites::on_timer(TimerId id) {
     retry_.fired(id);
     body_again_.fired(id);
     delay_end_.fired(id);
+    if (sampling_.next.fired(id)) sample();
     if (more_.fired(id)) give_late();
 }
 
 client::Failure GatewayWrites::expired(const InFlightRequest& request) {
     if (!request.batch) return write_failures::reply_late();
-    if (request.batch == kPaced)
-        return leader_.leader ? write_failures::paced() : write_failures::not_taken();
+    if (request.batch == kJoined) return write_failures::maybe_committed();
+    if (request.batch == kPaced) {
+        if (!leader_.leader) return write_failures::not_taken();
+        return refusal_by(request.op == client::kOp<client::ApplyToMachine> ? pacers_.machine
+                                                                            : pacers_.keys);
+    }
     const ProposalNumber proposed = proposals_.proposed(request.batch);
-    pacer_.abandoned(request.batch, proposed);
+    for (WritePacer* pacer : pacers()) pacer->abandoned(request.batch, proposed);
+    pacers_.stale = true;
+    if (proposed && leader_.leader) {
+        const Propose overdue = proposals_.message_of(proposed);
+        if (overdue.term == leader_.term) overdue_.add(overdue, context_.now());
+    }
     proposals_.expired(request.batch);
     if (proposed) return write_failures::maybe_committed();
     return write_failures::not_taken();

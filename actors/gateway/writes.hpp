@@ -2,11 +2,12 @@
 // writes: takes writes to the leader, and tells their clients the outcome.
 //
 // Owns: when to propose, to whom, and when to try again. Takes ProposeRefused, OutcomesReady,
-// LeaderChanged, PeerUp, BodyPieceReply; sends Propose, and the pieces of huge bodies.
-// write_failures.hpp lists how a write fails. Must not know: what the commands say (proposals.hpp
-// keeps them).
+// LeaderChanged, PeerUp, BodyPieceReply, ReplicatorReport; sends Propose, AskReport, and the pieces
+// of huge bodies. write_failures.hpp lists how a write fails. Must not know: what the commands say
+// (proposals.hpp keeps them).
 #pragma once
 
+#include <array>
 #include <deque>
 
 #include "actors/body_transfer.hpp"
@@ -16,6 +17,7 @@
 #include "actors/gateway/proposals.hpp"
 #include "actors/gateway/requests/announcement.hpp"
 #include "actors/gateway/requests/in_flight.hpp"
+#include "actors/gateway/requests/overdue_writes.hpp"
 #include "actors/gateway/requests/replies.hpp"
 #include "actors/gateway/requests/write_pacer.hpp"
 #include "actors/timer.hpp"
@@ -25,7 +27,7 @@ namespace raftbus {
 class GatewayWrites {
 public:
     struct Timers {
-        TimerId retry, more, pieces, delay;
+        TimerId retry, more, pieces, delay, sample;
     };
     GatewayWrites(Context& context, const GatewayOptions& options, InFlight& in_flight,
                   Replies& replies, Timers timers);
@@ -40,6 +42,8 @@ public:
     void on_outcomes(const OutcomesReady& ready);
     // Returns the store's revision as of the newest outcomes.
     StoreRevision last_change() const { return last_change_; }
+    // `applied` is the last entry whose outcomes the gateway has received.
+    void on_report(const ReplicatorReport& report, LogIndex applied);
     void on_peer_up(NodeId peer);
     void on_pieces(const BodyPieceReply& reply);
     void cluster_speaks(std::uint32_t version) { version_ = version; }
@@ -51,6 +55,10 @@ public:
     void guarded_by(GatewayAccess& access) { access_ = &access; }
     void on_timer(TimerId id);
     std::size_t outstanding_count() const { return proposals_.outstanding_count(); }
+    // Returns the stage for whose backlog a write was refused just now, or `none`.
+    Incident::Reason overload() const {
+        return context_.now() < overload_.shown_until ? overload_.stage : Incident::Reason::none;
+    }
     // The cluster's incarnation: a new one explains why a session is gone.
     void belongs_to(const Incarnation& incarnation) { incarnation_ = incarnation; }
 
@@ -59,8 +67,18 @@ public:
     client::Failure expired(const InFlightRequest& request);
 
 private:
-    void propose(RequestKey key, const Command& command, std::uint64_t expensive_steps);
-    void release_paced();
+    std::array<WritePacer*, 2> pacers() { return {&pacers_.keys, &pacers_.machine}; }
+    void pace(RequestKey key, const Command& command, WritePacer::Cost cost);
+    BatchNumber propose(RequestKey key, const Command& command);
+    void release_paced(WritePacer& pacer);
+    void finish_paced(WritePacer::Ended how);
+    client::Failure refusal_by(const WritePacer& pacer);
+    void settle(ProposalNumber first, ProposalNumber last);
+    void resume_retries(ProposalNumber first, ProposalNumber last);
+    Duration oldest_age() const;
+    void sample();
+    void repeat_lost();
+    void on_outcome(const Proposals::Decided& decided);
     void announce_if_due();
     bool delay_batch();
     void send(Proposals::Outgoing outgoing);
@@ -82,6 +100,26 @@ private:
         RAFTBUS_STATE(key, revision);
     };
 
+    // A machine has its own pacer, so that its backlog does not hold up locks and other keys.
+    struct Pacers {
+        WritePacer keys, machine;
+        bool stale = false;  // They may still count a batch that has ended without outcomes.
+        RAFTBUS_STATE(keys, machine, stale);
+    };
+    // While proposals are slow, the gateway asks the replicator what they wait for.
+    struct Sampling {
+        Timer next;
+        Moment reported = {};  // The time of the replicator's last report.
+        Moment repeated = {};  // The time of the last repeat_lost().
+        RAFTBUS_STATE(next, reported, repeated);
+    };
+    // The last refusal for overload.
+    struct Overload {
+        Incident::Reason stage = Incident::Reason::none;
+        Moment shown_until;
+        RAFTBUS_STATE(stage, shown_until);
+    };
+
     bool too_much_at_once(std::uint64_t bytes);
     void give_late();
     void give(RequestKey key, client::Op op, const CommandOutcome& outcome);
@@ -95,7 +133,10 @@ private:
     GatewayAccess* access_ = nullptr;  // The gateway sets it before its first turn.
     std::function<void(RequestKey, const Renewed&)> renewed_;
     Proposals proposals_;
-    WritePacer pacer_;
+    Pacers pacers_;
+    OverdueWrites overdue_;
+    Sampling sampling_;
+    Overload overload_;
     BatchDelay delay_;
     Timer delay_end_;  // It causes the turn in which a delayed batch is proposed.
     // The arrival of the delayed request that traces follow. As the cause of the proposal, it makes
@@ -117,9 +158,9 @@ private:
     std::deque<Proposals::Outgoing> huge_;  // for another node, whose bodies go first
     std::optional<BodyTransfer> body_;      // of the first of them
     Timer body_again_;                      // brings turns, in which lost pieces are repeated
-    RAFTBUS_STATE(proposals_, pacer_, delay_, delay_end_, delayed_, announcement_, leader_,
-                  applied_term_, incarnation_, hold_for_, retry_, late_, deleting_, given_, more_,
-                  version_, huge_, body_, body_again_, last_change_);
+    RAFTBUS_STATE(proposals_, pacers_, overdue_, sampling_, overload_, delay_, delay_end_, delayed_,
+                  announcement_, leader_, applied_term_, incarnation_, hold_for_, retry_, late_,
+                  deleting_, given_, more_, version_, huge_, body_, body_again_, last_change_);
 };
 
 }  // namespace raftbus

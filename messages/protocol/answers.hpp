@@ -146,6 +146,7 @@ struct StatusReply {
     bool login_required = false;         // The cluster requires passwords.
     std::vector<NodeAlarm> alarms = {};  // Those of all members.
     std::optional<Quota> backend_quota = {};
+    std::string_view overload = {};  // The reason of recent refusals for overload, if any.
 };
 
 // A watch has begun: every change after the revision will be reported.

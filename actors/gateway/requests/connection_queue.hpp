@@ -9,6 +9,7 @@
 // requests in flight bounds that sum. Must not know: what a request waits for.
 #pragma once
 
+#include <algorithm>
 #include <deque>
 #include <map>
 #include <optional>
@@ -78,6 +79,12 @@ public:
 
     bool has_connection_of(std::string_view route) const {
         return queues_.contains(client_of(route));
+    }
+    // Returns an upper bound of the requests that are taken before a new one on that route.
+    std::size_t ahead_of(std::string_view route) const {
+        const auto own = queues_.find(client_of(route));
+        const std::size_t turns = own == queues_.end() ? 1 : own->second.size() + 1;
+        return std::min(size_, turns * queues_.size());
     }
     bool empty() const { return queues_.empty(); }
     std::size_t size() const { return size_; }

@@ -24,6 +24,15 @@ std::optional<std::string> InFlight::full(std::string_view route, std::uint64_t 
     return std::nullopt;
 }
 
+bool InFlight::fits_reserve(std::string_view route, std::uint64_t bytes) const {
+    const auto fits = [](std::uint64_t wanted, std::uint64_t limit) {
+        return wanted <= limit || wanted - limit <= limit / 16;
+    };
+    const auto client = clients_.find(client_of(route));
+    return fits(size() + 1, limits_.requests_max) && fits(bytes_ + bytes, limits_.bytes_max) &&
+           (client == clients_.end() || fits(client->second + 1, limits_.requests_per_client_max));
+}
+
 bool InFlight::within_share(auth::Caller caller) const {
     const Share own = caller.holder < shares_.size() ? shares_[caller.holder] : Share();
     return auth::within_fair_share(own.requests, size(), limits_.requests_max) &&

@@ -75,6 +75,8 @@ public:
     // Which limit one more request of this client and size would exceed, in words; nullopt if it
     // fits.
     std::optional<std::string> full(std::string_view route, std::uint64_t bytes) const;
+    // Returns true if the request exceeds no limit by more than a sixteenth.
+    bool fits_reserve(std::string_view route, std::uint64_t bytes) const;
 
     // Whether the caller's name may have one more: it leaves room for other names.
     bool within_share(auth::Caller caller) const;

@@ -1,105 +1,146 @@
 // SPDX-License-Identifier: MPL-2.0
-// write_pacer: slows down clients whose writes are small to send and expensive to apply.
+// write_pacer: keeps a backlog of writes outside the log, where it can still be refused.
 //
-// An APPEND copies a whole value, and a COUNT in a transaction visits a whole range. Every node
-// must apply what is in the log before any later write, read or expiry, so only a window of such
-// steps is proposed at a time. The window grows while they are applied quickly. Writes beyond it
-// wait here, and so do the later writes of their connection, which keeps the order. Connections
-// take turns.
+// Every node must apply what is in the log before any later write, read, renewal or expiry. So only
+// about kSlow of work is proposed at a time, as measured by two windows:
+// - Expensive steps are small to send and slow to apply, such as an APPEND or a command of a user's
+//   machine. Their window follows the time of applying, so that slow syncs do not shrink batches.
+// - The window of bytes follows the whole latency, and is in force only while proposals are slow.
+// Writes beyond a window wait here, and so do the later writes of their connection, which keeps the
+// order. Connections take turns.
 //
-// Owns: the window and the waiting writes. Must not know: what a write does.
+// Invariants: a waiting write was never proposed. Any write fits if nothing is proposed.
+// Owns: the windows and the waiting writes. Must not know: what a write does.
 #pragma once
 
-#include <algorithm>
-#include <map>
+#include <functional>
 #include <optional>
-#include <string>
+#include <vector>
 
+#include "actors/gateway/requests/backlog_forecast.hpp"
 #include "actors/gateway/requests/connection_queue.hpp"
+#include "messages/incident.hpp"
 
 namespace raftbus {
 
 class WritePacer {
 public:
+    // The cost of a step on keys has a bound, whereas a machine's command can take any time.
+    enum class Target : std::uint8_t { keys, machine };
+    struct Cost {
+        std::uint64_t steps = 0;  // The number of expensive steps.
+        std::uint64_t bytes = 0;
+        RAFTBUS_STATE(steps, bytes);
+    };
     struct Write {
         RequestKey key;
-        SharedBytes command;      // as append_command() packs it
-        std::uint64_t steps = 0;  // the number of its expensive steps
-        RAFTBUS_STATE(key, command, steps);
+        SharedBytes command;  // as append_command() packs it
+        Cost cost;
+        RAFTBUS_STATE(key, command, cost);
     };
 
-    bool idle() const { return waiting_.empty() && proposed_.empty(); }
-
-    // True if a write with that many expensive steps may be proposed at once.
-    bool admits(std::string_view route, std::uint64_t steps) const {
-        return steps == 0 ? !waiting_.has_connection_of(route) : waiting_.empty() && fits(steps);
-    }
-    void hold(Write write, const InFlight& in_flight) { waiting_.add(std::move(write), in_flight); }
-    // Takes the next waiting write if the window has room for it.
-    std::optional<Write> release(const InFlight& in_flight) {
-        std::string last = waiting_.last_connection();
-        std::optional<Write> write =
-            waiting_.take_next(in_flight, [this](const Write& next) { return fits(next.steps); });
-        if (write && write->steps == 0) waiting_.continue_after(std::move(last));  // It was free.
-        return write;
-    }
-
-    // A write with expensive steps has joined that batch.
-    void proposed(BatchNumber batch, std::uint64_t steps, Moment now) {
-        if (proposed_.empty() && now - last_finished_ > kSlow) window_ = kWindowMin;
-        proposed_.try_emplace(batch, Proposed{0, now}).first->second.steps += steps;
-        steps_ += steps;
-    }
-    // A client has stopped waiting for a batch that was sent as `proposal`. Every node may still
-    // have to apply the batch, so it keeps its part of the window until settled(), for at most
-    // kAbandonedFor.
-    void abandoned(BatchNumber batch, ProposalNumber proposal) {
-        if (const auto found = proposed_.find(batch); found != proposed_.end())
-            found->second.abandoned = proposal;
-    }
-    // The proposal was applied or refused. Zero stands for all proposals.
-    void settled(ProposalNumber proposal) {
-        for (auto& [batch, proposed] : proposed_)
-            if (!proposal || proposed.abandoned == proposal) proposed.abandoned = {};
-    }
-    // Forgets the batches for which `pending(batch)` is false, and adapts the window.
-    template <class Pending>
-    void finish(Pending pending, Moment now) {
-        std::erase_if(proposed_, [&](const auto& one) {
-            const auto& [batch, proposed] = one;
-            if (pending(batch) || (proposed.abandoned && now - proposed.at < kAbandonedFor))
-                return false;
-            const bool slow = now - proposed.at > kSlow;
-            window_ =
-                std::clamp(slow ? window_ / 2 : window_ + proposed.steps, kWindowMin, kWindowMax);
-            steps_ -= proposed.steps;
-            last_finished_ = now;
-            return true;
-        });
-    }
-
-    static constexpr std::uint64_t kWindowMin = 16, kWindowMax = 512;  // expensive steps
+    static constexpr std::uint64_t kWindowMin = 16, kWindowMax = 512;  // steps on keys
+    static constexpr std::uint64_t kFirstCommands = 4;
+    static constexpr std::uint64_t kBytesMin = 64 << 10, kFirstBytes = 1 << 20;
     static constexpr Duration kSlow = std::chrono::milliseconds(250);
     static constexpr Duration kAbandonedFor = std::chrono::seconds(10);
 
+    WritePacer(const InFlight& in_flight, Target target);
+
+    bool holds_writes() const { return !waiting_.empty(); }
+    // Returns true if the pacer needs to learn of committing().
+    bool needs_samples() const { return sum_.steps > 0 || holds_writes(); }
+    // Returns the time since the oldest unfinished batch was proposed, or zero.
+    Duration oldest_age(Moment now) const {
+        return proposed_.empty() ? Duration::zero() : now - proposed_.front().at;
+    }
+    // Returns the stage that limits a steady backlog, or `none` if there is no such backlog.
+    Incident::Reason bottleneck() const;
+
+    // Returns true if a new write may be proposed at once.
+    bool admits(RequestKey key, Cost cost, Moment now) const {
+        return fits(cost, now) && (waiting_.empty() || may_pass(key, cost));
+    }
+    // Decides whether a write that was not admitted is refused. Otherwise, call hold().
+    bool refuses(RequestKey key, Moment now);
+    void hold(Write write) { waiting_.add(std::move(write), in_flight_); }
+    // Takes the next waiting write if the windows have room for it.
+    std::optional<Write> release(Moment now);
+    // Returns true if a write that was just released would miss its deadline.
+    bool too_late(RequestKey key, Moment now) const;
+
+    // A write has joined that batch, which is the newest.
+    void proposed(BatchNumber batch, Cost cost, Moment now) {
+        if (proposed_.empty() || proposed_.back().batch != batch) begin_batch(batch, now);
+        proposed_.back().own.add(cost);
+        sum_.add(cost);
+        proposed_.back().ahead = sum_;
+    }
+    // The node had nothing to apply for that long until `now`, so its batches awaited their commit.
+    void committing(Duration time, Moment now);
+    // A client has stopped waiting for a batch that was sent as `proposal`. Every node may still
+    // have to apply the batch, so it keeps its part of the windows until settled(), for at most
+    // kAbandonedFor.
+    void abandoned(BatchNumber batch, ProposalNumber proposal);
+    // The proposals from `first` to `last` were applied, refused or lost.
+    void settled(ProposalNumber first, ProposalNumber last);
+    // Forgets the batches that are no longer pending. Those that were applied adapt the windows.
+    enum class Ended : std::uint8_t { applied, dropped };
+    void finish(const std::function<bool(BatchNumber)>& pending, Ended how, Moment now);
+    // Discards the measurements, because a wait for a leader does not show the capacity.
+    void on_leader_changed(Moment now);
+
 private:
+    struct Load {
+        std::uint64_t writes = 0, steps = 0, bytes = 0;
+        void add(Cost cost) {
+            ++writes;
+            steps += cost.steps;
+            bytes += cost.bytes;
+        }
+        RAFTBUS_STATE(writes, steps, bytes);
+    };
     struct Proposed {
-        std::uint64_t steps = 0;
+        BatchNumber batch;
         Moment at;
-        ProposalNumber abandoned;  // zero unless a client has stopped waiting
-        RAFTBUS_STATE(steps, at, abandoned);
+        Load own = {};
+        Load ahead = {};                // The batch, and those that were unfinished before it.
+        Duration committing = {};       // The part of its latency in which nothing was applied.
+        ProposalNumber abandoned = {};  // It is zero unless a client has stopped waiting.
+        RAFTBUS_STATE(batch, at, own, ahead, committing, abandoned);
     };
 
-    bool fits(std::uint64_t steps) const {
-        return steps == 0 || steps_ == 0 || steps_ + steps <= window_;
+    bool fits(Cost cost, Moment now) const {
+        return (cost.steps == 0 || sum_.steps == 0 || sum_.steps + cost.steps <= step_window_) &&
+               has_room_for_bytes(now);
     }
+    bool has_room_for_bytes(Moment now) const {
+        return sum_.bytes < byte_window_ ||
+               (now >= congested_until_ && oldest_age(now) <= late() / 4);
+    }
+    // A proposal may wait for one sync to end, and then for its own.
+    Duration late() const { return kSlow + 2 * unloaded_latency_; }
+    bool may_pass(RequestKey key, Cost cost) const;
+    void begin_batch(BatchNumber batch, Moment now);
+    void adapt_steps(const Proposed& done, Moment now);
+    void adapt_bytes(const Proposed& done, Moment now);
 
+    const InFlight& in_flight_;
+    const Target target_;
     ConnectionQueue<Write> waiting_;
-    std::map<BatchNumber, Proposed> proposed_;
-    std::uint64_t steps_ = 0;  // the sum over proposed_
-    std::uint64_t window_ = kWindowMin;
-    Moment last_finished_;
-    RAFTBUS_STATE(waiting_, proposed_, steps_, window_, last_finished_);
+    std::vector<Proposed> proposed_;  // In the order of their numbers.
+    Load sum_;                        // The sum over proposed_.
+    std::uint64_t step_window_;
+    std::uint64_t byte_window_ = kFirstBytes;
+    bool awaits_bytes_ = false;    // The next waiting write has found the window of bytes full.
+    Moment congested_until_;       // The window of bytes stays in force until then.
+    Duration unloaded_latency_{};  // The latency of a proposal with few bytes before it.
+    Moment last_applied_, last_step_applied_;
+    bool commit_dominates_ = false;  // The last batch has mostly waited for its commit.
+    BacklogForecast forecast_;
+    RAFTBUS_STATE(waiting_, proposed_, sum_, step_window_, byte_window_, awaits_bytes_,
+                  congested_until_, unloaded_latency_, last_applied_, last_step_applied_,
+                  commit_dominates_, forecast_);
 };
 
 }  // namespace raftbus
