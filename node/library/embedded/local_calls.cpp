@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "messages/incident.hpp"
 #include "messages/protocol/errors.hpp"
 
 namespace raftbus::cli {
@@ -12,8 +13,8 @@ namespace {
 using namespace std::chrono_literals;
 using CallStatus = embedded::Node::Status;
 
-// A write that a former leader has lost is repeated after this time.
-constexpr Duration kWriteAttemptTime = 1s;
+// All waiting calls share the request for a session, so it has its own timeout.
+constexpr Duration kSessionAttemptTime = 1s;
 
 const char* name_of_consistency(embedded::Node::Consistency consistency) {
     switch (consistency) {
@@ -79,7 +80,7 @@ void LocalCalls::attempt(Pending& pending) {
         if (session_request_ != 0) return;
         v1::detail::Body body = v1::detail::Body::of("SESSION");
         session_request_ = ++last_id_;
-        return send(body, session_request_, kWriteAttemptTime);
+        return send(body, session_request_, kSessionAttemptTime);
     }
     v1::detail::Body body =
         v1::detail::Body::of(call.writes ? "APPLY" : "QUERY", call.value.size());
@@ -88,10 +89,10 @@ void LocalCalls::attempt(Pending& pending) {
         body.add(Field::session, pending.session).add(Field::seq, pending.number);
     else
         body.add_value(Field::consistency, name_of_consistency(call.consistency));
-    // A slow query gets all the time, because each attempt would run it again.
+    // An attempt gets all the time, because the next one would queue behind it.
     const Duration left = call.deadline - steady_now();
     pending.in_flight = true;
-    send(body, pending.id, call.writes ? std::min(left, kWriteAttemptTime) : left);
+    send(body, pending.id, left);
 }
 
 void LocalCalls::send(v1::detail::Body& body, std::uint64_t id, Duration timeout) {
@@ -136,6 +137,8 @@ void LocalCalls::on_reply(Pending& pending, const Reply& reply) {
                                 .index = reply[writes ? Field::revision : Field::at].number()});
     pending.doubtful = pending.doubtful || (writes && reply[Field::executed].text() != "no");
     const LocalCall::Result failure = refusal_in(reply);
+    if (!pending.doubtful && overload_named(reply[Field::reason].text()) != Incident::Reason::none)
+        return fail(pending, failure);
     if (failure.error != "SESSION_EXPIRED")
         return retry_or_fail(pending, failure, is_temporary(failure));
     if (session_ == std::exchange(pending.session, 0)) session_ = 0;
