@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "messages/incident.hpp"
 #include "messages/protocol/field.hpp"
 
 namespace raftbus::v1::detail {
@@ -182,7 +183,8 @@ void Calls::ask(Pending& call, Link& link, Body& body) {
         call.patience = std::max(time_left(call), Duration());
         call.asked.push_back(link.status()[Field::node].number());
     }
-    const Duration time = std::clamp(call.deadline - call.sent, {}, call.patience);
+    const Duration time = std::clamp(call.deadline - call.sent, {},
+                                     call.met_overload ? kLongestPatience : call.patience);
     if (!call.request.has_timeout_ms || &call == opener_) body.add(Field::timeout_ms, to_ms(time));
     link.set_reading(call.request.reads());
     if (call.request.timeout.outlasts_failover) link.ask_status_if_delayed();
@@ -212,6 +214,11 @@ void Calls::on_reply(Pending& call, Outcome<Reply>&& reply) {
         call.patience += (steady_now() - call.sent) / 2;  // all nodes may be slow
     }
     if (call.request.kind == Request::Kind::query) return on_query_failure(call, link, failure);
+    // After a refusal for overload, the next node gets all the remaining time, and decides.
+    const bool overload =
+        overload_named(failure.reply[Field::reason].text()) != Incident::Reason::none;
+    if (std::exchange(call.met_overload, overload) && overload && !call.doubtful)
+        return give_up(call, failure);
     // Each attempt counts from the first key again.
     if (failure.code == Code::timeout &&
         ParsedReply(call.request.body.bytes()).root()[Field::op].text() == "COUNT")

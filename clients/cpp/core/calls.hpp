@@ -83,6 +83,7 @@ private:
         std::uint64_t number = 0;          // in its window, and in the session
         std::uint64_t session = 0;         // that it was last sent in
         bool doubtful = false;             // an attempt may have been executed
+        bool met_overload = false;         // The last attempt was refused for overload.
         std::unique_ptr<Failure> failure;  // of the last attempt
         Moment sent;
         std::vector<std::uint64_t> asked;  // The IDs of the nodes that a query may have crashed.

@@ -28,6 +28,8 @@ const SLACK_MS = 250; // for the reply that a node sends at the deadline
 const CONFIRM_MS = 1000; // a node without a leader returns a QUERY after this time
 const FIRST_PAUSE_MS = 2;
 const LONGEST_PAUSE_MS = 200;
+// After a refusal for one of these reasons, the next node gets all the remaining time, and decides.
+const OVERLOAD = new Set(["apply-overload", "commit-overload"]);
 const CROWDED = failure("BUSY", "too many earlier requests of this client are waiting");
 
 /** The node that has answered some calls, and is asked first for the next one. */
@@ -45,6 +47,7 @@ interface Call {
   inSession?: boolean;
   doubtful?: boolean; // an attempt may have been executed
   lost?: number[]; // the nodes that a QUERY may have crashed
+  metOverload?: boolean; // the last attempt was refused for overload
   final?: boolean; // the last attempt must not be repeated
 }
 
@@ -167,13 +170,17 @@ export class Calls {
     if (!link) return this.nodes.whyNone(call.at);
     if (request.op === "QUERY") return this.#query(call, link);
     const began = now();
-    const ms = Math.max(Math.ceil(Math.min(call.deadline - began, call.patience)), 1);
+    const patience = call.metOverload ? 600_000 : call.patience;
+    const ms = Math.max(Math.ceil(Math.min(call.deadline - began, patience)), 1);
     const reply = await link.ask({ timeout_ms: ms, ...request }, ms + SLACK_MS, call.signal);
     call.favourite.at = reply.ok ? link.endpoint : undefined;
     if (!PASSING.has(reply.error)) return reply;
     if (call.signal?.aborted) return { ...ABORTED, executed: reply.executed };
     this.nodes.putLast(link);
     call.patience += (now() - began) / 2; // all nodes may be slow
+    const overload = OVERLOAD.has(reply.reason);
+    if (overload && call.metOverload && !call.doubtful) call.final = true;
+    call.metOverload = overload;
     // Each attempt counts from the first key again.
     if (reply.error === "TIMEOUT" && request.op === "COUNT") call.patience = 600_000;
     return reply;

@@ -24,6 +24,8 @@ REPEATABLE = QUICK | {"SNAPSHOT", "ADD", "REMOVE", "PROMOTE", "DEMOTE", "UPDATE"
 # A node reports these only after it has consulted the session, so they are the outcome of every
 # attempt of a write. Any other refusal, such as TOO_LARGE, applies to one attempt only.
 SETTLING = {"CONDITION_FAILED", "LEASE_EXPIRED", "QUOTA_EXCEEDED"}
+# After a refusal for one of these reasons, the next node gets all the remaining time, and decides.
+OVERLOAD = {"apply-overload", "commit-overload"}
 TTL_FIELDS_VERSION = 9  # nodes of older cluster versions ignore keep_ttl and with_ttl
 
 DEFAULT_TIMEOUT = 10.0  # seconds; extended if a failover takes longer
@@ -51,6 +53,7 @@ class _Call:
     doubtful: bool = False  # an attempt may have been executed
     patience: float = 1.0  # seconds for one attempt
     lost: list[int] = field(default_factory=list)  # the nodes that a QUERY may have crashed
+    met_overload: bool = False  # the last attempt was refused for overload
     final: bool = False  # the last attempt must not be repeated
 
 
@@ -162,12 +165,15 @@ class Calls:
         if request["op"] == "QUERY":
             return await self._query(call, link)
         began = monotonic()
-        seconds = max(min(call.deadline - began, call.patience), 0.001)
+        seconds = max(min(call.deadline - began, 600 if call.met_overload else call.patience), 0.001)
         reply = await link.ask({"timeout_ms": to_ms(seconds), **request}, seconds + SLACK)
         call.favourite.endpoint = link.endpoint if reply["ok"] else None
         if reply.get("error") in PASSING:
             self._nodes.put_last(link)
             call.patience += (monotonic() - began) / 2  # all nodes may be slow
+            overload = reply.get("reason") in OVERLOAD
+            call.final = overload and call.met_overload and not call.doubtful
+            call.met_overload = overload
         if reply.get("error") == "TIMEOUT" and request["op"] == "COUNT":
             call.patience = 600  # Each attempt counts from the first key again.
         return reply
