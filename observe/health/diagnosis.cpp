@@ -5,6 +5,7 @@
 
 #include "messages/check.hpp"
 #include "messages/duration.hpp"
+#include "messages/incident.hpp"
 #include "messages/protocol/field.hpp"
 #include "observe/health/mismatch.hpp"
 #include "toolkit/display.hpp"
@@ -53,7 +54,8 @@ public:
             for (const NodeLook& node : now_.nodes) (this->*rule)(node);
         majority();
         elections();
-        for (const auto rule : {&E::lag, &E::clock, &E::clients, &E::garbage, &E::version})
+        for (const auto rule :
+             {&E::overload, &E::lag, &E::clock, &E::clients, &E::garbage, &E::version})
             for (const NodeLook& node : now_.nodes)
                 if (node.status) (this->*rule)(node);
         options();
@@ -202,6 +204,13 @@ private:
                 fmt::format("'s disk is slow: a write takes {:.0f} ms.",
                             1e3 * std::max(mean, waited)),
                 kAdvice);
+    }
+
+    void overload(const NodeLook& node) {
+        const Incident::Reason stage = overload_named(node[Field::overload].text());
+        if (stage == Incident::Reason::none) return;
+        add("overload", node, fmt::format(" is overloaded: {}.", overload_text(stage)),
+            "The node refuses the excess. `raftbus top` shows the busiest clients.");
     }
 
     void links(const NodeLook& node) {

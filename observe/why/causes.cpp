@@ -82,6 +82,17 @@ bool explain_leaderless(const Evidence& evidence, NodeId node, const Wait& wait,
     return true;
 }
 
+bool is_for_overload(const Clue& refusal) {
+    return refusal.reason == Incident::Reason::commit_overload ||
+           refusal.reason == Incident::Reason::apply_overload;
+}
+
+void end_with_overload(const Clue& refusal, Chain& chain) {
+    chain.end(
+        to_string(refusal.reason), refusal.at,
+        fmt::format("{} was overloaded: {}", to_text(refusal.node), overload_text(refusal.reason)));
+}
+
 // A request waits for its own node, for the leader, and for a majority.
 void explain_wait(const Evidence& evidence, const Clue& request, Chain& chain) {
     const Wait wait{request.began(), request.at};
@@ -99,6 +110,9 @@ void explain_wait(const Evidence& evidence, const Clue& request, Chain& chain) {
                                   count, voters.size()));
         return chain.end_with_all(held);
     }
+    if (const Clue* refusal = evidence.last({}, {Incident::refused}, wait.to + 1s, is_for_overload);
+        refusal && refusal->at >= wait.from - 1s)
+        return end_with_overload(*refusal, chain);
     chain.add({}, "no node has noted a cause in that time; raftbus trace around " +
                       to_text(request.request) + " shows its messages, and raftbus top the load");
 }
@@ -230,6 +244,8 @@ Chain why_refused(const Evidence& evidence, NodeId node, const RequestName& requ
         chain.end("clock", jump->at,
                   fmt::format("credentials expire by the clock of {}, where {}",
                               to_text(jump->node), jump->text));
+    } else if (is_for_overload(*refusal)) {
+        end_with_overload(*refusal, chain);
     } else {  // the error itself has said it
         chain.cause = is(ErrorCode::busy)           ? "busy"
                       : is(ErrorCode::unauthorized) ? "key"
