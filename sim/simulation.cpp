@@ -8,6 +8,7 @@
 #include "sim/checkers/revision_order.hpp"
 #include "sim/checkers/value_rules.hpp"
 #include "sim/progress/full_disks.hpp"
+#include "sim/progress/overload.hpp"
 #include "storage/kv/commands/command.hpp"
 #include "storage/kv/commands/transaction.hpp"
 
@@ -342,6 +343,9 @@ void Simulation::judge() {
     if (std::holds_alternative<Undecided>(verdict)) return end(Ending::undecided, to_text(verdict));
     if (ends_on_full_disks(plan_))
         if (const auto stuck = check_progress_on_full_disks(cluster_, plan_.asked.seed))
+            return end(Ending::stuck, *stuck);
+    if (has(plan_.faults, Fault::overload))
+        if (const auto stuck = check_progress_under_overload(plan_.asked.seed, plan_.asked.refine))
             return end(Ending::stuck, *stuck);
     end(Ending::passed, {});
 }

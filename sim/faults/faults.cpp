@@ -48,6 +48,7 @@ constexpr std::array<Named, kFaults> kFaultNames{{
     {"keys", "users are added, restricted, rotated and revoked while their clients send requests"},
     {"store",
      "clients use ranges, leases, quotas and past revisions while the history setting changes"},
+    {"overload", "a second cluster gets up to ten times the writes that its disks can take"},
 }};
 
 }  // namespace

@@ -57,8 +57,10 @@ enum class Fault : std::uint8_t {
     // weather
     keys,
     store,
+    // a phase of its own
+    overload,
 };
-inline constexpr std::size_t kFaults = 35;
+inline constexpr std::size_t kFaults = 36;
 using Faults = std::bitset<kFaults>;
 
 std::string_view to_string(Fault fault);

@@ -64,7 +64,8 @@ void Nemesis::start(const FaultEvent& event) {
         case Fault::proxy:
         case Fault::keys:
         case Fault::store:
-            return;  // These faults last for the whole run, and have no events.
+        case Fault::overload:
+            return;  // These faults last for a whole run, and have no events.
     }
 }
 

@@ -44,6 +44,8 @@ Faults draw_faults(const RunOptions& options) {
         drawn[f] = random.below(8) < share;
     for (const Fault clients : {Fault::keys, Fault::store})  // with few faults as with many
         drawn[static_cast<std::size_t>(clients)] = random.below(4) == 0;
+    // An overload costs as much as several runs, and does not involve a user's machine.
+    drawn[static_cast<std::size_t>(Fault::overload)] = options.seed % 64 == 47 && !options.machine;
     Faults faults = options.faults.value_or(drawn) & ~options.without;
     // A node whose disk rots does not come back: with nodes that leave, too few might be left.
     if (has(faults, Fault::membership)) faults[static_cast<std::size_t>(Fault::rot)] = false;

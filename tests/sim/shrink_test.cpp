@@ -27,6 +27,7 @@ TEST(Shrink, OneStrikeIsLeftOfMany) {
     options.faults = all_faults();
     options.faults->reset(
         static_cast<std::size_t>(Fault::full_disk));  // it restarts without a strike
+    options.faults->reset(static_cast<std::size_t>(Fault::overload));  // It only takes time here.
     options.tamper = &bug;
     const RunResult failed = simulate(options);
     ASSERT_EQ(failed.ending, Ending::wrong);

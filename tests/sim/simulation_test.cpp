@@ -87,8 +87,8 @@ TEST(Plan, EveryFaultIsDrawnAndSomeRunsLackIt) {
     }
     EXPECT_TRUE(seen.all()) << to_text(~seen);
     EXPECT_TRUE(lacked.all()) << to_text(~lacked);
-    EXPECT_EQ(struck.size(), kFaults - 7)
-        << "all strike except the weather, keys and store, which last a whole run";
+    EXPECT_EQ(struck.size(), kFaults - 8)
+        << "all strike except the weather, keys, store and overload, which last a whole run";
 }
 
 TEST(Plan, FaultsHaveNames) {
