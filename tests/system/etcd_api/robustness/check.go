@@ -73,6 +73,7 @@ func check(history *History) *Checker {
 	c.replay()
 	c.collectSightings()
 	for _, call := range c.calls {
+		c.checkHeader(call)
 		if call.failure != "" {
 			c.checkFailure(call)
 		} else if call.txn != nil {
@@ -329,6 +330,17 @@ func wrote(reply *pb.TxnResponse) bool {
 		}
 	}
 	return false
+}
+
+// The revision in a header is that of a change. Members of earlier releases report any log index.
+func (c *Checker) checkHeader(call *Call) {
+	if os.Getenv("OLD") != "" || len(c.log) == 0 {
+		return
+	}
+	recorded := c.log[0].Kv.ModRevision <= call.revision && call.revision <= c.log[len(c.log)-1].Kv.ModRevision
+	if recorded && len(c.events[call.revision]) == 0 {
+		c.fail("header: no key changed at the revision of %v", call)
+	}
 }
 
 func (c *Checker) checkReply(call *Call) {
