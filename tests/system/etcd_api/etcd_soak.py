@@ -81,6 +81,26 @@ class Kubernetes(unittest.TestCase):
             events = self.call("GET", f"{MAPS}?watch=1&resourceVersion={first}&timeoutSeconds=5")[1]
             self.assertEqual([int(event["object"]["data"]["n"]) for event in events], list(range(1, count + 1)))
 
+    def consistent_reads(self):
+        """Returns how many lists of config maps the cache has served, and how many it has passed to the store."""
+        metrics = fetch(self.api.connect(), "GET", "/metrics", headers=self.api.headers)[1]
+        rows = [line for line in metrics.splitlines()
+                if line.startswith("apiserver_watch_cache_consistent_read_total") and 'resource="configmaps"' in line]
+        return [sum(int(row.split()[-1]) for row in rows if f'fallback="{fallback}"' in row)
+                for fallback in ("false", "true")]
+
+    def test_the_cache_serves_consistent_lists_on_a_quiet_store(self):
+        """The cache waits until its watch has reached the revision in the header of a Range."""
+        with self.api.serving(f"http://{node.etcd}" for node in self.cluster.nodes.values()):
+            eventually(lambda: self.call("GET", MAPS)[0] == 200 and self.consistent_reads()[0], "the cache is ready")
+            served, passed_on = self.consistent_reads()
+            commands = 5 * ["lease grant 60", "del absent", "put unwatched value", "get unwatched"]
+            for command in commands:
+                etcdctl(self.cluster.etcd_endpoints(), *command.split())
+                self.assertEqual(self.call("GET", MAPS)[0], 200)
+            self.assertGreaterEqual(self.consistent_reads()[0], served + len(commands))
+            self.assertEqual(self.consistent_reads()[1], passed_on)
+
 
 class Patroni(unittest.TestCase):
     def setUp(self):
