@@ -20,7 +20,7 @@ new_home() {
     unset RAFTBUS_KEY RAFTBUS_NODE_OPTIONS XDG_CONFIG_HOME XDG_STATE_HOME RAFTBUS_OUTPUT RAFTBUS_TIMEOUT RAFTBUS_COLOR
 }
 
-# For setup_file: starts a cluster that keeps its leader when a busy machine stalls a node.
+# Starts a cluster that keeps its leader when a busy machine stalls a node.
 patient_cluster_up() {
     export RAFTBUS_NODE_OPTIONS="--election-timeout 2s-3s"
     cluster up

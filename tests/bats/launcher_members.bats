@@ -30,7 +30,7 @@ join_by_hand() {
 }
 
 @test "a node is named as 2, n2 or leader" {
-    cluster up
+    patient_cluster_up
     local victim pid
     victim=$(leader)
     run -0 cluster kill leader
