@@ -77,6 +77,7 @@ void PeerLinks::follow(const std::vector<Member>& members, LogIndex configured,
                        std::uint64_t formed, const std::string& self, Moment now, Poller& watched) {
     configured_ = configured;
     formed_ = formed;
+    awaits_urls_ = false;
     // If this node has moved, it knows its endpoint better than the configuration does.
     if (!self.empty() && !shared_.config.moved) endpoint_ = self;
     for (auto it = wanted_.begin(); it != wanted_.end();) {
@@ -230,7 +231,7 @@ std::unique_ptr<PeerLink> PeerLinks::made(const Wanted& wanted, Moment now) {
 }
 
 bool PeerLinks::make(Wanted& wanted, Moment now) {
-    if (wanted.link || wanted.places.current().empty()) return false;
+    if (awaits_urls_ || wanted.link || wanted.places.current().empty()) return false;
     wanted.tried_since = now;
     wanted.link = made(wanted, now);
     return wanted.link != nullptr;
@@ -238,6 +239,8 @@ bool PeerLinks::make(Wanted& wanted, Moment now) {
 
 void PeerLinks::rebuild(Wanted& wanted, Moment now, Poller& watched) {
     std::optional<PeerLink::Target> target = target_of(wanted, now);
+    if (!target && wanted.link->transport() != current_transport(wanted))
+        drop(wanted.link, watched);
     if (!target) return;  // The next check tries again.
     watched.unwatch(*wanted.link);
     wanted.tried_since = now;

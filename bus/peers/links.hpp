@@ -109,6 +109,8 @@ private:
     Resolver& resolver_;
     LinkEvents& events_;
     PeerDialer* const dialer_;  // It is null unless the peers have URLs.
+    // Only follow() brings the URLs, without which a link might omit the TLS that they require.
+    bool awaits_urls_ = dialer_ != nullptr;
     LogIndex configured_;
     std::uint64_t formed_ = 0;  // the id of this node's cluster; 0: not formed
     std::uint64_t links_made_ = 0;
