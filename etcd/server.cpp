@@ -99,6 +99,11 @@ std::unique_ptr<net::Session> Server::open_session(const net::Stream& stream,
                                       flag_of(is_grpc ? Offer::grpc : Offer::pages)));
         return nullptr;
     }
+    if (is_grpc && is_member_ && stream.tls() != nullptr && !net::suits_http2(*stream.tls())) {
+        sockets_.complain("refused gRPC from " + stream.peer() +
+                          ": HTTP/2 prohibits its cipher suite; use one with GCM or CHACHA20");
+        return nullptr;
+    }
     // etcd's clients leave an endpoint only if it has no connection.
     if (is_grpc && !translator_.serves()) return nullptr;
     const std::string name = user_of(stream, is_grpc);

@@ -293,6 +293,10 @@ bool peer_is_valid_for(const SSL& connection, const std::string& host) {
     return certificate != nullptr && is_valid_for(certificate, host);
 }
 
+bool suits_http2(const SSL& connection) {
+    return SSL_CIPHER_is_aead(SSL_get_current_cipher(&connection)) == 1;
+}
+
 void expect_host(SSL& connection, const std::string& host) {
     const std::string address = numeric_address_of(host);
     X509_VERIFY_PARAM* const check = SSL_get0_param(&connection);

@@ -95,6 +95,8 @@ void record_peer_subject(SSL& connection, std::string& subject);
 std::vector<std::string> common_names_of_peer(const SSL& connection);
 // `host` is a name or a numeric address, as in an endpoint.
 bool peer_is_valid_for(const SSL& connection, const std::string& host);
+// Returns false for a cipher suite without authenticated encryption, which RFC 9113 prohibits.
+bool suits_http2(const SSL& connection);
 // Makes the handshake of a client fail unless the server's certificate is valid for `host`.
 void expect_host(SSL& connection, const std::string& host);
 // Returns the reason of this thread's oldest OpenSSL error, and forgets all of them.

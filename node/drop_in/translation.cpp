@@ -335,8 +335,20 @@ private:
         restrict_plain_gateway(*member_.client_tls);
     }
 
-    // etcd's JSON gateway is a client of its gRPC URLs. If those refuse the gateway's certificate,
-    // a URL without TLS gives no access to the keys.
+    // etcd's JSON gateway is a client of its gRPC URLs. Returns why that client cannot connect, or
+    // the empty string.
+    std::string fault_of_gateway(const net::TlsFiles& server) const {
+        if (!server.policy.hosts.empty()) return "--client-cert-allowed-hostname is set";
+        const net::TlsFiles gateway = flags_.given("client-cert-file")
+                                          ? given_files("client-cert-file", "client-key-file")
+                                          : net::TlsFiles{server.certificate, server.key};
+        const Status admitted = net::try_handshake(server, gateway, "localhost");
+        if (admitted) return {};
+        return fmt::format("{} is not valid for a client ({})", gateway.certificate,
+                           admitted.error().message);
+    }
+
+    // Where etcd's gateway cannot connect, a URL without TLS gives no access to the keys.
     void restrict_plain_gateway(const net::TlsFiles& server) {
         const auto has_plain_grpc = [](const etcd::ListenUrl& one) {
             return !one.url.tls && has_grpc(one.offer);
@@ -347,16 +359,12 @@ private:
             if (listener.offer != Offer::json_and_pages ||
                 (listener.url.tls && !listener.also_plain))
                 continue;
-            const net::TlsFiles gateway = flags_.given("client-cert-file")
-                                              ? given_files("client-cert-file", "client-key-file")
-                                              : net::TlsFiles{server.certificate, server.key};
-            const Status admitted = net::try_handshake(server, gateway, "localhost");
-            if (admitted) return;
+            const std::string fault = fault_of_gateway(server);
+            if (fault.empty()) return;
             listener.offer = Offer::pages;
             member_.warnings.push_back(fmt::format(
-                "as in etcd, {} serves no JSON, because {} is not valid for a client ({}); to "
-                "serve JSON there, set --client-cert-file and --client-key-file",
-                listener.url.location(), gateway.certificate, admitted.error().message));
+                "as in etcd, {} serves no JSON, because {}; to serve JSON, list it only with https",
+                listener.url.location(), fault));
         }
     }
 
