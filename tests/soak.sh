@@ -296,6 +296,9 @@ if [[ ${1:-} == upgrade ]]; then
         ! grep -q "^$revision 8$" tests/system/upgrades/old_releases.txt ||
             RAFTBUS_OLD_BIN=$PWD/build/upgrade/$revision/build/raftbus \
                 "$python" tests/system/run.py released_log_test
+        ! grep -q "^$revision 13$" tests/system/upgrades/old_releases.txt ||
+            RAFTBUS_OLD_BIN=$PWD/build/upgrade/$revision/build/raftbus \
+                "$python" tests/system/run.py revision_upgrade_test
         [[ $revision != e02126b ]] || RAFTBUS_OLD_ETCD_BIN=$PWD/build/upgrade/$revision/build/raftbus \
             "$python" tests/system/run.py etcd_takeover_test.ConvertedByAnOlderRelease
     done

@@ -2,6 +2,7 @@
 """Random requests get the same responses from raftbus and from Debian's etcd, apart from the revision numbers."""
 
 import bisect
+import itertools
 import os
 import random
 import shutil
@@ -101,26 +102,84 @@ class Differential(unittest.TestCase):
             stderr=subprocess.DEVNULL, env={**os.environ, "ETCD_UNSUPPORTED_ARCH": "arm64"}))
         self.addCleanup(etcd.kill)
         eventually(lambda: get(f"127.0.0.1:{port}", "/health")[0] == 200, "etcd has started")
-        return self.enterContext(JsonClient(f"127.0.0.1:{port}"))
+        return f"127.0.0.1:{port}"
+
+    def setUp(self):
+        self.cluster = self.enterContext(EtcdCluster())
+        self.etcd_address = self.start_etcd(self.cluster.directory / "etcd")
+        self.etcd = self.enterContext(JsonClient(self.etcd_address))
+        self.nodes = itertools.cycle([self.enterContext(JsonClient(node.etcd)) for node in self.cluster.nodes.values()])
+        # Each list has the revision of each write that has changed a key.
+        self.theirs, self.ours = [self.etcd.put("first")], [next(self.nodes).put("first")]
+        self.requests = Requests()
+
+    def assert_alike(self, got, expected, what):
+        self.assertEqual(converted(got, lambda revision: bisect.bisect_right(self.ours, revision)),
+                         converted(expected, lambda revision: bisect.bisect_right(self.theirs, revision)), what)
+
+    def call(self, path, only_header=False, **request):
+        """Sends the request to both stores. Either both raise their revision, or neither does."""
+        what = f"RAFTBUS_CHAOS_SEED={SEED}, after {self.requests.writes} writes: {path} {request}"
+        expected = self.etcd.done(path, **converted(request, lambda write: self.theirs[write - 1]))
+        got = next(self.nodes).done(path, **converted(request, lambda write: self.ours[write - 1]))
+        expected, got = expected.get("result", expected), got.get("result", got)
+        if expected["header"]["revision"] > self.theirs[-1]:
+            self.assertGreater(got["header"]["revision"], self.ours[-1], what)
+            self.theirs.append(expected["header"]["revision"])
+            self.ours.append(got["header"]["revision"])
+            self.requests.writes += 1
+        self.assertEqual(got["header"]["revision"], self.ours[-1], what)
+        if not only_header:
+            self.assert_alike(got, expected, what)
+
+    def idle(self, lease):
+        """Changes no key until the log has a tick, which the lease causes."""
+        self.call("lease/keepalive", ID=lease)
+        self.cluster.wait_for_tick()
+        self.call("lease/timetolive", only_header=True, ID=lease)
+        self.call("lease/leases")
+        self.call("maintenance/status", only_header=True)
+        self.call("auth/role/add", name=f"role{lease}")
+
+    def resume_watch(self, node, seen):
+        """Watches both stores as a client does that has seen this many writes, up to one more write."""
+        def begin(address, revisions):
+            create = {"key": "a", "range_end": "z", "start_revision": revisions[seen - 1] + 1}
+            stream = self.enterContext(JsonClient(address)).stream("watch", {"create_request": create})
+            self.assertTrue(next(stream)["created"])
+            return stream
+
+        def events_of(stream, last):
+            events = []
+            while not events or events[-1]["kv"]["mod_revision"] < last:
+                response = next(stream)
+                self.assertIn("events", response)
+                events += response["events"]
+            return events
+
+        theirs, ours = begin(self.etcd_address, self.theirs), begin(node.etcd, self.ours)
+        self.call("kv/put", key="last", value="v")
+        self.assert_alike(events_of(ours, self.ours[-1]), events_of(theirs, self.theirs[-1]), f"a watch after {seen}")
 
     def test_the_responses_are_those_of_etcd(self):
-        cluster = self.enterContext(EtcdCluster())
-        etcd = self.start_etcd(cluster.directory / "etcd")
-        nodes = [self.enterContext(JsonClient(node.etcd)) for node in cluster.nodes.values()]
-        # Each list has the revision of each write that has changed a key.
-        theirs, ours = [etcd.put("first")], [nodes[0].put("first")]
-        requests = Requests()
-        for number in range(REQUESTS):
-            method, request = requests.draw()
-            expected = etcd.done(f"kv/{method}", **converted(request, lambda write: theirs[write - 1]))
-            got = nodes[number % 3].done(f"kv/{method}", **converted(request, lambda write: ours[write - 1]))
-            if expected["header"]["revision"] > theirs[-1]:
-                theirs.append(expected["header"]["revision"])
-                ours.append(got["header"]["revision"])
-                requests.writes += 1
-            self.assertEqual(converted(got, lambda revision: bisect.bisect_right(ours, revision)),
-                             converted(expected, lambda revision: bisect.bisect_right(theirs, revision)),
-                             f"RAFTBUS_CHAOS_SEED={SEED}, request {number}: {method} {request}")
+        for _ in range(REQUESTS):
+            method, request = self.requests.draw()
+            self.call(f"kv/{method}", **request)
+
+    def test_idle_periods_and_compactions_end_no_watch(self):
+        for lease, node in self.cluster.nodes.items():
+            self.call("lease/grant", ID=lease, TTL=600)
+            self.call("kv/put", key="leased", value="v", lease=lease if lease % 2 else 0)
+            self.idle(lease)
+            seen = self.requests.writes
+            self.call("kv/compaction", revision=seen)
+            self.call("kv/range", key="leased", revision=seen)
+            self.resume_watch(node, seen)
+            for _ in range(10):
+                kind, request = self.requests.write()
+                self.call(f"kv/{kind.replace('_', '')}", **request)
+            self.call("lease/revoke", ID=lease)
+            self.resume_watch(node, seen)
 
 
 if __name__ == "__main__":

@@ -13,9 +13,9 @@ BYTE_FIELDS = {"key", "value", "range_end", "name", "keys"}
 DENIED_WATCH = "rpc error: code = PermissionDenied desc = etcdserver: permission denied"
 
 
-def configure(cluster):
+def configure(cluster, version=NEWEST):
     """Waits until the cluster has formed, and sets what the etcd port needs."""
-    eventually(lambda: all((cluster.status(i) or {}).get("cluster_version") == NEWEST for i in cluster.nodes),
+    eventually(lambda: all((cluster.status(i) or {}).get("cluster_version") == version for i in cluster.nodes),
                lambda: f"the cluster has formed: {cluster.log_tails()}")
     with cluster.client(1) as client:
         for name, value in SETTINGS.items():
@@ -24,15 +24,21 @@ def configure(cluster):
 
 
 class EtcdCluster(Cluster):
-    def __init__(self, size=3, options=()):
+    def __init__(self, size=3, options=(), version=NEWEST):
         super().__init__(size, options)
+        self.version = version
         for node in self.nodes.values():
             node.options = ["--etcd", node.etcd]
 
     def __enter__(self):
         self.start()
-        configure(self)
+        configure(self, self.version)
         return self
+
+    def wait_for_tick(self):
+        """Waits until every node has applied a further entry. A cluster with a lease appends one every second."""
+        last = max(self.status(i, PATIENCE)["last"] for i in self.nodes)
+        eventually(lambda: all(self.status(i, PATIENCE)["applied"] > last for i in self.nodes), "a tick is applied")
 
     def etcd_endpoints(self):
         return ",".join(node.etcd for node in self.nodes.values())

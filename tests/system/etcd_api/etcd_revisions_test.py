@@ -127,6 +127,98 @@ class Compactions(WithClients):
             self.assertEqual(native.ask(op, **keys, at=1, pin=True)["error"], "COMPACTED")
 
 
+class QuietStores(WithClients):
+    def revision(self, node):
+        return eventually(lambda: self.first_response(node, "kv/range", key="k").get("header"),
+                          node.log_tail)["revision"]
+
+    def watch(self, node, start, progress):
+        """Returns a watch on the key k, after it has reported that progress."""
+        stream = self.client(node).stream("watch", {"create_request": {"key": "k", "start_revision": start}},
+                                          {"progress_request": {}})
+        created, report = next(stream), next(stream)
+        self.assertEqual((created["header"]["revision"], report["header"]["revision"], report.get("watch_id")),
+                         (progress, progress, -1), report)
+        return stream
+
+    def test_the_revision_outlives_a_compaction_a_restart_and_a_snapshot(self):
+        cluster = self.enterContext(EtcdCluster(3, SHORT_LOG))
+        leader = cluster.wait_until_ready()
+        late = cluster.others(leader)[0]
+        cluster.node(late).kill()
+        client = self.client(cluster.node(leader))
+        written = client.put("k")
+        client.done("lease/grant", TTL=600)
+        client.done("kv/compaction", revision=self.revision(cluster.node(leader)))
+        drop_logs(cluster, cluster.others(late))
+        cluster.start(late)
+        eventually(lambda: "installed a snapshot" in cluster.node(late).log.read_text(), "a snapshot arrives")
+        watches = []
+        for node in cluster.nodes.values():
+            self.assertEqual(self.revision(node), written)
+            self.assertEqual(self.client(node).done("maintenance/hashkv")["hash_revision"], written)
+            watches += [self.watch(node, start, written) for start in (0, written + 1)]
+        changed = self.client(cluster.node(late)).put("k")
+        self.assertEqual({next(watch)["events"][0]["kv"]["mod_revision"] for watch in watches}, {changed})
+
+    def test_each_write_of_a_batch_reports_the_revision_at_its_own_index(self):
+        native = self.enterContext(self.enterContext(EtcdCluster(1)).client(1))
+        writes = [("SET", {"key": "k", "value": "v"}), ("DELETE", {"key": "absent"})] * 50
+        replies = native.ask_all([(op, fields | {"with_last_change": True}) for op, fields in writes])
+        changes = [reply["revision"] for reply in replies[::2]]
+        self.assertEqual([reply.get("last_change") for reply in replies], sorted(changes * 2))
+        self.assertNotIn("last_change", native.done("GET", key="k"))
+
+    def test_a_native_revision_is_usable_and_raises_no_header(self):
+        cluster = self.enterContext(EtcdCluster(1))
+        node = cluster.node(1)
+        client, native = self.client(node), self.enterContext(cluster.client(1))
+        written = client.put("k")
+        index = [native.done("NO-OP") for _ in range(3)][-1]["revision"]
+        read = client.done("kv/range", key="k", revision=index)
+        self.assertEqual((read["count"], read["header"]["revision"]), (1, written))
+
+        def txn(revision):
+            return client.ask("kv/txn", success=[{"request_range": {"key": "k", "revision": at}}
+                                                 for at in (0, revision)])
+
+        self.assertEqual(txn(index)["header"]["revision"], written)
+        self.assertIn("future revision", txn(index + 1_000)["error"])
+        self.assertEqual(client.done("maintenance/status")["header"]["revision"], written)
+        native.done("COMPACT", revision=index)
+        self.assertEqual(self.revision(node), index)
+        self.watch(node, index, index)
+
+    def test_a_jump_raises_the_revision_once(self):
+        cluster = self.enterContext(EtcdCluster(1))
+        node, native = cluster.node(1), self.enterContext(cluster.client(1))
+        for skip_only in True, False:
+            above = native.done("NO-OP")["revision"] + 1
+            native.done("INCARNATE", above=above, skip_only=skip_only)
+            raised = self.revision(node)
+            self.assertGreater(raised, above)
+            native.done("NO-OP")
+            self.assertEqual(self.revision(node), raised)
+            self.watch(node, raised, raised)
+
+    def test_a_lock_waiter_needs_no_history(self):
+        cluster = self.enterContext(EtcdCluster(1))
+        node = cluster.node(1)
+        self.assertTrue(cluster.ask(1, "CONFIG", name="history-bytes", value=0)["ok"])
+        client = self.client(node)
+        held = client.done("lock/lock", name="door")["key"]
+        pool = self.enterContext(concurrent.futures.ThreadPoolExecutor(1))
+        waiter = pool.submit(self.client(node).done, "lock/lock", name="door")
+        doors = {"key": "door/", "range_end": "door0"}
+        eventually(lambda: client.done("kv/range", **doors)["count"] == 2, "the second client waits")
+        revision = self.revision(node)
+        cluster.wait_for_tick()
+        read = client.ask("kv/range", **doors, revision=revision)
+        unlocked = client.done("lock/unlock", key=held)
+        self.assertEqual(read.get("count"), 2, read)
+        self.assertEqual(waiter.result()["header"]["revision"], unlocked["header"]["revision"])
+
+
 class Restarts(WithClients):
     def test_status_reports_no_revision_from_before_a_crash(self):
         cluster = self.enterContext(EtcdCluster(2))
