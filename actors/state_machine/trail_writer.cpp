@@ -62,6 +62,7 @@ void TrailWriter::add(const BatchHeader& batch, std::string_view lines, std::str
         lines_ = head;
     }
     last_ = batch.last();
+    if (batch.kind == BatchKind::tick) skipped_ += batch.count - 1;
     lines_ += lines;
     if (lines_.size() >= kGatherBytes) return write();
     if (!gather_.running()) gather_.start(kGatherFor);
@@ -84,7 +85,7 @@ bool TrailWriter::mark_complete(WallTime until) {
 }
 
 void TrailWriter::submit(TrailPiece piece, WallTime time) {
-    const auto writing = std::make_shared<Writing>(Writing{std::move(piece), {}});
+    const auto writing = std::make_shared<Writing>(Writing{std::move(piece), {}, skipped_});
     writing_bytes_ += writing->piece.lines.size();
     writing_.push_back(writing);
     context_.run_in_background(job_, [writing, files = files_, time] {
@@ -107,7 +108,10 @@ void TrailWriter::on_job_done() {
     const Writing& writing = *writing_.front();
     if (!writing.is_mark()) {  // A mark that fails loses no change.
         if (!writing.piece.more || !*writing.done) report(*writing.done);
-        if (!writing.piece.more && *writing.done) written_ = writing.piece.last;
+        if (!writing.piece.more && *writing.done) {
+            written_ = writing.piece.last;
+            skipped_written_ = writing.skipped;
+        }
     }
     writing_bytes_ -= writing.piece.lines.size();
     writing_.pop_front();

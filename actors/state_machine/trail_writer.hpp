@@ -28,7 +28,9 @@ public:
     // The number of gaps that a snapshot or a failed write has begun since keep_in().
     std::uint64_t gaps() const { return gaps_; }
     // The number of revisions that were added after the last one that is written.
-    std::uint64_t lag() const { return last_.distance_from(written_); }
+    std::uint64_t lag() const {
+        return last_.distance_from(written_) - (skipped_ - skipped_written_);
+    }
     // The size from which the lines of one batch should be handed over with add_part().
     static constexpr std::size_t kPartBytes = 1 << 20;
     // Call it before the lines of each batch. It abandons the parts of a batch that never ended.
@@ -68,6 +70,7 @@ private:
     struct Writing {
         TrailPiece piece;
         std::optional<Status> done;  // set by the job
+        std::uint64_t skipped = 0;   // The value of skipped_ at the end of the piece.
         bool is_mark() const { return piece.first > piece.last; }
     };
     // The arguments of a call of add() or add_part() that waits.
@@ -94,6 +97,8 @@ private:
     LogIndex first_, last_;         // of these revisions; `first_` is 0 if there are none
     std::uint64_t part_bytes_ = 0;  // of the current batch, handed over by add_part()
     LogIndex written_;              // The last revision of the last successful write.
+    // The indexes that jumps have skipped up to last_, and up to written_.
+    std::uint64_t skipped_ = 0, skipped_written_ = 0;
     std::uint64_t gaps_ = 0;
     std::optional<Held> held_;
     Timer gather_;

@@ -177,6 +177,10 @@ class ArchiveMetrics(unittest.TestCase):
             eventually(lambda: figure(behind, "archive_gaps_total") == 1, "the gap is counted")
             eventually(lambda: figure(behind, "archive_lag_entries") == 0, "the archive is written")
             self.assertEqual(figure(cluster.node(leader), "archive_gaps_total"), 0)
+            with cluster.client(behind.number) as client:
+                client.done("INCARNATE", above=10**12, skip_only=True)
+            cluster.wait_until_equal()
+            self.assertLess(figure(behind, "archive_lag_entries"), 1_000)
 
 
 if __name__ == "__main__":
