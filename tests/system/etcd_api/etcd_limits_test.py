@@ -12,7 +12,7 @@ import socket
 import subprocess
 import unittest
 
-from harness.cluster import PATIENCE, eventually
+from harness.cluster import PATIENCE, TEST_PROGRAM, eventually
 from harness.terminal import open_terminal
 from etcd_api.etcd_members import WithMembers, cluster_of, fetch
 from etcd_api.etcd_port import JsonClient
@@ -225,6 +225,41 @@ class Flags(WithMembers):
         member.log = file
         with open(screen, closefd=False, encoding="utf-8") as shown:
             self.assertRegex(shown.readline(), r"^\d\d:\d\d:\d\d\.\d+ ")
+
+
+class PagesInTransactions(WithMembers):
+    def fill(self, member):
+        """Stores 16 large values, which no Txn with writes can return, followed by 20 small ones."""
+        self.client = self.enterContext(JsonClient(address_of(member)))
+        for number in range(36):
+            self.client.put(f"p/{number:02}", "v" * (1_000_000 if number < 16 else 1))
+
+    def page(self, *before, **fields):
+        """Returns the numbers of the keys and `more`, or the error's code."""
+        read = {"request_range": {"key": "p/", "range_end": "p0", **fields}}
+        reply = self.client.ask("kv/txn", success=[{"request_put": {"key": "written"}}, *before, read])
+        if "error" in reply:
+            return reply["code"]
+        page = reply["responses"][-1]["response_range"]
+        return [int(one["key"][2:]) for one in page["kvs"]], page.get("more", False)
+
+    def test_a_page_is_complete_or_nothing_is_written(self):
+        self.fill(self.one())
+        small = {"request_delete_range": {"key": "p/16", "range_end": "p0"}}
+        self.assertEqual(self.page(limit=17), 8)
+        self.assertEqual(self.page(small, limit=17, sort_order="DESCEND"), 8)
+        self.assertNotIn("kvs", self.client.done("kv/range", key="written"))
+        self.assertEqual(self.page(limit=1), ([0], True))
+        self.assertEqual(self.page(limit=17, sort_order="DESCEND"), (list(range(35, 18, -1)), True))
+        self.assertEqual(self.page(limit=99, keys_only=True), (list(range(36)), False))
+        large = {"request_delete_range": {"key": "p/01", "range_end": "p/16"}}
+        self.assertEqual(self.page(large, limit=17), ([0, *range(16, 32)], True))
+
+    def test_an_older_cluster_version_fails_instead_of_returning_a_short_page(self):
+        member = self.member()
+        member.program, member.hooks = TEST_PROGRAM, {"RAFTBUS_FAKE_VERSIONS": "1..13"}
+        self.fill(*self.start(member))
+        self.assertEqual((self.page(limit=1), self.page(limit=17)), (([0], True), 13))
 
 
 class Memory(WithMembers):

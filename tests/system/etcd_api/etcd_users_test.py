@@ -296,6 +296,29 @@ class Tokens(Scene):
         eventually(lambda: self.root.error("kv/range", key="k") == BAD_TOKEN, "the token has expired")
         self.user("root", "top").put("k")
 
+    def test_a_token_survives_three_restarts_of_its_issuer(self):
+        self.prepare(2)
+        self.enable()
+        for error in None, None, None, BAD_TOKEN:
+            self.first.stop()
+            self.first.start(cluster_of(*self.members))
+            self.first.wait()
+            self.guest(2, self.user("shop", "till").token).put("shop/a")
+            self.assertEqual([self.guest(at, self.shop.token).error("kv/range", key="notice") for at in (1, 2)],
+                             [error, error])
+
+    def test_the_token_of_a_learner_survives_a_login_elsewhere(self):
+        self.prepare()
+        learner = self.member("--initial-cluster-state=existing")
+        self.ctl("member", "add", learner.name, "--learner", "--peer-urls", learner.peer_url)
+        self.members.append(learner)
+        learner.start(cluster_of(*self.members))
+        learner.wait()
+        self.ctl("auth", "enable")
+        token = self.user("shop", "till", at=2).token
+        self.user("root", "top")
+        self.guest(1, token).put("shop/a")
+
     def assert_a_further_watch_ends_the_stream(self, token, invalidate):
         grpc = self.enterContext(GrpcClient(self.first.url.removeprefix("http://")))
         create = {1: encode({1: b"notice"})}
@@ -385,6 +408,16 @@ class Tokens(Scene):
 
 
 class WithOtherFeatures(Scene):
+    def test_an_ordinary_user_sees_the_quota_and_its_alarm(self):
+        self.prepare(1, "--quota-backend-bytes=10")
+        self.enable()
+        self.shop.put("shop/a")
+        self.assertIn("space exceeded", self.shop.error("kv/put", key="shop/b"))
+        status = self.shop.done("maintenance/status")
+        self.assertEqual((status["dbSize"], status["dbSizeQuota"], status["errors"]),
+                         (7, 10, ["memberID:1 alarm:NOSPACE"]))
+        self.assertIn("NOSPACE", self.ctl("--user", "root:top", "alarm", "disarm"))
+
     def test_users_outlast_a_restart_and_a_restore_and_the_audit_names_them(self):
         self.prepare(RAFTBUS_AUDIT=str(self.directory / "audit"))
         self.enable()
