@@ -321,6 +321,7 @@ void GatewayWrites::hold() {
 void GatewayWrites::on_outcomes(const OutcomesReady& ready) {
     applied_term_ = std::max(applied_term_, ready.term);
     last_change_ = ready.last_change;
+    for (WritePacer* pacer : pacers()) pacer->on_applied(ready.index);
     if (ready.skipped) {
         for (const RequestKey key : proposals_.lose(ready.term))
             replies_.give(key, write_failures::outcome_skipped());

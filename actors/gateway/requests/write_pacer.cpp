@@ -67,7 +67,7 @@ void WritePacer::begin_batch(BatchNumber batch, Moment now) {
     if (sum_.steps == 0 && now - last_step_applied_ > kSlow)
         step_window_ = std::min(step_window_, kWindowMin);
     if (proposed_.empty() && now - last_applied_ > kSlow) forecast_ = {};
-    proposed_.push_back({.batch = batch, .at = now});
+    proposed_.push_back({.batch = batch, .at = now, .applied = applied_});
 }
 
 void WritePacer::committing(Duration time, Moment now) {
@@ -117,10 +117,14 @@ void WritePacer::adapt_steps(const Proposed& done, Moment now) {
 }
 
 // A distant leader or a slow sync also delays the smallest load, so neither counts as congestion.
+// But if most entries came from other nodes, their load may have caused the delay.
 void WritePacer::adapt_bytes(const Proposed& done, Moment now) {
     const Duration took = now - done.at;
-    const bool smallest = done.ahead.bytes - done.ahead.bytes / done.ahead.writes <= kBytesMin;
-    if (smallest || took < unloaded_latency_) unloaded_latency_ = took;
+    constexpr std::uint64_t kSharesMax = 8;
+    const bool smallest = byte_window_ == kBytesMin && awaits_bytes_ &&
+                          done.ahead.bytes - done.ahead.bytes / done.ahead.writes <= kBytesMin &&
+                          applied_.distance_from(done.applied) <= kSharesMax * done.ahead.writes;
+    if ((smallest && took > late()) || took < unloaded_latency_) unloaded_latency_ = took;
     if (took > late()) congested_until_ = now + kCongestionLasts;
     byte_window_ =
         now < congested_until_

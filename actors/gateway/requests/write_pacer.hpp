@@ -41,7 +41,7 @@ public:
 
     static constexpr std::uint64_t kWindowMin = 16, kWindowMax = 512;  // steps on keys
     static constexpr std::uint64_t kFirstCommands = 4;
-    static constexpr std::uint64_t kBytesMin = 64 << 10, kFirstBytes = 1 << 20;
+    static constexpr std::uint64_t kBytesMin = 64 << 10, kFirstBytes = 256 << 10;
     static constexpr Duration kSlow = std::chrono::milliseconds(250);
     static constexpr Duration kAbandonedFor = std::chrono::seconds(10);
 
@@ -87,6 +87,7 @@ public:
     // Forgets the batches that are no longer pending. Those that were applied adapt the windows.
     enum class Ended : std::uint8_t { applied, dropped };
     void finish(const std::function<bool(BatchNumber)>& pending, Ended how, Moment now);
+    void on_applied(LogIndex index) { applied_ = std::max(applied_, index); }
     // Discards the measurements, because a wait for a leader does not show the capacity.
     void on_leader_changed(Moment now);
 
@@ -103,11 +104,12 @@ private:
     struct Proposed {
         BatchNumber batch;
         Moment at;
+        LogIndex applied;  // The last entry that was applied at that time.
         Load own = {};
         Load ahead = {};                // The batch, and those that were unfinished before it.
         Duration committing = {};       // The part of its latency in which nothing was applied.
         ProposalNumber abandoned = {};  // It is zero unless a client has stopped waiting.
-        RAFTBUS_STATE(batch, at, own, ahead, committing, abandoned);
+        RAFTBUS_STATE(batch, at, applied, own, ahead, committing, abandoned);
     };
 
     bool fits(Cost cost, Moment now) const {
@@ -118,8 +120,7 @@ private:
         return sum_.bytes < byte_window_ ||
                (now >= congested_until_ && oldest_age(now) <= late() / 4);
     }
-    // A proposal may wait for one sync to end, and then for its own.
-    Duration late() const { return kSlow + 2 * unloaded_latency_; }
+    Duration late() const { return kSlow + unloaded_latency_; }
     bool may_pass(RequestKey key, Cost cost) const;
     void begin_batch(BatchNumber batch, Moment now);
     void adapt_steps(const Proposed& done, Moment now);
@@ -134,12 +135,13 @@ private:
     std::uint64_t byte_window_ = kFirstBytes;
     bool awaits_bytes_ = false;    // The next waiting write has found the window of bytes full.
     Moment congested_until_;       // The window of bytes stays in force until then.
-    Duration unloaded_latency_{};  // The latency of a proposal with few bytes before it.
+    Duration unloaded_latency_{};  // The part of the latency that no smaller window removes.
+    LogIndex applied_;
     Moment last_applied_, last_step_applied_;
     bool commit_dominates_ = false;  // The last batch has mostly waited for its commit.
     BacklogForecast forecast_;
     RAFTBUS_STATE(waiting_, proposed_, sum_, step_window_, byte_window_, awaits_bytes_,
-                  congested_until_, unloaded_latency_, last_applied_, last_step_applied_,
+                  congested_until_, unloaded_latency_, applied_, last_applied_, last_step_applied_,
                   commit_dominates_, forecast_);
 };
 
