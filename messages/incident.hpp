@@ -73,9 +73,10 @@ struct Incident {
         no_root_user,
         no_root_role,
         root_needed,
-        // These reasons name the stage that cannot keep up with the writes.
+        // These reasons name the stage that cannot keep up with the requests.
         commit_overload,
         apply_overload,
+        scan_overload,
     };
 
     Kind kind = started;
@@ -119,8 +120,9 @@ inline constexpr std::string_view kIncidentReasonNames[] = {"",
                                                             "no-root-role",
                                                             "root-needed",
                                                             "commit-overload",
-                                                            "apply-overload"};
-static_assert(std::size(kIncidentReasonNames) == std::size_t(Incident::Reason::apply_overload) + 1);
+                                                            "apply-overload",
+                                                            "scan-overload"};
+static_assert(std::size(kIncidentReasonNames) == std::size_t(Incident::Reason::scan_overload) + 1);
 constexpr std::string_view to_string(Incident::Reason reason) {
     return kIncidentReasonNames[static_cast<std::size_t>(reason)];
 }
@@ -128,11 +130,14 @@ constexpr std::string_view to_string(Incident::Reason reason) {
 // Takes a reason as it is on the wire. Returns `none` unless it names an overloaded stage.
 constexpr Incident::Reason overload_named(std::string_view name) {
     using enum Incident::Reason;
-    if (name == to_string(commit_overload)) return commit_overload;
-    return name == to_string(apply_overload) ? apply_overload : none;
+    for (const Incident::Reason stage : {commit_overload, apply_overload, scan_overload})
+        if (name == to_string(stage)) return stage;
+    return none;
 }
-// Describes one of those two reasons.
+// Describes one of those reasons.
 constexpr std::string_view overload_text(Incident::Reason reason) {
+    if (reason == Incident::Reason::scan_overload)
+        return "scans arrive faster than the state machine reads them";
     return reason == Incident::Reason::commit_overload
                ? "writes arrive faster than the log commits them"
                : "writes arrive faster than the state machine applies them";

@@ -129,7 +129,9 @@ Gateway::Gateway(Context& context, const GatewayOptions& options)
     writes_.guarded_by(access_);
     reads_.guarded_by(access_);
     status_.guarded_by(access_);
-    status_.ask_overload_by([this] { return writes_.overload(); });
+    status_.ask_overload_by([this] {
+        return reads_.overloaded() ? Incident::Reason::scan_overload : writes_.overload();
+    });
 }
 
 void Gateway::start() {

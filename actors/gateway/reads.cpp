@@ -40,6 +40,20 @@ bool reads_many_keys(const Query& query) {
            !std::holds_alternative<MachineQuery>(query);
 }
 
+// A scan at a fixed revision usually continues earlier work, which a refusal would waste.
+bool begins_a_scan(const Query& query) {
+    const auto* range = std::get_if<RangeQuery>(&query);
+    return range ? !range->as_of : std::holds_alternative<ScanQuery>(query);
+}
+
+client::Failure too_many_scans() {
+    constexpr auto kReason = Incident::Reason::scan_overload;
+    return {.code = ErrorCode::busy,
+            .message = "overload: " + std::string(overload_text(kReason)) +
+                       ": send fewer scans, or read smaller ranges",
+            .reason = kReason};
+}
+
 client::Failure out_of_reach(const OutOfReach& reach) {
     const auto text = [](LogIndex revision) { return std::to_string(revision.value); };
     if (reach.asked > reach.newest)
@@ -210,6 +224,14 @@ void GatewayReads::send_scans(ReadKind kind) {
             std::optional<Queued> scan = queue.take_next(in_flight_);
             if (!scan) break;
             const InFlightRequest& request = *in_flight_.find(scan->key);
+            if (begins_a_scan(scan->query) && shedder_.refuses(request, context_.now())) {
+                replies_.give(scan->key, too_many_scans());
+                continue;
+            }
+            if (request.deadline < group.due) {
+                group.due = request.deadline;
+                group.timeout = request.deadline - request.taken;
+            }
             if (group.reads.empty()) first_client = queue.last_connection();
             if (group.reads.empty() || request.trace) group.request = request.request;
             group.at = std::max(group.at, scan->at);
@@ -411,6 +433,7 @@ void GatewayReads::on_answers(const StateRead& state) {
     CHECK(!found.empty(), "the state machine answers each read once");
     Reading& reading = found.mapped();
     --places_taken(reading.kind, reading.place);
+    if (reading.due <= context_.now()) shedder_.timed_out(reading.timeout, context_.now());
     const std::size_t count = state.answers.size();
     CHECK(count <= reading.reads.size() && (count > 0 || reading.reads.empty()));
     Reading later{{}, {}, reading.at, reading.kind, reading.request}, rest = later, again = later;

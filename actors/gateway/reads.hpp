@@ -20,6 +20,7 @@
 #include "actors/gateway/requests/connection_queue.hpp"
 #include "actors/gateway/requests/in_flight.hpp"
 #include "actors/gateway/requests/replies.hpp"
+#include "actors/gateway/requests/scan_shedder.hpp"
 #include "actors/timer.hpp"
 #include "messages/protocol/protocol.hpp"
 
@@ -59,6 +60,7 @@ public:
     // Clients have read replies, so their parked reads may continue.
     void on_room();
     void on_timer(TimerId id);
+    bool overloaded() const { return shedder_.has_refused_lately(context_.now()); }
 
     // These two answer a QUERY, and LEASES or a RENEW.
     void give_query(RequestKey key, const client::QueryReply& reply);
@@ -107,8 +109,10 @@ private:
         ReadKind kind = ReadKind::confirmed;
         RequestId request = {};  // that traces follow; 0: several groups were joined
         Place place = Place::plain;
-        bool dropped = false;  // A DropRead was sent.
-        RAFTBUS_STATE(reads, queries, at, kind, request, place, dropped);
+        bool dropped = false;        // A DropRead was sent.
+        Moment due = Moment::max();  // The first deadline in a group of scans.
+        Duration timeout = {};       // The timeout of the scan with that deadline.
+        RAFTBUS_STATE(reads, queries, at, kind, request, place, dropped, due, timeout);
     };
 
     // A read that waits for the turn of its connection.
@@ -165,6 +169,7 @@ private:
     std::size_t prune_at_ = InFlight::kPruneFrom;
     Queue parked_;                // The clients of these reads have too many unread replies.
     std::array<Queue, 2> scans_;  // The reads of many keys, by ReadKind.
+    ScanShedder shedder_;
     // The number of groups in reading_, by ReadKind and Place.
     std::array<std::size_t, 2 * kPlaceCount> places_taken_{};
     ReadNumber last_read_;
@@ -174,7 +179,8 @@ private:
     Timer retry_;                // runs while held_, and while a confirmation is awaited
     Moment retry_at_;            // when it fires, if it runs
     RAFTBUS_STATE(leader_, waiting_, local_, asked_, reading_, put_off_, prune_at_, parked_, scans_,
-                  places_taken_, last_read_, expired_, abandoned_, held_, retry_, retry_at_);
+                  shedder_, places_taken_, last_read_, expired_, abandoned_, held_, retry_,
+                  retry_at_);
 };
 
 }  // namespace raftbus

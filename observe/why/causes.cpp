@@ -83,8 +83,7 @@ bool explain_leaderless(const Evidence& evidence, NodeId node, const Wait& wait,
 }
 
 bool is_for_overload(const Clue& refusal) {
-    return refusal.reason == Incident::Reason::commit_overload ||
-           refusal.reason == Incident::Reason::apply_overload;
+    return overload_named(to_string(refusal.reason)) != Incident::Reason::none;
 }
 
 void end_with_overload(const Clue& refusal, Chain& chain) {

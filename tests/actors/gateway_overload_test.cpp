@@ -136,6 +136,45 @@ TEST_F(SlowMachine, LetsKeysAndRenewalsOfTheSameConnectionPass) {
     EXPECT_EQ(node.sent<Propose>().count, 2U);
 }
 
+// A state machine that answers one scan every 10 ms.
+class ScanStorm : public ::testing::Test {
+protected:
+    void offer(std::size_t count, Duration time) {
+        const Json scan{
+            {"op", "SCAN"}, {"prefix", "k"}, {"consistency", "local"}, {"timeout_ms", 1'000}};
+        for (; time > 0s; time -= 10ms) {
+            node.ask_all(std::vector<Json>(count, scan));
+            for (const ReadState& group : node.context.take<ReadState>())
+                groups.push_back(group.read);
+            node.pass(10ms);
+            if (groups.empty()) continue;
+            node.deliver(StateRead{groups.front(), LogIndex(1), {ScanAnswer{}}},
+                         GatewayScene::neighbour(ActorName::state_machine));
+            groups.pop_front();
+            for (const auto& [route, reply] : node.take_replies())
+                ++ended[reply.value("error", "ok")];
+        }
+    }
+
+    GatewayScene node;
+    std::deque<ReadNumber> groups;
+    std::map<std::string, int> ended;
+};
+
+TEST_F(ScanStorm, IsServedAtTheCapacity) {
+    offer(10, 2s);
+    ended.clear();
+    offer(10, 3s);
+    EXPECT_EQ(ended["ok"], 300);
+    EXPECT_EQ(ended.size(), 2U) << "all others are BUSY";
+}
+
+TEST_F(ScanStorm, IsNotRefusedIfItFitsItsDeadline) {
+    offer(90, 10ms);
+    offer(0, 1s);
+    EXPECT_EQ(ended["ok"], 90);
+}
+
 // The first attempt, the second write of its proposal, has timed out, and the retry has arrived.
 class RetriedWrite : public ::testing::Test {
 protected:

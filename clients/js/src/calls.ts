@@ -29,7 +29,7 @@ const CONFIRM_MS = 1000; // a node without a leader returns a QUERY after this t
 const FIRST_PAUSE_MS = 2;
 const LONGEST_PAUSE_MS = 200;
 // After a refusal for one of these reasons, the next node gets all the remaining time, and decides.
-const OVERLOAD = new Set(["apply-overload", "commit-overload"]);
+const OVERLOAD = new Set(["apply-overload", "commit-overload", "scan-overload"]);
 const CROWDED = failure("BUSY", "too many earlier requests of this client are waiting");
 
 /** The node that has answered some calls, and is asked first for the next one. */

@@ -25,7 +25,7 @@ REPEATABLE = QUICK | {"SNAPSHOT", "ADD", "REMOVE", "PROMOTE", "DEMOTE", "UPDATE"
 # attempt of a write. Any other refusal, such as TOO_LARGE, applies to one attempt only.
 SETTLING = {"CONDITION_FAILED", "LEASE_EXPIRED", "QUOTA_EXCEEDED"}
 # After a refusal for one of these reasons, the next node gets all the remaining time, and decides.
-OVERLOAD = {"apply-overload", "commit-overload"}
+OVERLOAD = {"apply-overload", "commit-overload", "scan-overload"}
 TTL_FIELDS_VERSION = 9  # nodes of older cluster versions ignore keep_ttl and with_ttl
 
 DEFAULT_TIMEOUT = 10.0  # seconds; extended if a failover takes longer
