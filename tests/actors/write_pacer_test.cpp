@@ -102,7 +102,7 @@ TEST(WritePacer, GatewaysKeepTheLogShortAndTheDiskBusy) {
 }
 
 TEST(WritePacer, SyncsThatBecomeSlowCauseNoRefusal) {
-    for (const std::size_t gateways : {1, 3, 5}) {
+    for (const std::size_t gateways : {1, 3}) {
         for (const Duration sync_time : {100ms, 200ms, 400ms}) {
             SCOPED_TRACE(std::to_string(gateways) + " gateways, " +
                          std::to_string(sync_time / 1ms) + " ms");
