@@ -9,7 +9,6 @@
 #include <array>
 #include <memory>
 
-#include "messages/result.hpp"
 #include "net/certificate_names.hpp"
 
 namespace raftbus::net {
@@ -34,10 +33,9 @@ bool is_supported_key(const EVP_PKEY* key) {
                     {NID_secp224r1, NID_X9_62_prime256v1, NID_secp384r1, NID_secp521r1});
 }
 
-bool has_strong_signature(X509* certificate, int bits_min) {
-    int digest = NID_undef, algorithm = NID_undef, bits = 0;
-    return X509_get_signature_info(certificate, &digest, &algorithm, &bits, nullptr) == 1 &&
-           bits >= bits_min &&
+bool has_supported_signature(X509* certificate) {
+    int digest = NID_undef, algorithm = NID_undef;
+    return X509_get_signature_info(certificate, &digest, &algorithm, nullptr, nullptr) == 1 &&
            (algorithm == NID_ED25519 || is_among(digest, {NID_sha256, NID_sha384, NID_sha512}));
 }
 
@@ -55,124 +53,42 @@ bool has_unknown_critical_extension(const X509* certificate) {
     return false;
 }
 
-// Searches depth first for a chain from one certificate to a trusted one.
-//
-// Invariants: `chain_` begins with that certificate. Each further element is an authority that has
-// signed the preceding one, and that permits all preceding ones.
-class ChainSearch {
-public:
-    ChainSearch(X509_STORE_CTX* check, Purpose purpose)
-        : check_(check),
-          purpose_(purpose),
-          bits_min_(security_bits_at(
-              X509_VERIFY_PARAM_get_auth_level(X509_STORE_CTX_get0_param(check)))) {}
-
-    int run() {
-        X509* const leaf = X509_STORE_CTX_get0_cert(check_);
-        if (const int fault = fault_of(leaf); fault != X509_V_OK) return fault;
-        chain_.push_back(leaf);
-        const Stack namesakes = trusted_with_name(X509_get_subject_name(leaf));
-        for (int i = 0; i < sk_X509_num(namesakes.get()); ++i)
-            if (is_in_chain(sk_X509_value(namesakes.get(), i))) return X509_V_OK;
-        return complete_chain() ? X509_V_OK : fault_;
+// Applies the rules that Go has beyond those of OpenSSL. The chain ends with its trusted link.
+ChainVerdict judge_as_go(const std::vector<X509*>& chain, Purpose purpose) {
+    for (X509* const link : chain)
+        if (!allows_purpose(link, purpose)) return {X509_V_ERR_INVALID_PURPOSE};
+    for (X509* const link : chain) {
+        if (has_unknown_critical_extension(link))
+            return {X509_V_ERR_UNHANDLED_CRITICAL_EXTENSION, true};
+        if (!is_supported_key(X509_get0_pubkey(link)) ||
+            (link != chain.back() && !has_supported_signature(link)))
+            return {X509_V_ERR_UNSUPPORTED_SIGNATURE_ALGORITHM, true};
+        if (link != chain.front() &&
+            (X509_get_extension_flags(link) & (EXFLAG_CA | EXFLAG_V1)) == 0)
+            return {X509_V_ERR_INVALID_CA, true};
     }
+    return {X509_V_OK};
+}
 
-private:
-    using Stack = std::unique_ptr<STACK_OF(X509), void (*)(STACK_OF(X509)*)>;
-
-    Stack trusted_with_name(const X509_NAME* name) const {
-        return {X509_STORE_CTX_get1_certs(check_, name),
-                [](STACK_OF(X509) * all) { sk_X509_pop_free(all, X509_free); }};
-    }
-
-    bool is_in_chain(const X509* certificate) const {
-        return std::ranges::any_of(
-            chain_, [&](const X509* link) { return X509_cmp(link, certificate) == 0; });
-    }
-
-    bool complete_chain() {
-        CHECK(!chain_.empty());
-        const Stack trusted = trusted_with_name(X509_get_issuer_name(chain_.back()));
-        for (int i = 0; i < sk_X509_num(trusted.get()); ++i)
-            if (can_follow(sk_X509_value(trusted.get(), i), true)) return true;
-        const STACK_OF(X509)* const presented = X509_STORE_CTX_get0_untrusted(check_);
-        for (int i = 0; i < sk_X509_num(presented); ++i) {
-            X509* const issuer = sk_X509_value(presented, i);
-            if (!can_follow(issuer, false)) continue;
-            chain_.push_back(issuer);
-            if (complete_chain()) return true;
-            chain_.pop_back();
-        }
-        return false;
-    }
-
-    bool can_follow(X509* issuer, bool is_trusted) {
-        X509* const last = chain_.back();
-        if (signatures_left_ == 0 || is_in_chain(issuer) ||
-            X509_NAME_cmp(X509_get_subject_name(issuer), X509_get_issuer_name(last)) != 0)
-            return false;
-        --signatures_left_;
-        EVP_PKEY* const key = X509_get0_pubkey(issuer);
-        if (!is_supported_key(key) || X509_verify(last, key) != 1) return false;
-        const int fault = fault_of_issuer(issuer, is_trusted);
-        if (fault != X509_V_OK) fault_ = fault;
-        return fault == X509_V_OK;
-    }
-
-    // These rules apply to every certificate of a chain.
-    int fault_of(X509* certificate) const {
-        if ((X509_get_extension_flags(certificate) & EXFLAG_INVALID) != 0)
-            return X509_V_ERR_INVALID_EXTENSION;
-        if (has_unknown_critical_extension(certificate))
-            return X509_V_ERR_UNHANDLED_CRITICAL_EXTENSION;
-        if (X509_cmp_current_time(X509_get0_notBefore(certificate)) >= 0)
-            return X509_V_ERR_CERT_NOT_YET_VALID;
-        if (X509_cmp_current_time(X509_get0_notAfter(certificate)) <= 0)
-            return X509_V_ERR_CERT_HAS_EXPIRED;
-        const EVP_PKEY* const key = X509_get0_pubkey(certificate);
-        if (!is_supported_key(key)) return X509_V_ERR_UNSUPPORTED_SIGNATURE_ALGORITHM;
-        if (EVP_PKEY_get_security_bits(key) < bits_min_)
-            return chain_.empty() ? X509_V_ERR_EE_KEY_TOO_SMALL : X509_V_ERR_CA_KEY_TOO_SMALL;
-        return allows_purpose(certificate, purpose_) ? X509_V_OK : X509_V_ERR_INVALID_PURPOSE;
-    }
-
-    int fault_of_issuer(X509* issuer, bool is_trusted) const {
-        if (const int fault = fault_of(issuer); fault != X509_V_OK) return fault;
-        if (!has_strong_signature(chain_.back(), bits_min_)) return X509_V_ERR_CA_MD_TOO_WEAK;
-        // A certificate of version 1 has no extension that could mark it as an authority.
-        const std::uint32_t marks = is_trusted ? EXFLAG_CA | EXFLAG_V1 : EXFLAG_CA;
-        if ((X509_get_extension_flags(issuer) & marks) == 0) return X509_V_ERR_INVALID_CA;
-        if ((X509_get_key_usage(issuer) & KU_KEY_CERT_SIGN) == 0)
-            return X509_V_ERR_KEYUSAGE_NO_CERTSIGN;
-        const int use = purpose_ == Purpose::server ? X509_TRUST_SSL_SERVER : X509_TRUST_SSL_CLIENT;
-        if (X509_check_trust(issuer, use, 0) == X509_TRUST_REJECTED)
-            return X509_V_ERR_CERT_REJECTED;
-        const long intermediates_max = X509_get_pathlen(issuer);
-        if (intermediates_max >= 0 && std::ssize(chain_) - 1 > intermediates_max)
-            return X509_V_ERR_PATH_LENGTH_EXCEEDED;
-        return violation_of_name_constraints(issuer);
-    }
-
-    int violation_of_name_constraints(const X509* issuer) const {
-        const std::unique_ptr<NAME_CONSTRAINTS, decltype(&NAME_CONSTRAINTS_free)> constraints(
-            static_cast<NAME_CONSTRAINTS*>(
-                X509_get_ext_d2i(issuer, NID_name_constraints, nullptr, nullptr)),
-            NAME_CONSTRAINTS_free);
-        if (!constraints) return X509_V_OK;
-        for (X509* const link : chain_)
-            if (const int fault = NAME_CONSTRAINTS_check(link, constraints.get());
-                fault != X509_V_OK)
-                return fault;
-        return X509_V_OK;
-    }
-
-    X509_STORE_CTX* const check_;
-    const Purpose purpose_;
-    const int bits_min_;
-    std::vector<X509*> chain_;
-    int signatures_left_ = 32;  // This budget bounds the time and the depth of the search.
-    int fault_ = X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY;  // Why the last issuer was unfit.
-};
+// OpenSSL takes a certificate for self-signed if it has its authority's subject and no key id.
+// Returns true if a trusted authority without name constraints has in fact signed it.
+bool is_signed_by_trusted_namesake(X509_STORE_CTX* check, Purpose purpose) {
+    X509* const leaf = X509_STORE_CTX_get0_cert(check);
+    X509* found = nullptr;
+    if (X509_STORE_CTX_get1_issuer(&found, check, leaf) != 1) return false;
+    const std::unique_ptr<X509, decltype(&X509_free)> issuer(found, X509_free);
+    const X509_VERIFY_PARAM* const rules = X509_STORE_CTX_get0_param(check);
+    const auto is_current_and_strong = [&](const X509* link) {
+        return X509_cmp_timeframe(rules, X509_get0_notBefore(link), X509_get0_notAfter(link)) ==
+                   0 &&
+               EVP_PKEY_get_security_bits(X509_get0_pubkey(link)) >=
+                   security_bits_at(X509_VERIFY_PARAM_get_auth_level(rules));
+    };
+    return X509_verify(leaf, X509_get0_pubkey(found)) == 1 && X509_check_ca(found) != 0 &&
+           X509_get_ext_by_NID(found, NID_name_constraints, -1) < 0 &&
+           is_current_and_strong(leaf) && is_current_and_strong(found) &&
+           judge_as_go({leaf, found}, purpose).fault == X509_V_OK;
+}
 
 }  // namespace
 
@@ -182,8 +98,32 @@ bool allows_purpose(X509* certificate, Purpose purpose) {
     return (X509_get_extended_key_usage(certificate) & (wanted | XKU_ANYEKU)) != 0;
 }
 
-int verify_chain(X509_STORE_CTX* check, Purpose purpose) {
-    return ChainSearch(check, purpose).run();
+void find_issuers_by_signature(X509_STORE* store) {
+    X509_STORE_set_check_issued(store, [](X509_STORE_CTX*, X509* subject, X509* issuer) -> int {
+        return X509_NAME_cmp(X509_get_issuer_name(subject), X509_get_subject_name(issuer)) == 0 &&
+               X509_verify(subject, X509_get0_pubkey(issuer)) == 1;
+    });
+}
+
+ChainVerdict verify_chain(X509_STORE_CTX* check, Purpose purpose) {
+    constexpr int kPresentedMax = 16;  // It bounds the signatures that a stranger can have checked.
+    if (sk_X509_num(X509_STORE_CTX_get0_untrusted(check)) > kPresentedMax)
+        return {X509_V_ERR_CERT_CHAIN_TOO_LONG};
+    X509_VERIFY_PARAM* const rules = X509_STORE_CTX_get0_param(check);
+    X509_VERIFY_PARAM_set_purpose(rules, X509_PURPOSE_ANY);
+    // Name constraints then ignore the common name.
+    X509_VERIFY_PARAM_set_hostflags(rules, X509_CHECK_FLAG_NEVER_CHECK_SUBJECT);
+    if (X509_verify_cert(check) != 1) {
+        const int fault = X509_STORE_CTX_get_error(check);
+        if (fault == X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT &&
+            is_signed_by_trusted_namesake(check, purpose))
+            return {X509_V_OK};
+        return {fault == X509_V_OK ? X509_V_ERR_UNSPECIFIED : fault};
+    }
+    const STACK_OF(X509)* const verified = X509_STORE_CTX_get0_chain(check);
+    std::vector<X509*> chain;
+    for (int i = 0; i < sk_X509_num(verified); ++i) chain.push_back(sk_X509_value(verified, i));
+    return judge_as_go(chain, purpose);
 }
 
 std::vector<std::string> weak_keys_in(const std::string& path, int security_level) {

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: MPL-2.0
-// certificate_chain: verifies a certificate by the rules of Go's crypto/x509, which etcd applies.
+// certificate_chain: adapts OpenSSL's verification to the rules of Go's crypto/x509, which etcd
+// applies.
 //
-// They differ from OpenSSL's rules in two ways. Only the extended key usage restricts a purpose.
-// Every authority with the issuer's name is tried, whatever its key id or serial number. Unlike Go,
-// this module also enforces OpenSSL's security level. Must not know: hosts, or revocations.
+// Only the extended key usage restricts a purpose. An issuer is found by its name and signature,
+// whatever its key id or serial number. OpenSSL's security level stays in force. Must not know:
+// hosts, or revocations.
 #pragma once
 
 #include <openssl/types.h>
@@ -18,9 +19,14 @@ enum class Purpose : std::uint8_t { server, client };
 
 bool allows_purpose(X509* certificate, Purpose purpose);
 
-// Returns X509_V_OK if a chain leads from the certificate of `check` to one that its store trusts,
-// and otherwise OpenSSL's code for the reason.
-int verify_chain(X509_STORE_CTX* check, Purpose purpose);
+// Call it for the store of every check.
+void find_issuers_by_signature(X509_STORE* store);
+
+struct ChainVerdict {
+    int fault = 0;  // OpenSSL's code for the reason to refuse the certificate, or X509_V_OK.
+    bool only_go_objects = false;  // The chain is trusted, and allows the purpose.
+};
+ChainVerdict verify_chain(X509_STORE_CTX* check, Purpose purpose);
 
 // Describes each current certificate of the PEM file whose key is too weak for the security level.
 std::vector<std::string> weak_keys_in(const std::string& path, int security_level);

@@ -138,7 +138,7 @@ Error unusable_certificate(const std::string& path, const SSL_CTX* context) {
 
 }  // namespace
 
-// This function replaces OpenSSL's verification.
+// OpenSSL calls this function once for the certificates that a peer presents.
 int TlsContext::check_peer(X509_STORE_CTX* check, void* self) {
     auto* const context = static_cast<TlsContext*>(self);
     note_subject(check);
@@ -153,9 +153,14 @@ int TlsContext::check_peer(X509_STORE_CTX* check, void* self) {
 // Returns OpenSSL's code for the reason why the peer has not proved its identity, or X509_V_OK.
 int TlsContext::fault_of_peer(X509_STORE_CTX* check) const {
     const bool is_server = role_ == TlsRole::relay_client;
-    int fault = verify_chain(check, is_server ? Purpose::server : Purpose::client);
-    if (fault == X509_V_OK && is_server) fault = mismatch_of_host(check);
-    if (fault == X509_V_OK || X509_verify_cert(check) != 1) return fault;
+    if (is_server) {
+        if (const int mismatch = mismatch_of_host(check); mismatch != X509_V_OK) return mismatch;
+        // OpenSSL would repeat that check, and refuse a short wildcard such as *.etcd.
+        X509_VERIFY_PARAM_set1_host(X509_STORE_CTX_get0_param(check), nullptr, 0);
+    }
+    const auto [fault, only_go_objects] =
+        verify_chain(check, is_server ? Purpose::server : Purpose::client);
+    if (!only_go_objects) return fault;
     const std::string text = "the certificate " + subject_of(X509_STORE_CTX_get0_cert(check)) +
                              " or its authority is faulty (" +
                              X509_verify_cert_error_string(fault) + "); reissue it";
@@ -251,6 +256,7 @@ Status TlsContext::load_authorities(SSL_CTX* context) {
     // After the start, a faulty list refuses handshakes, but does not hold back new certificates.
     if (!context_ && !files_.revocations.empty())
         if (Status read = revoked_.refresh(); !read) return read;
+    find_issuers_by_signature(SSL_CTX_get_cert_store(context));
     SSL_CTX_set_cert_verify_callback(context, check_peer, this);
     SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
     X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context), X509_V_FLAG_PARTIAL_CHAIN);
@@ -300,8 +306,6 @@ bool suits_http2(const SSL& connection) {
 void expect_host(SSL& connection, const std::string& host) {
     const std::string address = numeric_address_of(host);
     X509_VERIFY_PARAM* const check = SSL_get0_param(&connection);
-    X509_VERIFY_PARAM_set_hostflags(
-        check, X509_CHECK_FLAG_NEVER_CHECK_SUBJECT | X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS);
     const int stored = address.empty() ? X509_VERIFY_PARAM_set1_host(check, host.c_str(), 0)
                                        : X509_VERIFY_PARAM_set1_ip_asc(check, address.c_str());
     if (stored != 1) throw std::bad_alloc();
