@@ -197,12 +197,15 @@ private:
         const auto on_progress = [](std::string_view, std::uint64_t, std::uint64_t) {
             throw_if_interrupted();
         };
-        return {convert_etcd_data(directory_, database, scratch.path(), on_progress),
-                database.summary().leases.size(),
-                database.summary().auth.users.size(),
-                database.bytes(),
-                scratch.bytes(),
-                steady_now() - begun};
+        Trial trial{convert_etcd_data(directory_, database, scratch.path(), on_progress),
+                    database.summary().leases.size(),
+                    database.summary().auth.users.size(),
+                    database.bytes(),
+                    scratch.bytes(),
+                    steady_now() - begun};
+        if (!is_etcd_stopped_)
+            trial.conversion.report.members = read_latest_members(directory_, database);
+        return trial;
     } catch (const DiskFailed& failed) {
         throw scratch_failure(failed.what());
     }

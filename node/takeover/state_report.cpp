@@ -107,4 +107,15 @@ StateReport read_state_report(const EtcdDirectory& directory, const EtcdDatabase
     return report;
 }
 
+std::vector<ReportedMember> read_latest_members(const EtcdDirectory& directory,
+                                                const EtcdDatabase& database) {
+    etcd::database::WalSummary wal = database.read_wal(directory.wal_path());
+    if (!wal.member_changes.empty())
+        wal.settled = std::max(wal.settled, wal.member_changes.back().index);
+    std::vector<ReportedMember> members;
+    for (const etcd::database::MemberRecord& member : database.read_members(wal))
+        members.push_back(reported_member(member));
+    return members;
+}
+
 }  // namespace raftbus::cli

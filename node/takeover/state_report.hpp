@@ -110,5 +110,9 @@ struct MemberOrigin {
 
 // Reads the WAL and the members. Throws Failure{refused}.
 StateReport read_state_report(const EtcdDirectory& directory, const EtcdDatabase& database);
+// Returns the members after every change in the WAL. A running etcd may record only with its next
+// write that the last change is committed.
+std::vector<ReportedMember> read_latest_members(const EtcdDirectory& directory,
+                                                const EtcdDatabase& database);
 
 }  // namespace raftbus::cli
