@@ -190,7 +190,7 @@ if [[ ${1:-} == etcd-switch ]]; then
     [[ -d build/kubernetes ]] ||
         micromamba create -y -q -p "$PWD/build/kubernetes" -c conda-forge kubernetes-server
     RAFTBUS_KUBE_BIN=$PWD/build/kubernetes/bin RAFTBUS_KUBE_OBJECTS=${2:-2000} \
-        exec "$python" tests/system/run.py etcd_takeover_test etcd_switch_soak
+        exec "$python" tests/system/run.py etcd_access_test etcd_rehearsal_test etcd_takeover_test etcd_switch_soak
 fi
 
 if [[ ${1:-} == etcd-histories ]]; then
@@ -301,6 +301,8 @@ if [[ ${1:-} == upgrade ]]; then
                 "$python" tests/system/run.py revision_upgrade_test
         [[ $revision != e02126b ]] || RAFTBUS_OLD_ETCD_BIN=$PWD/build/upgrade/$revision/build/raftbus \
             "$python" tests/system/run.py etcd_takeover_test.ConvertedByAnOlderRelease
+        [[ $revision != b3a4c2c ]] || RAFTBUS_LENIENT_BIN=$PWD/build/upgrade/$revision/build/raftbus \
+            "$python" tests/system/run.py etcd_peers_upgrade_test
     done
     exit
 fi

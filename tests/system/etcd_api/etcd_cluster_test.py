@@ -222,7 +222,7 @@ class ClientTls(WithMembers):
     def test_an_authority_and_allowed_hosts_restrict_the_clients_of_the_https_url(self):
         member = self.with_tls("--trusted-ca-file", self.authority(), "--client-cert-allowed-hostname", "shop.test",
                                client=self.certificate("shop", host="DNS:shop.test"))
-        member.options += ["--listen-client-http-urls", member.spare_url]
+        member.options += ["--listen-client-urls", f"{member.url},{member.spare_url}"]
         self.start(member)
         for files in None, self.certificate("bank"), self.certificate("stranger", "other", "DNS:shop.test"):
             self.assertEqual(fetch(f"{member.url}/version", self.context(files))[0], 0, files)
@@ -272,7 +272,7 @@ class PeerTls(WithMembers):
         self.assertTrue(self.admits(member, self.certificate("peer")))
 
     def test_a_peer_must_prove_its_host_and_a_new_certificate_needs_no_restart(self):
-        files = self.certificate("second", host="DNS:elsewhere.test")
+        files = self.certificate("second", host="IP:127.0.0.9")
         first, second = self.tls_peer(), self.tls_peer(files=files)
         for member in first, second:
             member.start(cluster_of(first, second))
@@ -331,7 +331,7 @@ class PeerTls(WithMembers):
             finally:
                 page.kill()
         self.assertTrue(self.admits(second, self.certificate("peer"), "raftbus-client"))
-        self.assertFalse(self.admits(second, self.certificate("shop", host="DNS:shop.test"), "raftbus-client"))
+        self.assertFalse(self.admits(second, self.certificate("shop", host="DNS:localhost"), "raftbus-client"))
 
 
 if __name__ == "__main__":

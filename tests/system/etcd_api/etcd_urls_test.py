@@ -36,11 +36,13 @@ class Addresses(WithMembers):
 
     def test_a_client_socket_replaces_only_a_stale_one_and_is_removed_at_the_end(self):
         path = self.directory / "etcd.sock"
-        flags = "--listen-client-http-urls", f"unix://{path}"
+        flags = "--listen-client-urls", f"unix://{path}"
         path.write_text("precious")
         self.assertIn("not a socket", self.refusal_of(*flags))
         path.unlink()
-        member = self.one(*flags)
+        member = self.member()
+        member.options += ["--listen-client-urls", f"{member.url},unix://{path}"]
+        self.start(member)
         self.assertIn("another process", self.refusal_of(*flags))
         member.kill()
         self.start(member)
@@ -166,7 +168,7 @@ class PeerCertificates(WithMembers):
         lenient, strict = self.start(self.without_authority(), self.without_authority("--peer-client-cert-auth"))
         self.assert_relays_no_tools(lenient, self.context())
         self.assert_relays_no_tools(strict, self.context(self.certificate("peer")))
-        for files in None, self.certificate("stranger", "other"), self.certificate("shop", host="DNS:shop.test"):
+        for files in None, self.certificate("stranger", "other"), self.certificate("shop", host="DNS:*.shop.test"):
             self.assertFalse(strict.admits_peer(self.context(files)), files)
         lenient.kill()
         lenient.environment = {"SSL_CERT_FILE": str(self.certificate("other", None)[0])}
@@ -199,6 +201,36 @@ class PeerCertificates(WithMembers):
                 with listener.accept()[0] as connection:
                     connection.settimeout(PATIENCE)
                     self.assertIn(connection.recv(1), (b"\x16", b""))
+
+    def test_a_member_without_a_certificate_connects_only_after_the_urls_have_returned_to_http(self):
+        members = first, second = self.start(self.tls_peer(), self.tls_peer())
+        flags = first.options
+        for member in members:
+            member.stop()
+        with socket.create_server(("127.0.0.1", second.peer_port)) as listener:
+            first.options = ["--listen-peer-urls", first.peer_url.replace("https", "http")]
+            first.start("")
+            first.logs("its URL has TLS, but this member has no peer certificate")
+            first.kill()
+            listener.setblocking(False)
+            self.assertRaises(BlockingIOError, listener.accept)
+        first.options = flags
+        self.start(*members)
+
+        def restart(member):
+            member.stop()
+            member.start("")
+            for one in members:
+                one.wait()
+        for member in members:
+            plain = member.peer_url.replace("https", "http")
+            member.ctl("member", "update", member.id_of(member), "--peer-urls", plain)
+            member.peer_url = plain
+            restart(member)
+        for member in members:
+            member.options = []
+            restart(member)
+        self.assertEqual(peer_urls(first), sorted(one.peer_url for one in members))
 
 
 if __name__ == "__main__":
