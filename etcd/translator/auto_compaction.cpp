@@ -54,7 +54,8 @@ void AutoCompaction::on_status(const ValueView& status) {
 
 // A revision that has risen without a change gets no note, so a quiet store keeps its watches.
 std::uint64_t AutoCompaction::expired_by_time(const Note& now) {
-    if (notes_.empty() || notes_.back().changes != now.changes) notes_.push_back(now);
+    if (notes_.empty()) notes_.push_back({now.time});
+    if (notes_.back().changes != now.changes) notes_.push_back(now);
     const auto has_expired = [&](const Note& note) {
         return now.time - note.time >= retention_.time;
     };

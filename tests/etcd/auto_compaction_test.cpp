@@ -45,7 +45,7 @@ private:
                                              {"leader", 1},
                                              {"applied", applied},
                                              {"last", applied},
-                                             {"last_change", changes.back()},
+                                             {"last_change", changes.empty() ? 1 : changes.back()},
                                              {"changes", std::uint64_t{changes.size()}}})));
     }
 
@@ -57,6 +57,7 @@ protected:
 
 TEST_F(AutomaticCompaction, ByTimeStopsAtTheLastChange) {
     etcd::AutoCompaction compaction(translator, {.time = 10s});
+    run(1min);
     write(3);
     run(1min);
     EXPECT_EQ(compactions, Revisions{changes.back()});
