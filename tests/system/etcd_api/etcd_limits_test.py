@@ -166,13 +166,13 @@ class Flags(WithMembers):
         with GrpcClient(address_of(member)) as client:
             stream = client.begin("/etcdserverpb.Lease/LeaseKeepAlive", {1: first}, last=False)
             client.await_data(stream)
-            before = ask(member, "maintenance/status")["raftIndex"]
             others = [ask(member, "lease/grant", TTL=600)["ID"] for _ in range(30)]
+            member.tool("set", "k", "v")  # This write does not pass the port.
             for lease in others:
                 client.write(stream, {1: lease}, last=lease == others[-1])
             answers = [decode(message) for message in client.finish(stream)[0]]
         self.assertEqual([(one[2], one[3]) for one in answers], [([lease], [600]) for lease in [first, *others]])
-        self.assertGreaterEqual(decode(answers[-1][1][0])[3][0], before + len(others))
+        self.assertEqual(decode(answers[-1][1][0])[3][0], ask(member, "kv/range", key="k")["kvs"][0]["mod_revision"])
 
     def test_a_chain_of_transactions_finds_the_first_free_slot(self):
         member = self.one()
