@@ -53,7 +53,9 @@ bool contradict(const StateReport& a, const StateReport& b) {
 Failure refusal_of_pair(const StateReport& a, const StateReport& b, const std::string& reason) {
     return {Exit::refused,
             fmt::format("{} and {} cannot form one cluster: {}", owner_of(a), owner_of(b), reason),
-            "find the member that differs from the majority; " + unusable_member_advice()};
+            "find the member that differs from the majority, and keep its files, which can be the "
+            "intact ones if the others have logged data as not verified; " +
+                unusable_member_advice()};
 }
 
 Failure refusal_of_lost_writes(const StateReport& report, std::string_view remedy) {
