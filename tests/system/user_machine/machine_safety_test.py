@@ -260,7 +260,7 @@ class Actions(Scene):
 
     def test_a_quorum_of_a_new_cluster_has_commands_timers_and_events(self):
         cluster = with_machine(Cluster())
-        self.addCleanup(cluster.__exit__, None, None, None)
+        self.addCleanup(cluster.close)
         cluster.start(1, 2)
         cluster.wait_for_leader([1, 2])
         MachineClient(cluster).apply("alarm 1")

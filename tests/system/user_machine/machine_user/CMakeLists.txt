@@ -13,6 +13,9 @@ target_link_libraries(in_shared_library PRIVATE echo)
 add_executable(embedded embedded.cpp)
 target_link_libraries(embedded PRIVATE raftbus::node)
 
+add_executable(host EXCLUDE_FROM_ALL host.cpp)
+target_link_libraries(host PRIVATE raftbus::node)
+
 if(OTHER_LIBRARIES)
     foreach(program with_headers with_shared_libraries)
         add_executable(${program} main.cpp echo.cpp)
