@@ -3,6 +3,7 @@
 
 #include <unistd.h>
 
+#include <cstdio>
 #include <cstdlib>
 #include <mutex>
 #include <new>
@@ -24,9 +25,21 @@ ExitHooks& exit_hooks() {
     return *hooks;
 }
 
+// In a child of fork(), RocksDB's static objects would wait for ever for the parent's threads.
+// exit() runs this newest handler next, and only on_exit() provides the status.
+void skip_older_exit_handlers() {
+#ifdef __GLIBC__
+    const auto end_process = [](int status, void* /*argument*/) {
+        std::fflush(nullptr);
+        ::_exit(status);
+    };
+    ::on_exit(end_process, nullptr);
+#endif
+}
+
 void run_exit_hooks() {
     ExitHooks& hooks = exit_hooks();
-    if (hooks.process != ::getpid()) return;
+    if (hooks.process != ::getpid()) return skip_older_exit_handlers();
     const std::scoped_lock lock(hooks.mutex);
     for (const auto* const function : std::exchange(hooks.functions, {})) (*function)();
 }

@@ -58,7 +58,7 @@ class Host(machine_examples_test.Installed):
         self.assertEqual(self.play(cluster, "count"), ["1200", "2400"])
 
     def test_a_child_of_fork_neither_uses_nor_stops_the_node(self):
-        self.assertEqual(self.play(self.cluster(1), "fork"), ["1200", "BAD_CALL", "2400"])
+        self.assertEqual(self.play(self.cluster(1), "fork"), ["1200", "BAD_CALL", "7", "2400"])
 
     def test_a_blocking_call_keeps_its_timeout_while_a_callback_waits(self):
         self.assertEqual(self.play(self.cluster(3), "wait"), ["not executed"])

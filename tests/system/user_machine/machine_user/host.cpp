@@ -74,9 +74,11 @@ void fork_a_child() {
     if (::fork() == 0) {
         print(node->apply("add").error);
         node.reset();
-        ::_exit(0);
+        std::exit(kExitCode);
     }
-    ::wait(nullptr);
+    int status = 0;
+    ::wait(&status);
+    print(std::to_string(WEXITSTATUS(status)));
     print(node->apply("add", kPatience).value);
 }
 
