@@ -154,6 +154,9 @@ class Chaos(unittest.TestCase):
             # As in etcd, a failed comparison reports the revision that it read, which a write may share.
             self.assertNotEqual(after.get(key, {"Modified": 0})["Modified"], request["Expected"], request)
             return
+        if request["Kind"] == "delete" and not request["Changed"]:
+            self.assertNotIn(key, after, request)  # An empty deletion takes no revision either.
+            return
         changes = {"put": True, "delete": key in before,
                    "swap": before.get(key, {"Modified": 0})["Modified"] == request["Expected"]}[request["Kind"]]
         self.assertEqual((request["Changed"], before != after), (changes, changes), request)
