@@ -44,7 +44,8 @@ bool BacklogForecast::refuses(std::uint64_t ahead, Duration left, Moment now) {
     const Duration wait = time_for(ahead);
     // The write first waits for room in the window, and then passes through the window.
     const bool misses = wait + 2 * latency() > left;
-    if (!misses && (wait <= kStandingWait || left > shed_timeout_)) return false;
+    const bool brief = wait + std::min(latency(), kStandingWait / 2) <= kStandingWait;
+    if (!misses && (brief || left > shed_timeout_)) return false;
     if (left > kStandingWait) {
         // Calls with the same timeout arrive with slightly different remainders.
         if (misses) shed_timeout_ = std::max(shed_timeout_, left + left / 4);
