@@ -1,0 +1,33 @@
+# SPDX-License-Identifier: MPL-2.0
+"""The load generator of run.py for the Python client."""
+
+import asyncio
+import sys
+from time import monotonic
+
+import raftbus
+
+
+async def offer(op: str, value: str, rate: float, calls: int, timeout: float) -> None:
+    fields = {"SCAN": {"prefix": value}, "SET": {"key": "load", "value": value}, "APPLY": {"value": value}}[op]
+
+    async def call(due: float) -> None:
+        try:
+            await client.request(op, timeout, None, **fields)
+            outcome = "ok"
+        except raftbus.Error as error:
+            outcome = error.executed
+        print(outcome, due, monotonic() - began)
+
+    async with raftbus.Client() as client:
+        await client.noop()
+        began, tasks = monotonic(), []
+        for number in range(calls):
+            if (early := began + number / rate - monotonic()) > 0:
+                await asyncio.sleep(early)
+            tasks.append(asyncio.create_task(call(number / rate)))
+        await asyncio.gather(*tasks)
+
+
+if __name__ == "__main__":
+    asyncio.run(offer(sys.argv[1], sys.argv[2], float(sys.argv[3]), int(sys.argv[4]), int(sys.argv[5]) / 1000))

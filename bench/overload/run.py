@@ -1,0 +1,199 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: MPL-2.0
+"""Offers a cluster a multiple of its capacity at fixed arrival times, and prints what becomes of the calls.
+
+The scenarios are a machine that sleeps, a disk with a low bandwidth, and a storm of large lists. Each row has a new
+cluster. The client `go` is etcd's, and `etcd` is the same client against the etcd in PATH, which takes part only in
+the lists, because a Go program ignores the library that slows the disk.
+
+A load generator takes OP VALUE RATE CALLS TIMEOUT_MS. For each call it prints `ok`, `no` (not executed) or `unknown`,
+and the seconds at which the call was due and has ended.
+"""
+
+import argparse
+import contextlib
+import dataclasses
+import itertools
+import os
+import pathlib
+import statistics
+import subprocess
+import sys
+import threading
+import time
+from collections.abc import Iterator
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1]))
+import optimized  # noqa: E402
+from harness.cluster import Cluster, eventually  # type: ignore  # noqa: E402
+from harness.go_build import build_go  # type: ignore  # noqa: E402
+from user_machine.machines import with_machine  # type: ignore  # noqa: E402
+
+HERE = pathlib.Path(__file__).resolve().parent
+CAPACITY = 50  # The machine and the disk take this many calls per second.
+VALUE_BYTES = 32 << 10
+REQUESTS = {"machine": ("APPLY", f"sleep {1000 // CAPACITY}"), "disk": ("SET", "~" * VALUE_BYTES),
+            "lists": ("SCAN", "list/")}
+CLIENTS = {"machine": ("embedded", "cpp", "python", "js"), "disk": ("cpp", "python", "js", "go"),
+           "lists": ("cpp", "python", "js", "go", "etcd")}
+HEADER = ("| Scenario | Client | Load | Useful work | Not executed | Unknown | Median refusal, ms | Slowest probe, ms "
+          "| Probe after 2 s, ms | Lease | Elections | Memory, MiB |\n" + "| --- " * 12 + "|")
+
+
+@dataclasses.dataclass
+class Call:
+    outcome: str
+    due: float
+    ended: float
+
+
+class Probe(threading.Thread):
+    """Times the renewals of a lease of three seconds, and linearizable reads, on a connection of its own."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        super().__init__(daemon=True)
+        self._cluster = cluster
+        self._until = float("inf")
+        self._times: list[tuple[float, float]] = []  # The start and the duration of each.
+        self._lease_lost = False
+        self._elections = 0
+
+    def run(self) -> None:
+        patient = {"timeout_ms": 300_000, "seconds": 301}
+        with self._cluster.client(1) as client:
+            lease, term = client.done("LEASE", ttl_ms=3000, **patient)["lease"], client.done("STATUS")["term"]
+            while not self._times or self._times[-1][0] < self._until:
+                time.sleep(0.2)
+                for op, fields in ("RENEW", {"lease": lease}), ("GET", {"key": "probe"}):
+                    began = time.monotonic()
+                    self._lease_lost |= client.ask(op, **fields, **patient).get("error") == "LEASE_EXPIRED"
+                    self._times.append((began, time.monotonic() - began))
+            self._elections = client.done("STATUS")["term"] - term
+
+    def finish(self, load_end: float) -> list[str]:
+        """Returns the probe's four cells."""
+        self._until = load_end + 2
+        self.join(timeout=5)
+        if self.is_alive():
+            return ["over 5000", "over 2000", "no reply", "-"]
+        later = next(took for began, took in self._times if began + took >= self._until)
+        return [f"{1000 * max(took for _, took in self._times):.0f}", f"{1000 * later:.0f}",
+                "lost" if self._lease_lost else "kept", str(self._elections)]
+
+
+def start_etcd(cluster: Cluster) -> None:
+    """Runs etcd in the places of the cluster's nodes."""
+    peers = {number: node.peer.replace("tcp", "http") for number, node in cluster.nodes.items()}
+    for number, node in cluster.nodes.items():
+        node.process = subprocess.Popen(
+            ["etcd", f"--name=n{number}", f"--data-dir={node.data}", f"--listen-client-urls=http://{node.etcd}",
+             f"--advertise-client-urls=http://{node.etcd}", f"--listen-peer-urls={peers[number]}",
+             f"--initial-advertise-peer-urls={peers[number]}",
+             "--initial-cluster=" + ",".join(f"n{other}={url}" for other, url in peers.items())],
+            stderr=subprocess.DEVNULL)
+
+
+def fill_list(endpoint: str) -> None:
+    """Writes 2,000 keys of 256 bytes."""
+    def write(first: int) -> bool:
+        puts = "".join(f"put list/{number} {'v' * 256}\n" for number in range(first, first + 125))
+        return subprocess.run(["etcdctl", "--endpoints", endpoint, "txn"], input=f"\n{puts}\n\n", text=True,
+                              capture_output=True, check=False).returncode == 0
+    for first in range(0, 2000, 125):
+        eventually(lambda: write(first), "the keys of the list are written")
+
+
+@contextlib.contextmanager
+def cluster_for(scenario: str, client: str, programs: pathlib.Path) -> Iterator[Cluster]:
+    with contextlib.closing(Cluster(size=1 if client == "embedded" else 3)) as cluster:
+        if scenario == "machine":
+            with_machine(cluster)
+        for node in cluster.nodes.values():
+            node.options = [] if scenario == "machine" else ["--etcd", node.etcd]
+            if scenario == "disk":
+                node.environment = {"LD_PRELOAD": str(programs / "liboverload_disk.so"),
+                                    "SLOW_DISK_BYTES": str(CAPACITY * VALUE_BYTES)}
+        if client == "etcd":
+            start_etcd(cluster)
+        elif client != "embedded":
+            cluster.start()
+            cluster.wait_until_ready()
+        if scenario == "lists":
+            fill_list(cluster.node(1).etcd)
+        yield cluster
+
+
+def generator(client: str, cluster: Cluster, options: argparse.Namespace) -> list[object]:
+    if client in ("go", "etcd"):
+        return [build_go("overload", [HERE / "etcd_load.go"]), ",".join(node.etcd for node in cluster.nodes.values())]
+    if client == "embedded":
+        node = cluster.node(1)
+        return [options.programs / "overload_embedded", node.data, cluster.peers, node.client]
+    if client == "js":
+        return ["node", HERE / "client_load.mjs", options.libraries / "js/dist/index.js"]
+    return [options.programs / "overload_client"] if client == "cpp" else [sys.executable, HERE / "client_load.py"]
+
+
+def peak_memory(pid: int) -> int:
+    """Returns MiB."""
+    return int(pathlib.Path(f"/proc/{pid}/status").read_text().partition("VmHWM:")[2].split()[0]) >> 10
+
+
+def measure(scenario: str, client: str, load: float, options: argparse.Namespace) -> list[str]:
+    with cluster_for(scenario, client, options.programs) as cluster, contextlib.ExitStack() as stack:
+        command = [*generator(client, cluster, options), *REQUESTS[scenario]]
+        environment = {**os.environ, "PYTHONPATH": str(options.libraries / "python"), "RAFTBUS_KEY": "none",
+                       "RAFTBUS_ENDPOINTS": ",".join(node.client for node in cluster.nodes.values())}
+
+        def offer(rate: float, count: int, timeout_ms: int) -> list[Call]:
+            process = stack.enter_context(subprocess.Popen(
+                [str(word) for word in (*command, rate, count, timeout_ms)], env=environment, text=True,
+                stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL))
+            stack.callback(process.kill)
+            if client == "embedded":
+                cluster.node(1).process = process
+            lines = [line.split() for line in itertools.islice(process.stdout or (), count)]
+            if len(lines) < count:
+                raise SystemExit(f"The load generator {command[0]} has failed. Run it alone to see the cause.")
+            return [Call(outcome, float(due), float(ended)) for outcome, due, ended in lines]
+
+        # The CPU limits the lists, so a burst measures their capacity.
+        capacity = 100 / offer(1e6, 100, 60_000)[-1].ended if scenario == "lists" else CAPACITY
+        probe = Probe(cluster)
+        if client != "etcd":
+            probe.start()
+        calls = offer(load * capacity, round(load * capacity * options.seconds), options.timeout_ms)
+        health = ["-"] * 4 if client == "etcd" else probe.finish(time.monotonic() - calls[-1].ended + options.seconds)
+        memory = max(peak_memory(node.process.pid) for node in cluster.nodes.values())
+    # The first half is left out, because even a cluster that collapses serves the first calls.
+    useful = sum(call.outcome == "ok" and options.seconds / 2 < call.ended <= options.seconds
+                 and call.ended - call.due <= options.timeout_ms / 1000 for call in calls)
+    refusals = [call.ended - call.due for call in calls if call.outcome == "no"]
+    unknown = sum(call.outcome == "unknown" for call in calls)
+    return [scenario, client, f"{load:g}", f"{2 * useful / options.seconds / capacity:.2f}",
+            f"{100 * len(refusals) / len(calls):.0f} %", f"{100 * unknown / len(calls):.1f} %",
+            f"{1000 * statistics.median(refusals):.0f}" if refusals else "-", *health, str(memory)]
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--scenarios", nargs="+", choices=list(CLIENTS), default=list(CLIENTS))
+    parser.add_argument("--clients", nargs="+", choices=["embedded", *CLIENTS["lists"]])
+    parser.add_argument("--loads", nargs="+", type=float, default=[0.5, 1, 3, 10], help="multiples of the capacity")
+    parser.add_argument("--seconds", type=float, default=12, help="the duration of each load")
+    parser.add_argument("--timeout-ms", type=int, default=3000, help="the timeout of each call")
+    parser.add_argument("--programs", type=pathlib.Path, default=pathlib.Path(optimized.PROGRAM).parent / "bench",
+                        help="the folder with the targets overload_*")
+    parser.add_argument("--libraries", type=pathlib.Path, default=optimized.ROOT / "clients",
+                        help="the folder with the Python and JavaScript clients, perhaps of another release")
+    options = parser.parse_args()
+    options.programs, options.libraries = options.programs.resolve(), options.libraries.resolve()
+    print(HEADER)
+    for scenario in options.scenarios:
+        for client, load in itertools.product(CLIENTS[scenario], options.loads):
+            if not options.clients or client in options.clients:
+                print("|", " | ".join(measure(scenario, client, load, options)), "|", flush=True)
+
+
+if __name__ == "__main__":
+    main()
