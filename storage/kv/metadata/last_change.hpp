@@ -41,9 +41,11 @@ public:
         of_commands_.clear();
     }
     bool mid_batch() const { return mid_batch_; }
-    // A long deletion reports its index again after later entries.
+    // A long deletion reports its index again after later entries, and even after the tracking has
+    // begun at one of them.
     void key_changed(LogIndex index) {
-        if (index > current_.changed) current_ = {index, index, current_.count + 1};
+        if (index > current_.changed && index >= current_.revision)
+            current_ = {index, index, current_.count + 1};
     }
     void raise_to(LogIndex index) { current_.revision = std::max(current_.revision, index); }
     void note_command() {
