@@ -21,6 +21,7 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
        tests/soak.sh robustness [SEEDS]
        tests/soak.sh etcd-switch [OBJECTS]
        tests/soak.sh etcd-histories SEEDS FOLDER...
+       tests/soak.sh etcd-advice
        tests/soak.sh kubernetes
        tests/soak.sh replay [SECONDS]
        tests/soak.sh refine [SEEDS]
@@ -61,7 +62,10 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
   etcd-histories
               builds a cluster for each of SEEDS (50, or 7..9) with the etcd in each FOLDER, through
               learners, replacements, restores, users and compactions. It rehearses the switch, stops
-              the members under writes, switches, and returns to etcd. One FOLDER needs etcdutl 3.5
+              the members under writes, switches, and returns to etcd. A seed also draws --wal-dir,
+              kubeadm's flags, a dead voter, a damaged member and a kind of certificate. One FOLDER
+              needs etcdutl 3.5
+  etcd-advice follows the advice of raftbus etcd with static flags, kubeadm's flags and --wal-dir
   kubernetes  installs, upgrades and scales the Helm chart on a real control plane, and runs its pods
               in namespaces. Needs root, and Debian's bubblewrap, dnsmasq-base and iproute2;
               micromamba installs conda-forge's kubernetes-server and kubernetes-helm in build/
@@ -191,6 +195,11 @@ if [[ ${1:-} == etcd-switch ]]; then
         micromamba create -y -q -p "$PWD/build/kubernetes" -c conda-forge kubernetes-server
     RAFTBUS_KUBE_BIN=$PWD/build/kubernetes/bin RAFTBUS_KUBE_OBJECTS=${2:-2000} \
         exec "$python" tests/system/run.py etcd_access_test etcd_rehearsal_test etcd_takeover_test etcd_switch_soak
+fi
+
+if [[ ${1:-} == etcd-advice ]]; then
+    cd "$top"
+    exec "$python" tests/system/run.py etcd_advice_soak
 fi
 
 if [[ ${1:-} == etcd-histories ]]; then

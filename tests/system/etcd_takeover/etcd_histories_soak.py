@@ -14,13 +14,14 @@ import os
 import pathlib
 import random
 import re
-import shutil
 import threading
 import time
 import unittest
 
+from harness.certificates import ACCEPTED, WEAK, Certificates
 from harness.cluster import PATIENCE, eventually
 from etcd_api.etcd_port import JsonClient, decoded, encoded
+from etcd_takeover.etcd_operator import Operator, advice_in
 from etcd_takeover.etcd_switch import RAFTBUS, Members, commands_under, run_tool
 
 FOLDERS = [pathlib.Path(folder) for folder in os.environ["RAFTBUS_ETCD_FOLDERS"].split(":")]
@@ -29,13 +30,14 @@ TOOL_PATH = os.pathsep.join([*(str(folder) for folder in FOLDERS if (folder / "e
 FLAGS = ["--heartbeat-interval", "50", "--election-timeout", "500", "--bcrypt-cost", "4",
          "--strict-reconfig-check=false"]
 ROOT_LOGIN = {"name": "root", "password": "top"}
+INTACT, DAMAGED = b"amount=1000", b"amount=9000"
 
 
 class Session(JsonClient):
-    def __init__(self, member, logs_in):
-        super().__init__(member.client.removeprefix("http://"))
+    def __init__(self, member, history):
+        super().__init__(member.client.partition("//")[2], history.tls)
         self.headers = {}
-        if logs_in:
+        if history.logs_in:
             status, response = self.raw("/v3/auth/authenticate", json.dumps(ROOT_LOGIN))
             assert status == 200, response
             self.headers = {"Authorization": response["token"]}
@@ -49,9 +51,9 @@ class Session(JsonClient):
 class Writers:
     """A context manager with one writer for each member. The writers record what was acknowledged."""
 
-    def __init__(self, members, logs_in):
+    def __init__(self, members, history):
         self.revisions, self.leases = {}, set()
-        self.logs_in, self.stopping = logs_in, threading.Event()
+        self.history, self.stopping = history, threading.Event()
         self.threads = [threading.Thread(target=self.write, args=[member]) for member in members]
 
     def __enter__(self):
@@ -68,7 +70,7 @@ class Writers:
         numbers = itertools.count()
         while not self.stopping.wait(0.05):
             with contextlib.suppress(AssertionError, OSError, ValueError, http.client.HTTPException), \
-                    Session(member, self.logs_in) as session:
+                    Session(member, self.history) as session:
                 while not self.stopping.is_set():
                     self.write_once(session, f"live/{member.name}", next(numbers))
 
@@ -90,13 +92,31 @@ class Writers:
 class History:
     """One cluster. Its first member is always a running voter, through which the steps act."""
 
-    def __init__(self, members, folder, draw):
+    def __init__(self, members, folder, draw, certificate):
         self.members, self.folder, self.draw, self.ctl = members, folder, draw, members.ctl
         self.etcd = [folder / "etcd"]
         self.learner, self.logs_in, self.steps = None, False, []
         self.numbers = itertools.count(10)
         members.server_flags = [*FLAGS, "--snapshot-count", draw.choice([5, 40, 100_000])]
-        members.start(self.etcd)
+        self.certificate, self.tls, self.dead, self.damaged = certificate, None, None, None
+        if certificate:
+            self.use_certificate()
+        if members.wal_directories:
+            self.steps.append("--wal-dir")
+
+    def use_certificate(self):
+        """With --client-cert-auth and passwords, etcd would refuse the writers' JSON."""
+        certificates = Certificates(self.members.directory)
+        identity, self.tls = certificates.make(self.certificate), certificates.context(self.certificate)
+        self.members.server_flags += [flag for flag in identity.server_flags() if flag != "--client-cert-auth"]
+        self.members.client_flags = identity.client_flags()
+        self.steps.append(f"certificate {self.certificate}")
+
+    def living(self):
+        return [member for member in self.members.all if member is not self.dead]
+
+    def witness(self):
+        return next(member for member in self.voters() if member not in (self.dead, self.damaged))
 
     def voters(self):
         return [member for member in self.members.all if member is not self.learner]
@@ -106,7 +126,7 @@ class History:
             eventually(lambda: self.members.healthy(member), lambda: f"{member.name}: {member.said()[-3000:]}", 90)
 
     def write(self):
-        with Session(self.members.all[0], self.logs_in) as session:
+        with Session(self.members.all[0], self) as session:
             lease = session.done("lease/grant", TTL=3600)["ID"]
             for _ in range(self.draw.randrange(5, 40)):
                 key = f"old/{self.draw.randrange(30)}"
@@ -128,7 +148,8 @@ class History:
         if not self.logs_in:
             for command in "user add root:top", "user grant-role root root", "auth enable":
                 self.ctl(*command.split())
-            self.logs_in, self.members.client_flags = True, ["--user", "root:top"]
+            self.logs_in = True
+            self.members.client_flags.append("--user=root:top")
 
     def add_learner(self):
         if self.learner:  # etcd rejects this change, which stays in its log.
@@ -171,25 +192,57 @@ class History:
         tool = self.folder / ("etcdutl" if (self.folder / "etcdutl").exists() else "etcdctl")
         token = self.draw.choice(["etcd-cluster", f"restore{next(self.numbers)}"])
         for member in self.members.all:
-            shutil.rmtree(member.data)
+            member.move_away()
             run_tool(tool if tool.exists() else "etcdctl", "snapshot", "restore", snapshot,
                      *self.members.cluster_flags(member), "--initial-cluster-token", token)
         self.members.start(self.etcd)
 
     def play(self):
+        grows = len(self.members.all) == 1
+        self.members.start(self.etcd)
         steps = [self.write, self.compact, self.change_users, self.add_learner, self.replace, self.crash, self.restore]
         for step in self.write, *self.draw.choices(steps, k=5):
             self.steps.append(step.__name__)
             step()
         while len(self.voters()) < 3:
             self.add_voter()
+        if grows:
+            self.members.use_flags_of_kubeadm()
+            self.steps.append("kubeadm's flags")
+        self.ctl("put", "old/account", INTACT.decode())
+
+    def draw_faults(self):
+        damaged, dead = self.draw.sample(self.voters(), 2)
+        for member in self.voters():
+            self.ctl("get", "old/account", at=member)
+        if self.draw.random() < 0.35:
+            self.damaged = damaged
+            self.steps.append(f"{damaged.name} is damaged")
+            self.members.stop(damaged)
+            damaged.damage(INTACT, DAMAGED)
+            self.members.start(self.etcd, damaged)
+        if self.draw.random() < 0.3:
+            self.dead = dead
+            self.steps.append(f"{dead.name} is dead")
+            dead.kill()
+
+    def replace_damaged(self, command, advice):
+        Operator(self.members, self.damaged, command, self.witness()).follow(advice)
+        self.damaged = None
+        self.await_voters()
+
+    def is_stuck(self, member):
+        """Returns true if the member has refused, or waits only for members that do not run."""
+        awaited = re.search(r"waiting for (.*) to start raftbus etcd.*\n\Z", member.said())
+        return not member.runs() or awaited and not any(one.runs() and one.peer in awaited[1]
+                                                        for one in self.members.all)
 
 
 class Histories(unittest.TestCase):
     def rehearse(self, history, roles):
-        for member in history.members.all:
+        for member in history.living():
             code, report = history.members.rehearse(member)
-            self.assertEqual(code, 0, report)
+            self.assertEqual(code, 2 if history.dead else 0, report)
             listed = re.findall(r"(?m)^member .*\((http.*?)\), (voter|learner)", report)
             self.assertEqual({url: role == "voter" for url, role in listed}, roles, report)
 
@@ -197,7 +250,7 @@ class Histories(unittest.TestCase):
         """Returns true if the switch may be refused. A member switches at once, or after all have stopped."""
         members, draw, killed, predictions = history.members, history.draw, False, []
         rolling = draw.random() < 0.5
-        for member in draw.sample(members.all, len(members.all)):
+        for member in draw.sample(history.living(), len(history.living())):
             if draw.random() < 0.1:
                 killed = True
                 member.kill()
@@ -208,35 +261,53 @@ class Histories(unittest.TestCase):
                 members.launch(RAFTBUS, member)
             time.sleep(draw.choice([0, 0.2, 1.5]))  # The remaining members may elect a leader, and continue.
         if not rolling:
-            members.launch(RAFTBUS)
+            members.launch(RAFTBUS, *history.living())
         self.assertLessEqual(set(predictions), {0, 5})
         history.steps.append(f"{'rolling' if rolling else 'stopped'} with predictions {predictions}"
                              f"{' and a kill' if killed else ''}")
         return killed and any(predictions)
 
+    def repeat_after_refusal(self, history):
+        """etcd must still start on every member."""
+        members = history.members
+        history.steps.append("refused")
+        log = history.witness().said()
+        self.assertRegex(log, "may have acknowledged|different data")
+        members.stop()
+        members.launch(history.etcd)
+        history.dead = None
+        history.await_voters()
+        if history.damaged and "--initial-cluster-state existing" in log:
+            history.replace_damaged(history.etcd, advice_in(log))
+        members.ctl("put", "live/again", "")
+        for member in history.voters():
+            members.ctl("get", "live/again", at=member)
+        members.stop()
+        members.launch(RAFTBUS)
+
     def switch(self, history):
+        """The operator disregards the objection of --check to a dead voter."""
         members = history.members
         roles = members.roles()
-        with Writers(history.voters(), history.logs_in) as writers:
+        history.draw_faults()
+        with Writers(history.voters(), history) as writers:
             writers.await_progress()
             self.rehearse(history, roles)
-            may_refuse = self.stop_under_writes(history)
-        first = members.all[0]
-        eventually(lambda: not first.runs() or members.healthy(first), lambda: first.said()[-3000:], 90)
-        if not first.runs():
-            self.assertTrue(may_refuse, first.said())
-            for member in members.all:
-                self.assertEqual(member.process.wait(PATIENCE), 2)
-                self.assertIn("etcd may have acknowledged writes", member.said())
-            history.steps.append("refused")
-            members.launch(history.etcd)
-            history.await_voters()
-            members.ctl("put", "live/again", "")
-            members.stop()
-            members.launch(RAFTBUS)
+            may_refuse = self.stop_under_writes(history) or history.dead or history.damaged
+        witness = history.witness()
+        eventually(lambda: all(map(history.is_stuck, members.all)) or members.healthy(witness),
+                   lambda: witness.said()[-3000:], 90)
+        if history.is_stuck(witness):
+            self.assertTrue(may_refuse, witness.said())
+            self.repeat_after_refusal(history)
+        if history.dead:
+            members.launch(RAFTBUS, history.dead)
         history.learner = None  # A learner of raftbus serves.
+        if history.damaged:
+            self.assertEqual(history.damaged.process.wait(PATIENCE), 2)
+            history.replace_damaged(RAFTBUS, advice_in(history.damaged.said()))
         history.await_voters()
-        self.assertEqual(members.roles(), roles)
+        eventually(lambda: members.roles() == roles, lambda: f"{members.roles()} equals {roles}")
         return writers
 
     def compare(self, history, before, writers):
@@ -254,6 +325,11 @@ class Histories(unittest.TestCase):
         members, draw = history.members, history.draw
         history.play()
         before = {"keys": members.keys(), "users": members.ctl("user", "list")}
+        if history.certificate in WEAK:
+            self.assertEqual({members.rehearse(member)[0] for member in members.all}, {2})
+            self.assertEqual(members.keys(), before["keys"])
+            history.steps.append("refused by --check")
+            return
         writers = self.switch(history)
         self.compare(history, before, writers)
 
@@ -265,7 +341,8 @@ class Histories(unittest.TestCase):
         members.start(RAFTBUS, victim)
         self.assertNotIn("diverged", "".join(member.said() for member in members.all))
 
-        login = {"ETCDCTL_USER": "root:top"} if history.logs_in else {}
+        login = {f"ETCDCTL_{name[2:].upper()}": value
+                 for name, value in (flag.split("=", 1) for flag in members.client_flags)}
         members.type_in(commands_under("Return to etcd")[0], members.all[0], **login)
         last = members.revision()
         members.stop()
@@ -279,8 +356,10 @@ class Histories(unittest.TestCase):
         first, _, last = os.environ["RAFTBUS_ETCD_SEEDS"].rpartition("..")
         for seed, folder in itertools.product(range(int(first or 1), int(last) + 1), FOLDERS):
             draw = random.Random(seed)
-            with self.subTest(seed=seed, etcd=str(folder)), Members(draw.choice([1, 3, 3])) as members:
-                history = History(members, folder, draw)
+            certificate = draw.choice([*ACCEPTED, *WEAK]) if draw.random() < 0.7 else None
+            members = Members(draw.choice([1, 3]), "https" if certificate else "http", draw.random() < 0.5)
+            with self.subTest(seed=seed, etcd=str(folder)), members:
+                history = History(members, folder, draw, certificate)
                 try:
                     self.run_seed(history)
                 finally:

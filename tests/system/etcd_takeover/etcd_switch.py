@@ -41,6 +41,23 @@ class Member:
         self.name, self.data, self.log = name, directory / name, directory / f"{name}.log"
         self.client, self.peer = f"{scheme}://127.0.0.1:{port}", f"{scheme}://127.0.0.1:{port + 1}"
         self.process = None
+        self.wal = None  # Its --wal-dir.
+        self.initial_flags = []  # They replace the list of all members.
+
+    def move_away(self):
+        """Returns the new place of each directory."""
+        away = pathlib.Path(tempfile.mkdtemp(dir=self.log.parent))
+        return {path: path.rename(away / path.name) for path in (self.data, self.wal) if path and path.exists()}
+
+    def put_back(self, places):
+        self.move_away()
+        for path, place in places.items():
+            place.rename(path)
+
+    def damage(self, intact, damaged):
+        database = self.data / "member/snap/db"
+        assert intact in database.read_bytes()
+        database.write_bytes(database.read_bytes().replace(intact, damaged))
 
     def runs(self):
         return self.process is not None and self.process.poll() is None
@@ -64,9 +81,10 @@ class Member:
 class Members:
     """A context manager. Methods that take members act on all of them by default."""
 
-    def __init__(self, size=1, scheme="http"):
+    def __init__(self, size=1, scheme="http", wal_directories=False):
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix="raftbus-test-"))
-        self.all = [Member(f"m{number}", self.directory, scheme) for number in range(1, size + 1)]
+        self.scheme, self.wal_directories = scheme, wal_directories
+        self.all = [self.new_member(f"m{number}") for number in range(1, size + 1)]
         self.list_members()
         self.server_flags, self.client_flags = [], []
 
@@ -82,6 +100,18 @@ class Members:
                     print(member.name, member.said()[-2000:])
         shutil.rmtree(self.directory, ignore_errors=True)
 
+    def new_member(self, name):
+        member = Member(name, self.directory, self.scheme)
+        if self.wal_directories:
+            member.wal = self.directory / f"{name}-wal"
+        return member
+
+    def use_flags_of_kubeadm(self):
+        """Each member lists only itself and the members before it."""
+        for count, member in enumerate(self.all, 1):
+            member.initial_flags = ["--initial-cluster", ",".join(self.initial_cluster.split(",")[:count]),
+                                    "--initial-cluster-state", "new" if count == 1 else "existing"]
+
     def use_one_certificate(self):
         """Returns a certificate and its key. It is the authority, and identifies every member and client."""
         certificate, key = self.directory / "tls.pem", self.directory / "tls-key.pem"
@@ -95,11 +125,11 @@ class Members:
 
     def cluster_flags(self, member):
         return ["--name", member.name, "--data-dir", member.data, "--initial-cluster", self.initial_cluster,
-                "--initial-advertise-peer-urls", member.peer]
+                "--initial-advertise-peer-urls", member.peer, *(["--wal-dir", member.wal] if member.wal else [])]
 
     def flags_of(self, member):
         return [*self.cluster_flags(member), "--listen-peer-urls", member.peer, "--listen-client-urls", member.client,
-                "--advertise-client-urls", member.client, *self.server_flags]
+                "--advertise-client-urls", member.client, *member.initial_flags, *self.server_flags]
 
     def launch(self, command, *members, flags=()):
         for member in members or self.all:
@@ -114,16 +144,21 @@ class Members:
         return done.returncode, done.stdout
 
     def type_in(self, commands, member, **variables):
-        """Runs a block of the manual for the member."""
+        """Runs a block of the manual for the member, and returns its output."""
         variables |= {"NAME": member.name, "DATA": member.data, "PEER_URL": member.peer,
                       "CLUSTER": self.initial_cluster, "ETCDCTL_ENDPOINTS": member.client}
+        if member.wal:
+            variables["WAL"] = member.wal
         done = subprocess.run(["bash", "-euc", commands], cwd=self.directory, capture_output=True, text=True,
                               env=os.environ | {name: str(value) for name, value in variables.items()}, check=False)
         assert done.returncode == 0, f"{commands}: {done.stderr}"
+        return done.stdout
 
     def restore_as_documented(self, **variables):
         """Restores back.db on all members, which have stopped."""
         _, compute, restore = commands_under("Return to etcd")
+        if not shutil.which("etcdutl", path=variables.get("PATH")):  # etcd 3.4 cannot raise the revision.
+            compute, restore = "", restore.replace("etcdutl", "etcdctl").partition("--bump-revision")[0]
         self.type_in(compute, self.all[0], **variables)
         for member in self.all:
             self.type_in(restore, member, **variables)
@@ -152,7 +187,7 @@ class Members:
 
     def restore(self, snapshot, *flags):
         for member in self.all:
-            shutil.rmtree(member.data, ignore_errors=True)
+            member.move_away()
             etcdutl("snapshot", "restore", snapshot, *self.cluster_flags(member), *flags)
 
     def ctl(self, *words, at=None, **options):
@@ -189,7 +224,7 @@ class Members:
         self.initial_cluster = ",".join(f"{member.name}={member.peer}" for member in self.all)
 
     def add_learner(self, command, name):
-        member = Member(name, self.directory, "http")
+        member = self.new_member(name)
         self.change_members("add", name, "--learner", "--peer-urls", member.peer)
         self.all.append(member)
         self.list_members()
