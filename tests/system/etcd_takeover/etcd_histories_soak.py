@@ -274,11 +274,17 @@ class Histories(unittest.TestCase):
         log = history.witness().said()
         self.assertRegex(log, "may have acknowledged|different data")
         members.stop()
-        members.launch(history.etcd)
         history.dead = None
-        history.await_voters()
+        # As the leader, the damaged member could send its database to a member that is behind.
+        intact = [member for member in members.all if member is not history.damaged]
+        members.launch(history.etcd, *intact)
+        for member in set(intact) - {history.learner}:
+            eventually(lambda: members.healthy(member), lambda: member.said()[-3000:], 90)
+            self.assertIn(INTACT.decode(), members.ctl("get", "old/account", at=member))
         if history.damaged and "--initial-cluster-state existing" in log:
             history.replace_damaged(history.etcd, advice_in(log))
+        elif history.damaged:
+            members.start(history.etcd, history.damaged)
         members.ctl("put", "live/again", "")
         for member in history.voters():
             members.ctl("get", "live/again", at=member)
