@@ -178,9 +178,9 @@ class ArchiveMetrics(unittest.TestCase):
             eventually(lambda: figure(behind, "archive_lag_entries") == 0, "the archive is written")
             self.assertEqual(figure(cluster.node(leader), "archive_gaps_total"), 0)
             with cluster.client(behind.number) as client:
-                client.done("INCARNATE", above=10**12, skip_only=True)
-            cluster.wait_until_equal()
-            self.assertLess(figure(behind, "archive_lag_entries"), 1_000)
+                for jump in range(1, 21):
+                    client.done("INCARNATE", above=jump * 10**9, skip_only=True)
+                    self.assertLess(figure(behind, "archive_lag_entries"), 1_000)
 
 
 if __name__ == "__main__":
