@@ -40,8 +40,11 @@ void AutoCompaction::on_status(const ValueView& status) {
     if (!succeeded(status)) return;
     const Note now{translator_.now(), revision_in(status, Field::applied).value,
                    status[Field::changes].number()};
+    // The next change follows the applied index, which may be far beyond the last change.
     const std::uint64_t revision =
-        retention_.revisions > 0 ? expired_by_changes(now) : expired_by_time(now);
+        retention_.revisions > 0
+            ? expired_by_changes({now.time, status[Field::applied].number(), now.changes})
+            : expired_by_time(now);
     if (status[Field::role].text() != "leader" || revision <= floor_ || now.time < compact_at_)
         return;
     translator_.native().send({}, {{Field::op, "COMPACT"}, {Field::revision, revision}},
