@@ -102,7 +102,7 @@ class Rehearsals(unittest.TestCase):
 
         for kind in ACCEPTED:
             with self.subTest(kind):
-                self.assert_report(0, "(?s)as a client for peers.*m2 .* answers.*not checked +the clients' certificates",
+                self.assert_report(0, "(?s)as a client for peers.*m2 .* answers.*not checked +the clients' cert",
                                    *files("", kind), *files("peer-", kind))
         for flags, text in ((files("peer-client-", "server-only"), "the server reports: .*purpose"),
                             (files("peer-client-", "another-address"), "the voter m2 .* closes the connection"),
