@@ -134,8 +134,7 @@ void WritePacer::adapt_bytes(const Proposed& done, Moment now) {
 
 void WritePacer::on_leader_changed(Moment now) {
     forecast_ = {};
-    congested_until_ = {};
-    byte_window_ = kFirstBytes;
+    // The window of bytes stays in force, or all waiting writes would enter the log at once.
     for (Proposed& one : proposed_) {
         one.at = now;
         one.committing = {};
