@@ -96,8 +96,8 @@ public:
 private:
     // Before kKnowsWholePages, only the result shows that a page did not fit. Clients do not repeat
     // a call that fails with this code.
-    void respond(TxnResponse response) {
-        if (!has_short_page_) return then_(std::move(response));
+    void respond(const TxnResponse& response) {
+        if (!has_short_page_) return then_(response);
         exchange_.finish(
             own_error(Code::internal,
                       "the Txn was executed, but one of its Ranges is too large to "
