@@ -73,6 +73,8 @@ class Access(unittest.TestCase):
         cls.usual = cls.certificates.make("usual")
 
     def succeeds(self, url, protocol, credential):
+        if credential not in (PLAIN, ANONYMOUS, *SUITES):
+            self.certificates.make(credential)  # Making a key can take longer than a server waits for a handshake.
         with contextlib.suppress(ssl.SSLError, ConnectionError), contextlib.ExitStack() as stack:
             link = stack.enter_context(socket.create_connection(("127.0.0.1", url.rpartition(":")[2]), PATIENCE))
             if credential != PLAIN:
