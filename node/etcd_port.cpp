@@ -6,7 +6,7 @@
 #include "bus/open_files.hpp"
 #include "clients/cpp/core/endpoints.hpp"
 #include "etcd/server.hpp"
-#include "node/drop_in/member_settings.hpp"
+#include "node/member_settings.hpp"
 #include "observe/page/server.hpp"
 #include "os/clock.hpp"
 #include "toolkit/failure.hpp"

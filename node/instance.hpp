@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: MPL-2.0
 // instance: a node put together from storage, actors and bus, from its start to its stop.
 //
-// Owns: the order in which things are opened and closed, and the data directory's identity. Must
-// not know: signals, or any other state of the process. A process may hold several instances.
+// Owns: the order in which things are opened and closed.
+// Must not know: signals, or any other state of the process. A process may hold several instances.
 #pragma once
 
 #include <functional>
 #include <memory>
-#include <string>
 
+#include "node/hooks.hpp"
 #include "node/logger.hpp"
 #include "node/options.hpp"
 #include "toolkit/failure.hpp"
@@ -17,21 +17,6 @@ namespace raftbus::cli {
 
 // Reads the node's options from their sources, as these are now. Throws Failure.
 using ReadOptions = std::function<Options()>;
-
-// Why a running node cannot serve. Of several reasons, the first one here matters most.
-enum class NodeTrouble : std::uint8_t { removed, data_lost, diverged };
-
-// What the program around a node adds to it. Each function runs on a thread of the node.
-struct NodeHooks {
-    LocalClients* clients = nullptr;  // If it is set, it must outlive the instance.
-    // Receives the term and its leader, or no ID, after each change. It may be empty.
-    std::function<void(Term, NodeId)> on_leader = {};
-    // Receives each trouble when it begins or ends, perhaps repeatedly. It is set if on_leader is.
-    std::function<void(NodeTrouble, bool present)> on_trouble = {};
-    // Runs after the failure has been logged. It must end the process, unless the cause is in the
-    // user's machine; if it then returns, only the node stops.
-    std::function<void(const std::string& message, bool of_machine)> on_failure;
-};
 
 // The owner calls start(), wait() and close() once each, in that order and on one thread. From the
 // construction until close(), any thread or signal handler may call the noexcept methods.
@@ -63,8 +48,5 @@ private:
 
     const std::unique_ptr<Assembly> assembly_;
 };
-
-// Logs the warnings about the settings, and the values that were derived.
-void log_settings(const NodeSettings& settings, spdlog::logger& log);
 
 }  // namespace raftbus::cli

@@ -5,7 +5,7 @@
 #include <thread>
 
 #include "bus/peers/endpoint.hpp"
-#include "node/drop_in/member_settings.hpp"
+#include "node/member_settings.hpp"
 #include "node/sd_notify.hpp"
 
 namespace raftbus::cli {

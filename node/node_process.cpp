@@ -7,6 +7,7 @@
 #include "node/listen_addresses.hpp"
 #include "node/sd_notify.hpp"
 #include "node/signals.hpp"
+#include "node/startup/start_report.hpp"
 #include "os/scheduling.hpp"
 #include "toolkit/interrupt.hpp"
 
@@ -24,25 +25,32 @@ bool run_until_stopped(NodeInstance& node) {
     return clean;
 }
 
-}  // namespace
-
-Exit run_node_process(const Options& options, NodeSettings settings, const ReadOptions& reread) {
+// The logger starts a thread, so the settings of the whole process come first.
+NodeLogger prepare_process(const NodeSettings& settings) {
     economize_memory(settings.memory);
     survive_signals();
     if (!settings.log_file.empty()) log_to_file(settings.log_file);
-    NodeLogger logger(settings.log_level, settings.log_format);
-    spdlog::logger& log = *logger.logger();
-    log_settings(settings, log);
-    await_listen_addresses(settings, log);
-    warn_of_listen_names(settings, log);
+    return NodeLogger(settings.log_level, settings.log_format);
+}
+
+}  // namespace
+
+NodeProcess::NodeProcess(const NodeSettings& settings) : logger_(prepare_process(settings)) {
+    log_settings(settings, log());
+    await_listen_addresses(settings, log());
+    warn_of_listen_names(settings, log());
     raise_open_files();
     if (!ThreadScheduling(settings.threads.scheduling).begin())
-        log.warn(
+        log().warn(
             "this process is not allowed to use SCHED_BATCH; using the default scheduling policy");
-    const auto end_process = [](const std::string& /*message*/, bool /*of_machine*/) {
+}
+
+Exit NodeProcess::run(const Options& options, NodeSettings settings, const ReadOptions& reread,
+                      NodeHooks hooks) {
+    hooks.on_failure = [](const std::string& /*message*/, bool /*of_machine*/) {
         std::_Exit(static_cast<int>(Exit::fatal));
     };
-    NodeInstance node(options, std::move(settings), reread, logger, {.on_failure = end_process});
+    NodeInstance node(options, std::move(settings), reread, logger_, std::move(hooks));
     const bool clean = run_until_stopped(node);
     node.close();
     return clean ? Exit::done : Exit::fatal;

@@ -8,9 +8,23 @@
 
 namespace raftbus::cli {
 
-// Runs until a signal ends it. SIGINT, SIGTERM and SIGQUIT stop the node in good order, a second
-// one at once; SIGUSR1 writes the latest events of its threads to the log. Returns done or fatal;
-// throws Failure{refused} if the node cannot start. `settings` are those of `options`.
-Exit run_node_process(const Options& options, NodeSettings settings, const ReadOptions& reread);
+// A process has at most one such object, which runs one node.
+class NodeProcess {
+public:
+    // Prepares the process and its log. Under a service manager, it waits for the listen addresses.
+    explicit NodeProcess(const NodeSettings& settings);
+
+    spdlog::logger& log() const { return *logger_.logger(); }
+
+    // Runs until a signal ends it. SIGINT, SIGTERM and SIGQUIT stop the node in good order, a
+    // second one at once; SIGUSR1 writes the latest events of its threads to the log. Returns done
+    // or fatal; throws Failure{refused} if the node cannot start. `settings` are those of
+    // `options`. The process provides the hook on_failure.
+    Exit run(const Options& options, NodeSettings settings, const ReadOptions& reread,
+             NodeHooks hooks = {});
+
+private:
+    NodeLogger logger_;
+};
 
 }  // namespace raftbus::cli

@@ -24,7 +24,7 @@
 
 namespace raftbus::cli {
 
-struct EtcdMemberSettings;  // node/etcd/member_settings.hpp
+struct EtcdMemberSettings;  // node/member_settings.hpp
 
 struct EtcdSettings {
     std::optional<Endpoint> address;  // Nullopt means that the port is off.

@@ -5,19 +5,28 @@
 #include "cli/runner.hpp"
 #include "cli/running/node.hpp"
 #include "cli/verb.hpp"
-#include "node/drop_in/member_settings.hpp"
+#include "node/drop_in/member_process.hpp"
 #include "node/drop_in/rehearsal.hpp"
 #include "node/drop_in/translation.hpp"
 #include "node/logger.hpp"
+#include "node/member_settings.hpp"
 
 namespace raftbus::cli {
 namespace {
+
+Exit run_member_process(const drop_in::Translation& node) {
+    NodeSettings settings = node.settings;
+    NodeProcess process(settings);
+    drop_in::EtcdMemberProcess member(settings, process.log());
+    const auto reread = [&node] { return node.options; };
+    return process.run(node.options, settings, reread, member.hooks(settings.data));
+}
 
 // A pipeline that expects JSON would drop the plain text of the error that ends the member.
 Exit run_member(const drop_in::Translation& node) {
     if (node.settings.ports.etcd.member->logs_to_stdout) ::dup2(STDOUT_FILENO, STDERR_FILENO);
     try {
-        return run_configured_node(node.options, node.settings, [&node] { return node.options; });
+        return with_disk_advice(node.settings.data, [&node] { return run_member_process(node); });
     } catch (const Failure& failure) {
         if (node.settings.log_format != "json") throw;
         const NodeLogger last("error", "json");

@@ -33,20 +33,20 @@ Exit run_node(Session& session) {
     NodeSettings settings = node_settings(options);
     use_machine(settings, session.runner.machine());
     refuse_on_first_start(settings.ambiguities, settings.data);
-    return run_configured_node(options, settings, read_options);
+    return with_disk_advice(
+        settings.data, [&] { return NodeProcess(settings).run(options, settings, read_options); });
 }
 
 }  // namespace
 
-Exit run_configured_node(const Options& options, const NodeSettings& settings,
-                         const ReadOptions& reread) {
+Exit with_disk_advice(const std::string& data, const std::function<Exit()>& run) {
     try {
-        return run_node_process(options, settings, reread);
+        return run();
     } catch (const posix::NotAllowed& refused) {
         throw Failure(Exit::refused, refused.what(),
                       "another user, perhaps root, created it; make the node's user the owner of "
                       "the whole data directory: chown -R USER " +
-                          settings.data);
+                          data);
     } catch (const DiskFailed& failed) {
         throw Failure(Exit::fatal, failed.what(), "check the disk before you restart the node");
     }

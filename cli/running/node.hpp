@@ -6,8 +6,7 @@
 
 namespace raftbus::cli {
 
-// Like run_node_process(), but turns the errors of the disk into a Failure with advice.
-Exit run_configured_node(const Options& options, const NodeSettings& settings,
-                         const ReadOptions& reread);
+// Calls `run`, and turns the errors of the disk into a Failure with advice for this data directory.
+Exit with_disk_advice(const std::string& data, const std::function<Exit()>& run);
 
 }  // namespace raftbus::cli

@@ -4,7 +4,7 @@
 
 #include <spdlog/logger.h>
 
-#include "node/drop_in/member_settings.hpp"
+#include "node/member_settings.hpp"
 
 namespace raftbus::cli::drop_in {
 

@@ -6,8 +6,8 @@
 #include <spdlog/logger.h>
 
 #include "bus/peers/dialer.hpp"
-#include "node/drop_in/member_settings.hpp"
 #include "node/drop_in/peer_survey.hpp"
+#include "node/member_settings.hpp"
 #include "storage/log/identity.hpp"
 
 namespace raftbus::cli::drop_in {

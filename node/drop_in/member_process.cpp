@@ -213,6 +213,7 @@ NodeId EtcdMemberProcess::prepare_identity(const NodeSettings& settings) const {
 }
 
 void EtcdMemberProcess::configure(NodeConfig& config) const {
+    config.link = member_->link;
     config.peer_urls = PeerUrlOptions{.dialer = dialer_.get(), .origin = origin_};
     if (member_->peer_schemes().tls_only)
         config.peer_urls->tls_security = tls_security_of(*member_);
@@ -226,14 +227,21 @@ void EtcdMemberProcess::configure(NodeConfig& config) const {
     binds.erase(binds.begin());
 }
 
-const net::TlsContext* EtcdMemberProcess::peer_tls() const {
-    return tunnels_ ? &tunnels_->tls() : nullptr;
+NodeHooks EtcdMemberProcess::hooks(const std::string& data) const {
+    const auto log_removal = [this] {
+        log_.warn("this member was removed from the cluster, and stops; to run it again, {}",
+                  add_member_advice());
+    };
+    return {.on_removed = log_removal,
+            .on_data_refused = [data] { refuse_damaged_member(data); },
+            .files_max = std::bind_front(&EtcdMemberProcess::files_max, this),
+            .configure_bus = std::bind_front(&EtcdMemberProcess::configure, this),
+            .peer_tls = tunnels_ ? &tunnels_->tls() : nullptr};
 }
 
-std::uint64_t EtcdMemberProcess::files_max(const NodeSettings& settings, std::uint64_t members) {
+std::uint64_t EtcdMemberProcess::files_max(std::size_t members) const {
     constexpr std::uint64_t kEntrancesOfMember = 4;
-    const auto& member = settings.ports.etcd.member;
-    return member && member->peer_tls ? TlsTunnels::files_max() + kEntrancesOfMember * members : 0;
+    return tunnels_ ? TlsTunnels::files_max() + kEntrancesOfMember * members : 0;
 }
 
 }  // namespace raftbus::cli::drop_in

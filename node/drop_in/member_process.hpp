@@ -10,11 +10,8 @@
 #include "bus/config.hpp"
 #include "node/drop_in/peer_leniency.hpp"
 #include "node/drop_in/socket_directory.hpp"
+#include "node/hooks.hpp"
 #include "node/options.hpp"
-
-namespace raftbus::net {
-class TlsContext;
-}
 
 namespace raftbus::cli::drop_in {
 
@@ -30,14 +27,14 @@ public:
     EtcdMemberProcess(NodeSettings& settings, spdlog::logger& log);
     ~EtcdMemberProcess();
 
-    // Describes the peer port to the bus.
-    void configure(NodeConfig& config) const;
-    // Returns null without peer TLS.
-    const net::TlsContext* peer_tls() const;
-    // Returns the maximum number of files that this object opens.
-    static std::uint64_t files_max(const NodeSettings& settings, std::uint64_t members);
+    // Returns the hooks that make a node this member. `data` is the node's directory.
+    NodeHooks hooks(const std::string& data) const;
 
 private:
+    // Describes the peer port to the bus.
+    void configure(NodeConfig& config) const;
+    // Returns the maximum number of files that this object opens.
+    std::uint64_t files_max(std::size_t members) const;
     void open_peer_listeners();
     PeerAccess peer_access(const NodeSettings& settings) const;
     NodeId prepare_directory(const NodeSettings& settings) const;

@@ -11,11 +11,11 @@
 #include <filesystem>
 
 #include "node/drop_in/findings.hpp"
-#include "node/drop_in/member_settings.hpp"
 #include "node/drop_in/rehearsal_of_listeners.hpp"
 #include "node/drop_in/rehearsal_of_peers.hpp"
 #include "node/drop_in/rehearsal_of_tls.hpp"
 #include "node/drop_in/translation.hpp"
+#include "node/member_settings.hpp"
 #include "node/takeover/state_choice.hpp"
 #include "node/takeover/takeover.hpp"
 #include "os/clock.hpp"

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "node/drop_in/findings.hpp"
-#include "node/drop_in/member_settings.hpp"
+#include "node/member_settings.hpp"
 
 namespace raftbus::cli::drop_in {
 

@@ -5,8 +5,8 @@
 
 #include <spdlog/logger.h>
 
-#include "node/drop_in/member_settings.hpp"
 #include "node/drop_in/peer_survey.hpp"
+#include "node/member_settings.hpp"
 #include "node/options.hpp"
 #include "node/takeover/etcd_directory.hpp"
 

@@ -13,9 +13,9 @@
 
 #include "bus/peers/dialer.hpp"
 #include "net/relay.hpp"
-#include "node/drop_in/member_settings.hpp"
 #include "node/drop_in/peer_leniency.hpp"
 #include "node/drop_in/socket_directory.hpp"
+#include "node/member_settings.hpp"
 
 namespace raftbus::cli::drop_in {
 

@@ -13,7 +13,7 @@
 #include "net/trials.hpp"
 #include "node/config/table.hpp"
 #include "node/drop_in/damaged_member.hpp"
-#include "node/drop_in/member_settings.hpp"
+#include "node/member_settings.hpp"
 #include "node/memory_budget.hpp"
 #include "os/tcp_probe.hpp"
 #include "toolkit/failure.hpp"

@@ -9,7 +9,7 @@
 #include <map>
 
 #include "bus/peers/dialer.hpp"
-#include "node/drop_in/member_settings.hpp"
+#include "node/member_settings.hpp"
 
 namespace raftbus::cli::drop_in {
 

@@ -76,6 +76,10 @@ includes() {
     grep -E '^storage/kv/(layers|metadata/parts|commands/(execute|key_writer))\.hpp' "$BATS_TEST_TMPDIR/included" | none
 }
 
+@test "raftbus etcd uses a node, and the node does not include it" {
+    grep -rn '#include "node/drop_in/' node --exclude-dir=drop_in | none
+}
+
 @test "no actor includes another actor" {
     local actor
     for actor in election replicator storage state_machine gateway; do

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "node/library/embedded/embedded_settings.hpp"
+#include "node/startup/start_report.hpp"
 #include "os/thread.hpp"
 
 namespace raftbus::embedded {

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "node/startup/file_budget.hpp"
+
+#include <algorithm>
+
+#include "node/backup/scheduler.hpp"
+#include "node/etcd_port.hpp"
+#include "node/http/ports.hpp"
+
+namespace raftbus::cli {
+
+std::uint64_t tables_open_max(std::uint64_t files_max) {
+    constexpr std::uint64_t kPart = 6, kLeast = 20, kMost = 256;
+    return std::clamp(files_max / kPart, kLeast, kMost);
+}
+
+std::uint64_t other_connections_max() {
+    constexpr std::uint64_t kPart = 32, kLeast = 8, kMost = 4'096;
+    return std::clamp(open_files_limit() / kPart, kLeast, kMost);
+}
+
+ClientFiles files_for_clients(const NodeSettings& settings, std::size_t members,
+                              std::uint64_t program_files, spdlog::logger& log) {
+    constexpr std::uint64_t kSockets = 72;  // of the bus and its mailboxes: an eventfd each
+    constexpr std::uint64_t kOfMember = 6;  // its link, and its connections
+    constexpr std::uint64_t kReserve = 32;  // segments, snapshots, backups, new links
+    const std::uint64_t limit = open_files_limit();
+    const std::uint64_t used =
+        open_files() + kSockets + kOfMember * members + 2 * other_connections_max() +
+        EtcdPort::connections_max(settings) + HttpPorts::files_max(settings, members) +
+        program_files + (settings.backups.directory.empty() ? 0 : BackupScheduler::kFilesMax);
+    const ClientFiles files =
+        share_files(limit, used, tables_open_max(limit) + kReserve, settings.connections_max);
+    // Only the tools use the native port of `raftbus etcd`.
+    if (files.connections < settings.connections_max && !settings.ports.etcd.member &&
+        !settings.client_bind.empty())
+        log.warn(
+            "open files are limited to {}, and the node itself needs {}, so it serves at most {} "
+            "clients instead of {} (--connections-max); raise the limit with ulimit -n, or "
+            "LimitNOFILE in the service file",
+            limit, used + tables_open_max(limit) + kReserve, files.connections,
+            settings.connections_max);
+    return files;
+}
+
+}  // namespace raftbus::cli
