@@ -27,9 +27,9 @@ Election::Election(Context& context, const RaftOptions& options, HardState saved
       hard_state_(saved),
       saved_(saved),
       leaderless_(options),
-      election_timeout_(context, 1),
-      transfer_timeout_(context, 2),
-      stop_timeout_(context, 3) {
+      election_timeout_(timers_, 1, [this] { on_election_timeout(); }),
+      transfer_timeout_(timers_, 2, [this] { campaign_on_request(); }),
+      stop_timeout_(timers_, 3, [this] { context_.tell(ActorName::bus, Stopped{}); }) {
     check_usable(options);
     voters_ = Configuration{.members = options.members}.voters();
 }
@@ -44,15 +44,6 @@ void Election::start() {
 //
 // Whatever depends on the log is a task. enqueue(StartPreVote{}) leads to start_pre_vote() once the
 // replicator has reported the log status, and so on for the others: see "tasks" below.
-
-void Election::on_timer(TimerId timer) {
-    if (election_timeout_.fired(timer))
-        on_election_timeout();
-    else if (transfer_timeout_.fired(timer))
-        campaign_on_request();
-    else if (stop_timeout_.fired(timer))
-        context_.tell(ActorName::bus, Stopped{});
-}
 
 void Election::on_election_timeout() {
     succession_.reset();

@@ -44,7 +44,7 @@ public:
     Election(Context& context, const RaftOptions& options, HardState saved);
 
     void start() override;
-    void on_timer(TimerId timer) override;
+    void on_timer(TimerId timer) override { timers_.fire(timer); }
     std::string describe() const override;
 
     void on(const PreVote&, const Envelope&);
@@ -162,6 +162,7 @@ private:
 
     // identity
     Context& context_;
+    TimerTable timers_{context_};
     const RaftOptions& options_;
     const NodeId self_;
     // durable

@@ -10,6 +10,7 @@
 
 #include "actors/context.hpp"
 #include "actors/gateway/auth/confirmations.hpp"
+#include "actors/gateway/ids.hpp"
 #include "actors/timer.hpp"
 
 namespace raftbus {
@@ -17,10 +18,10 @@ namespace raftbus {
 class CatchUp {
 public:
     // `needed`: false if the node counts as caught up from its start.
-    CatchUp(Context& context, TimerId again, bool needed)
+    CatchUp(Context& context, TimerTable& timers, bool needed)
         : context_(context),
           questions_(ReadNumber(needed ? context.random(std::uint64_t{1} << 62) : 0)),
-          again_(context, again),
+          again_(timers, gateway_timer::kCatchUp, [this] { ask(); }),
           done_(!needed) {}
 
     bool done() const { return done_; }
@@ -28,9 +29,6 @@ public:
     void on_leader(NodeId leader) {
         leader_ = leader;
         ask();
-    }
-    void on_timer(TimerId id) {
-        if (again_.fired(id)) ask();
     }
     // These two return true if the node has caught up just now.
     bool on_answer(const ReadIndexReply& reply) {

@@ -71,8 +71,7 @@ void GatewayElections::send_campaign(const Wanted& wanted) {
                   context_.cause_for(in_flight_.find(wanted.key)->request));
 }
 
-void GatewayElections::on_timer(TimerId id) {
-    if (!repeat_.fired(id)) return;
+void GatewayElections::repeat_campaigns() {
     prune();
     if (wanted_.empty()) return;
     for (const Wanted& wanted : wanted_)

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "actors/context.hpp"
+#include "actors/gateway/ids.hpp"
 #include "actors/gateway/requests/in_flight.hpp"
 #include "actors/gateway/requests/replies.hpp"
 #include "actors/timer.hpp"
@@ -20,8 +21,12 @@ namespace raftbus {
 
 class GatewayElections {
 public:
-    GatewayElections(Context& context, const InFlight& in_flight, Replies& replies, TimerId repeat)
-        : context_(context), in_flight_(in_flight), replies_(replies), repeat_(context, repeat) {}
+    GatewayElections(Context& context, TimerTable& timers, const InFlight& in_flight,
+                     Replies& replies)
+        : context_(context),
+          in_flight_(in_flight),
+          replies_(replies),
+          repeat_(timers, gateway_timer::kRepeatCampaign, [this] { repeat_campaigns(); }) {}
 
     // Takes an ELECT request that is in flight. Nodes that are not members are refused.
     void add(RequestKey key, const client::Elect& elect);
@@ -29,7 +34,6 @@ public:
     void on_members(const ReplicatorReport& report);
     void on_campaign(const CampaignReply& reply, NodeId from);
     void on_leader_changed(const LeaderChanged& leader);
-    void on_timer(TimerId id);
     // Drops the requests that were answered at their deadlines.
     void prune();
 
@@ -46,6 +50,7 @@ private:
 
     void send_campaign(const Wanted& wanted);
     void answer_won();
+    void repeat_campaigns();
 
     Context& context_;
     const InFlight& in_flight_;

@@ -24,27 +24,6 @@ using client::kOp;
 using client::Op;
 using client::OpKind;
 
-enum GatewayTimer : TimerId {
-    kDeadline,
-    kRetryWrites,
-    kRetryReads,
-    kStop,
-    kRetryMembers,
-    kRetryStreams,
-    kProgress,
-    kVersionWait,
-    kMoreAnswers,
-    kMoreNews,
-    kLeaderless,
-    kPieces,
-    kConfirm,
-    kRenewals,
-    kCatchUp,
-    kRepeatCampaign,
-    kBatchDelay,
-    kSampleLog
-};
-
 // Requests that are answered at their deadlines in one turn, which then takes some milliseconds.
 constexpr std::size_t kExpireAtOnce = 4'096;
 // How long requests in flight may continue when the node is told to stop.
@@ -92,30 +71,29 @@ Gateway::Gateway(Context& context, const GatewayOptions& options)
       own_options_(options),
       options_(options),
       versions_(context.self().node, options.versions),
-      catch_up_(context, kCatchUp, options.catches_up),
+      catch_up_(context, timers_, options.catches_up),
       in_flight_({options.requests_max, options.requests_per_client_max, options.bytes_max}),
       replies_(context, in_flight_,
                {options.unread_bytes_max, options.unread_bytes_per_client_max}),
-      writes_(context, options_, in_flight_, replies_,
-              {kRetryWrites, kMoreAnswers, kPieces, kBatchDelay, kSampleLog}),
-      reads_(context, in_flight_, replies_, kRetryReads, options),
-      renewals_(context,
+      writes_(context, timers_, options_, in_flight_, replies_),
+      reads_(context, timers_, in_flight_, replies_, options),
+      renewals_(context, timers_,
                 {in_flight_, replies_, writes_, reads_, std::bind_front(&Gateway::author, this),
-                 applied_},
-                kRenewals),
+                 applied_}),
       status_(context, options_, in_flight_, replies_, versions_),
       log_(context, options_, in_flight_, replies_),
-      elections_(context, in_flight_, replies_, kRepeatCampaign),
+      elections_(context, timers_, in_flight_, replies_),
       snapshots_(context, in_flight_, replies_),
       backups_(context, replies_),
       audits_(context, replies_),
-      members_(context, options_, in_flight_, replies_, kRetryMembers),
-      watches_(context, options_, in_flight_, replies_,
-               {kRetryStreams, kProgress, kMoreNews, kLeaderless}),
-      access_(context, options, in_flight_, replies_, watches_, kConfirm),
-      version_wait_(context, in_flight_, kVersionWait, options.session_patience),
-      deadline_(context, kDeadline),
-      stop_(context, kStop) {
+      members_(context, timers_, options_, in_flight_, replies_),
+      watches_(context, timers_, options_, in_flight_, replies_),
+      access_(context, timers_, options, in_flight_, replies_, watches_,
+              [this] { on_access_timer(); }),
+      version_wait_(context, timers_, in_flight_, options.session_patience,
+                    [this] { retry_waiting(); }),
+      deadline_(context, timers_, gateway_timer::kDeadline, [this] { on_deadline(); }),
+      stop_(timers_, gateway_timer::kStop, [this] { on_stop_timeout(); }) {
     const auto fault = fault_in(options);
     CHECK(!fault, fault->reason);
     CHECK(options.life <= UINT16_MAX, "numbers of requests have 16 bits for it");
@@ -262,7 +240,7 @@ void Gateway::begin(RequestKey key, const client::Request& request, auth::Caller
     const bool is_command = takes_session(op) || op == kOp<client::OpenSession>;
     in_flight_.keys(key).describe(operation);
     if (is_query(op)) {
-        Query query = query_of(operation, options_, read_keys_);
+        Query query = query_of(operation, options_, reads_.key_copies());
         if (auto* leases = std::get_if<LeaseQuery>(&query))
             *leases = asked_by(caller, std::move(*leases));
         return reads_.add(key, consistency_of(operation), std::move(query));
@@ -556,21 +534,13 @@ void Gateway::on(const RepliesTaken& taken, const Envelope&) {
 
 // ---- time
 
-void Gateway::on_timer(TimerId id) {
-    if (access_.on_timer(id)) on_access_timer();
-    if (version_wait_.fired(id)) retry_waiting();
-    catch_up_.on_timer(id);
-    if (deadline_.fired(id)) expire(in_flight_.due(context_.now(), kExpireAtOnce));
-    if (stop_.fired(id)) {
-        expire(in_flight_.all());
-        if (stopping()) watches_.drop();
-    }
-    writes_.on_timer(id);
-    reads_.on_timer(id);
-    renewals_.on_timer(id);
-    members_.on_timer(id);
-    elections_.on_timer(id);
-    watches_.on_timer(id);
+void Gateway::on_deadline() {
+    expire(in_flight_.due(context_.now(), kExpireAtOnce));
+}
+
+void Gateway::on_stop_timeout() {
+    expire(in_flight_.all());
+    if (stopping()) watches_.drop();
 }
 
 void Gateway::expire(const std::vector<RequestKey>& keys) {
@@ -623,13 +593,6 @@ Failure Gateway::expired(RequestKey key, const InFlightRequest& request) {
         ErrorCode::timeout, "the request timed out inside this node, which may be overloaded", {}};
 }
 
-void Gateway::restart_deadlines() {
-    const auto next = in_flight_.next_deadline();
-    if (!next || (deadline_.running() && deadline_at_ <= *next)) return;
-    deadline_at_ = *next;
-    deadline_.start(std::max(*next - context_.now(), Duration(0)));
-}
-
 void Gateway::on_drained() {
     access_.keys.send_waiting();
     renewals_.send_waiting();
@@ -639,7 +602,7 @@ void Gateway::on_drained() {
     snapshots_.send_waiting();
     replies_.flush();
     watches_.send_waiting();
-    restart_deadlines();
+    if (const auto next = in_flight_.next_deadline()) deadline_.fire_by(*next);
     if (phase_ != Phase::stopping || in_flight_.size() > 0 || !watches_.idle()) return;
     CHECK(in_flight_.bytes() == 0, "without requests nothing counts for them");
     phase_ = Phase::stopped;

@@ -46,7 +46,6 @@
 #include "actors/gateway/writes.hpp"
 #include "actors/timer.hpp"
 #include "messages/protocol/codec.hpp"
-#include "messages/short_copies.hpp"
 
 namespace raftbus {
 
@@ -127,7 +126,7 @@ public:
     }
 
     void start() override;
-    void on_timer(TimerId id) override;
+    void on_timer(TimerId timer) override { timers_.fire(timer); }
     void on_drained() override;
     std::string describe() const override;
 
@@ -143,9 +142,10 @@ private:
     enum class Phase : std::uint8_t { running, stopping, stopped, removed };
     bool stopping() const { return phase_ == Phase::stopping || phase_ == Phase::stopped; }
 
+    void on_deadline();
+    void on_stop_timeout();
     void expire(const std::vector<RequestKey>& keys);
     client::Failure expired(RequestKey key, const InFlightRequest& request);
-    void restart_deadlines();
 
     void take(const ClientFrame& frame, RequestId name, std::optional<Moment> held_until = {});
     std::optional<client::Failure> refusal_of(const ClientFrame& frame,
@@ -169,6 +169,7 @@ private:
     void on_access_timer();
 
     Context& context_;
+    TimerTable timers_{context_};
     const GatewayOptions own_options_;
     GatewayOptions options_;  // with the cluster's settings
     client::Limits limits_;
@@ -186,7 +187,6 @@ private:
     Replies replies_;
     GatewayWrites writes_;
     GatewayReads reads_;
-    ShortCopies read_keys_;
     GatewayRenewals renewals_;
     GatewayStatus status_;
     GatewayLogReads log_;
@@ -199,13 +199,12 @@ private:
     GatewayAccess access_;
     VersionWait version_wait_;
 
-    Timer deadline_;
-    Moment deadline_at_;  // when it fires, if it runs
-    Timer stop_;          // It ends the requests that were in flight at a stop or a removal.
+    DeadlineTimer deadline_;
+    Timer stop_;  // It ends the requests that were in flight at a stop or a removal.
     RAFTBUS_STATE(options_, limits_, requests_taken_, leader_, applied_, unserved_, phase_,
                   versions_, catch_up_, in_flight_, replies_, writes_, reads_, renewals_, status_,
                   log_, elections_, snapshots_, backups_, audits_, members_, watches_, access_,
-                  version_wait_, deadline_, deadline_at_, stop_);
+                  version_wait_, deadline_, stop_);
 };
 
 }  // namespace raftbus

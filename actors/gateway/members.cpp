@@ -172,8 +172,7 @@ void GatewayMembers::on_refused(const ChangeRefused& refused) {
     prune();
 }
 
-void GatewayMembers::on_timer(TimerId id) {
-    if (!retry_.fired(id)) return;
+void GatewayMembers::retry() {
     prune();
     for (Wanted& wanted : wanted_)
         if (!wanted.asked) ask(wanted);

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "actors/context.hpp"
+#include "actors/gateway/ids.hpp"
 #include "actors/gateway/options.hpp"
 #include "actors/gateway/requests/in_flight.hpp"
 #include "actors/gateway/requests/replies.hpp"
@@ -31,14 +32,14 @@ MemberChange change_of(ChangeKind kind, NodeId node);
 
 class GatewayMembers {
 public:
-    GatewayMembers(Context& context, const GatewayOptions& options, const InFlight& in_flight,
-                   Replies& replies, TimerId retry_timer)
+    GatewayMembers(Context& context, TimerTable& timers, const GatewayOptions& options,
+                   const InFlight& in_flight, Replies& replies)
         : context_(context),
           in_flight_(in_flight),
           replies_(replies),
           last_change_(options.life << 32),
           moved_(options.moved),
-          retry_(context, retry_timer) {}
+          retry_(timers, gateway_timer::kRetryMembers, [this] { retry(); }) {}
 
     // Takes the change of a request that is in flight, and keeps it until that is answered.
     void add(RequestKey key, MemberChange wanted, std::string_view by);
@@ -48,7 +49,6 @@ public:
     // `members`: those of `changed`, as clients are told about them.
     void on_changed(const MembersChanged& changed, const std::vector<client::MemberInfo>& members);
     void on_refused(const ChangeRefused& refused);
-    void on_timer(TimerId id);
 
     // The change's deadline has passed. Returns the failure, with which the caller answers.
     client::Failure expired(RequestKey key);
@@ -76,6 +76,7 @@ private:
     void tell_address();
     client::Failure unknown(const std::string& why) const;
     void prune();
+    void retry();
 
     Context& context_;
     std::function<void()> on_own_removal_;

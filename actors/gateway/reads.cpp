@@ -112,8 +112,8 @@ void erase_reads(std::vector<RequestKey>& reads, std::vector<Query>& queries, Re
 
 }  // namespace
 
-GatewayReads::GatewayReads(Context& context, InFlight& in_flight, Replies& replies,
-                           TimerId retry_timer, const GatewayOptions& options)
+GatewayReads::GatewayReads(Context& context, TimerTable& timers, InFlight& in_flight,
+                           Replies& replies, const GatewayOptions& options)
     : context_(context),
       in_flight_(in_flight),
       replies_(replies),
@@ -121,7 +121,7 @@ GatewayReads::GatewayReads(Context& context, InFlight& in_flight, Replies& repli
       groups_max_(options.read_groups_max),
       has_machine_(options.machine_version != 0),
       last_read_(context.random(kNumbersFrom)),
-      retry_(context, retry_timer) {}
+      retry_(timers, gateway_timer::kRetryReads, [this] { retry(); }) {}
 
 void GatewayReads::add(RequestKey key, client::Consistency consistency, Query query) {
     Group& group = consistency == client::Consistency::local   ? local_
@@ -402,8 +402,7 @@ client::Failure GatewayReads::unconfirmed() {
             "it to another node, or again later"};
 }
 
-void GatewayReads::on_timer(TimerId id) {
-    if (!retry_.fired(id)) return;
+void GatewayReads::retry() {
     held_ = false;
     std::optional<Moment> next;
     for (auto it = asked_.begin(); it != asked_.end();) {

@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "actors/context.hpp"
+#include "actors/gateway/ids.hpp"
 #include "actors/gateway/options.hpp"
 #include "actors/gateway/requests/connection_queue.hpp"
 #include "actors/gateway/requests/in_flight.hpp"
@@ -23,6 +24,7 @@
 #include "actors/gateway/requests/scan_shedder.hpp"
 #include "actors/timer.hpp"
 #include "messages/protocol/protocol.hpp"
+#include "messages/short_copies.hpp"
 
 namespace raftbus {
 
@@ -36,10 +38,12 @@ enum class ReadKind : std::uint8_t {
 
 class GatewayReads {
 public:
-    GatewayReads(Context& context, InFlight& in_flight, Replies& replies, TimerId retry_timer,
+    GatewayReads(Context& context, TimerTable& timers, InFlight& in_flight, Replies& replies,
                  const GatewayOptions& options);
 
     void guarded_by(GatewayAccess& access) { access_ = &access; }
+    // Returns the memory for the keys of queries.
+    ShortCopies& key_copies() { return key_copies_; }
 
     // Takes the read of a request that is in flight.
     void add(RequestKey key, client::Consistency consistency, Query query);
@@ -59,7 +63,6 @@ public:
     void on_answers(const StateRead& state);
     // Clients have read replies, so their parked reads may continue.
     void on_room();
-    void on_timer(TimerId id);
     bool overloaded() const { return shedder_.has_refused_lately(context_.now()); }
 
     // These two answer a QUERY, and LEASES or a RENEW.
@@ -151,10 +154,12 @@ private:
     void prune(Group& group) const;
     void prune(std::vector<RequestKey>& reads, std::vector<Query>& queries) const;
     void retry_at(Moment when);
+    void retry();
 
     Context& context_;
     InFlight& in_flight_;
     Replies& replies_;
+    ShortCopies key_copies_;
     const Duration first_patience_;
     const std::size_t groups_max_;
     const bool has_machine_;

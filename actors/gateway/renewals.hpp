@@ -16,6 +16,7 @@
 #include <functional>
 #include <map>
 
+#include "actors/gateway/ids.hpp"
 #include "actors/gateway/reads.hpp"
 #include "actors/gateway/writes.hpp"
 
@@ -31,14 +32,13 @@ public:
         std::function<Author(auth::Caller)> author;
         const LogIndex& applied;  // The gateway has the outcomes of all entries up to here.
     };
-    GatewayRenewals(Context& context, Parts parts, TimerId pause)
-        : context_(context), parts_(std::move(parts)), pause_(context, pause) {}
+    GatewayRenewals(Context& context, TimerTable& timers, Parts parts)
+        : context_(context), parts_(std::move(parts)), pause_(timers, gateway_timer::kRenewals) {}
 
     // Takes a request that is in flight. `query` names its leases.
     void add(RequestKey key, LeaseQuery query);
     // Answers what is decided, and hands what has gathered to the writes.
     void send_waiting();
-    void on_timer(TimerId id) { pause_.fired(id); }
 
     // What came of an entry. Others than its own are ignored. Its requests are answered later.
     using Outcome = std::variant<Renewed, client::Failure>;

@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "actors/gateway/ids.hpp"
 #include "actors/gateway/requests/in_flight.hpp"
 #include "actors/timer.hpp"
 
@@ -19,8 +20,12 @@ namespace raftbus {
 class VersionWait {
 public:
     // Requests wait for a newer version for at most `timeout` after the node has found a leader.
-    VersionWait(Context& context, const InFlight& in_flight, TimerId timer, Duration timeout)
-        : context_(context), in_flight_(in_flight), timeout_(timeout), timer_(context, timer) {}
+    VersionWait(Context& context, TimerTable& timers, const InFlight& in_flight, Duration timeout,
+                Timer::Handler on_timeout)
+        : context_(context),
+          in_flight_(in_flight),
+          timeout_(timeout),
+          timer_(timers, gateway_timer::kVersionWait, std::move(on_timeout)) {}
 
     // The timeout starts with the first leader, and starts again when the node has caught up.
     void on_leader() {
@@ -33,7 +38,6 @@ public:
         if (!requests_.empty() && since_ && !timer_.running())
             timer_.start(*since_ + timeout_ - context_.now());
     }
-    bool fired(TimerId id) { return timer_.fired(id); }
 
     void add(RequestKey key, std::string_view body) {
         requests_.emplace_back(key, SharedBytes::copy(body));

@@ -65,23 +65,23 @@ std::uint64_t reply_bytes(const CommandOutcome& outcome) {
 
 }  // namespace
 
-GatewayWrites::GatewayWrites(Context& context, const GatewayOptions& options, InFlight& in_flight,
-                             Replies& replies, Timers timers)
+GatewayWrites::GatewayWrites(Context& context, TimerTable& timers, const GatewayOptions& options,
+                             InFlight& in_flight, Replies& replies)
     : context_(context),
       in_flight_(in_flight),
       replies_(replies),
       proposals_(in_flight, options.batch_bytes_max,
                  ProposalNumber(context.random(kProposalsFrom))),
       pacers_{{in_flight, WritePacer::Target::keys}, {in_flight, WritePacer::Target::machine}},
-      sampling_{.next = Timer(context, timers.sample)},
+      sampling_{.next = Timer(timers, gateway_timer::kSampleLog, [this] { sample(); })},
       delay_(options.batching),
-      delay_end_(context, timers.delay),
+      delay_end_(timers, gateway_timer::kBatchDelay),
       announcement_(options.machine_version),
       hold_for_(kHoldMin),
-      retry_(context, timers.retry),
-      more_(context, timers.more),
+      retry_(timers, gateway_timer::kRetryWrites),
+      more_(timers, gateway_timer::kMoreAnswers, [this] { give_late(); }),
       pieces_(options.pieces),
-      body_again_(context, timers.pieces) {}
+      body_again_(timers, gateway_timer::kPieces) {}
 
 void GatewayWrites::add(RequestKey key, Command command, std::uint64_t expensive_steps) {
     if (command.value.size() >= kSummedOnceFrom && command.kind == CommandKind::set &&
@@ -427,14 +427,6 @@ void GatewayWrites::give_answer(RequestKey key, const Transacted& transacted) {
         replies_.give(key, write_failures::reply_dropped("too many replies have not been read"));
     else
         replies_.give(key, client::TxnReply{transacted});
-}
-
-void GatewayWrites::on_timer(TimerId id) {
-    retry_.fired(id);
-    body_again_.fired(id);
-    delay_end_.fired(id);
-    if (sampling_.next.fired(id)) sample();
-    if (more_.fired(id)) give_late();
 }
 
 client::Failure GatewayWrites::expired(const InFlightRequest& request) {

@@ -13,6 +13,7 @@
 #include "actors/body_transfer.hpp"
 #include "actors/context.hpp"
 #include "actors/gateway/auth/access.hpp"
+#include "actors/gateway/ids.hpp"
 #include "actors/gateway/options.hpp"
 #include "actors/gateway/proposals.hpp"
 #include "actors/gateway/requests/announcement.hpp"
@@ -26,11 +27,8 @@ namespace raftbus {
 
 class GatewayWrites {
 public:
-    struct Timers {
-        TimerId retry, more, pieces, delay, sample;
-    };
-    GatewayWrites(Context& context, const GatewayOptions& options, InFlight& in_flight,
-                  Replies& replies, Timers timers);
+    GatewayWrites(Context& context, TimerTable& timers, const GatewayOptions& options,
+                  InFlight& in_flight, Replies& replies);
 
     // Takes the write of a request that is in flight. Copies its bytes.
     void add(RequestKey key, Command command, std::uint64_t expensive_steps = 0);
@@ -53,7 +51,6 @@ public:
         renewed_ = std::move(listener);
     }
     void guarded_by(GatewayAccess& access) { access_ = &access; }
-    void on_timer(TimerId id);
     std::size_t outstanding_count() const { return proposals_.outstanding_count(); }
     // Returns the stage for whose backlog a write was refused just now, or `none`.
     Incident::Reason overload() const {

@@ -27,7 +27,7 @@ Replicator::Replicator(Context& context, const RaftOptions& options, const BodyP
       newcomer_(options.members.empty() ? 0 : options.members.size() - 1,
                 context.now() + Newcomer::kPatience * options.election_timeout_max),
       news_(context, log_),
-      heartbeat_timer_(context, 1) {
+      heartbeat_timer_(timers_, 1, [this] { on_heartbeat_timer(); }) {
     CHECK(fence_ >= recovered.last.term, "the stored term is never below the log's last");
     check_usable(options);
 }
@@ -468,8 +468,7 @@ void Replicator::on(const PeerLost& lost, const Envelope&) {
 
 // ---- the rest
 
-void Replicator::on_timer(TimerId timer) {
-    if (!heartbeat_timer_.fired(timer)) return;
+void Replicator::on_heartbeat_timer() {
     heartbeat_timer_.start(options_.heartbeat);
     log_.retry_after_refusal();
     bodies_.forget_old();

@@ -58,7 +58,7 @@ public:
                const StoredConfiguration& configured = {});
 
     void start() override;
-    void on_timer(TimerId timer) override;
+    void on_timer(TimerId timer) override { timers_.fire(timer); }
     void on_drained() override;
     std::string describe() const override;
 
@@ -141,9 +141,11 @@ private:
     Leader* leading_in(Term term);
     Leader* leading() { return std::get_if<Leader>(&role_); }
     Follower& following() { return std::get<Follower>(role_); }
+    void on_heartbeat_timer();
 
     // identity
     Context& context_;
+    TimerTable timers_{context_};
     const RaftOptions& options_;
     const BodyPolicy policy_;
     const NodeId self_;

@@ -32,7 +32,7 @@ bool Applier::awaits_disk() const {
 
 bool Applier::may_apply() const {
     if (queue_.empty() || (deleting() && state_.parts().deletion->awaited())) return false;
-    if (paused_) return false;
+    if (state_.parts().machine.saving()) return false;
     return stage_ != Stage::awaits_skip && !prefetcher_.delays(queue_.front()) && !awaits_disk();
 }
 

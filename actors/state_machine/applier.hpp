@@ -46,8 +46,6 @@ public:
     // Requests another turn if run() can make progress without waiting for a job.
     void resume_if_ready();
     void tombstones_skipped();
-    // Nothing is applied while the user's machine is being saved.
-    void pause(bool paused) { paused_ = paused; }
 
     // Lets a long deletion take one step in the next run(). Call it once in each turn.
     void begin_turn() { deletion_turn_ = true; }
@@ -91,7 +89,6 @@ private:
     ArchiveTrail& archive_;
     std::deque<Batch> queue_;  // The replicator's credit bounds the queue.
     Stage stage_ = Stage::reported;
-    bool paused_ = false;
     bool abandoned_ = false;                // The state is damaged.
     bool deletion_turn_ = false;            // See begin_turn().
     bool deletion_awaits_skip_ = false;     // The deletion waits for the pacer's job.

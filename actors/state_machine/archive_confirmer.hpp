@@ -18,15 +18,13 @@ public:
     static constexpr Duration kEvery = std::chrono::seconds(20),
                               kRetryAfter = std::chrono::seconds(2);
 
-    ArchiveConfirmer(Context& context, TrailWriter& writer) : context_(context), writer_(writer) {}
+    ArchiveConfirmer(Context& context, TimerTable& timers, TrailWriter& writer)
+        : context_(context),
+          writer_(writer),
+          timer_(timers, state_timer::kConfirmArchive, [this] { ask_for_leader(); }) {}
 
     void start() {
         if (writer_.files()) timer_.start(kRetryAfter);
-    }
-    void on_timer(TimerId id) {
-        if (!timer_.fired(id)) return;
-        timer_.start(kRetryAfter);
-        context_.tell(ActorName::election, AskReport{});
     }
     void on(const ElectionReport& report) {
         if (!report.leader) return;
@@ -45,9 +43,14 @@ public:
     }
 
 private:
+    void ask_for_leader() {
+        timer_.start(kRetryAfter);
+        context_.tell(ActorName::election, AskReport{});
+    }
+
     Context& context_;
     TrailWriter& writer_;
-    Timer timer_{context_, state_timer::kConfirmArchive};
+    Timer timer_;
     LogIndex index_;  // The confirmed index that has no mark yet, or 0.
     WallTime time_;   // The time of the question for that index.
 };

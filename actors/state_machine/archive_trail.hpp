@@ -10,8 +10,8 @@ namespace raftbus {
 
 class ArchiveTrail final : public ChangeTrail {
 public:
-    explicit ArchiveTrail(Context& context)
-        : ChangeTrail(context, state_job::kWriteArchive, state_timer::kGatherArchive),
+    ArchiveTrail(Context& context, TimerTable& timers, StateJobs& jobs)
+        : ChangeTrail(context, timers, jobs, state_job::kWriteArchive, state_timer::kGatherArchive),
           context_(context) {}
 
 private:

@@ -126,16 +126,25 @@ void AuditTrail::read_before(LogIndex first) {
     const AuditRead gap{.records = {audit_gap(query.from, first.previous())}, .next = first};
     if (!writer().files() || query.refused) return answer(gap);  // The files have no refusals.
     writer().write();
-    page_ = std::make_shared<AuditRead>(gap);
-    context_.run_in_background(
-        state_job::kReadAudit, [page = page_, files = writer().files(), query] {
-            auto read = files->read(query);
-            SharedBytes& why = page->records.front().subject;
-            if (!read)
-                why = SharedBytes::own(std::string(why.view()) + ": " + read.error().message);
-            else if (read->next > query.from || read->offset > 0)
-                *page = std::move(*read);
-        });
+    const auto page = std::make_shared<AuditRead>(gap);
+    auto work = [page, files = writer().files(), query] {
+        auto read = files->read(query);
+        SharedBytes& why = page->records.front().subject;
+        if (!read)
+            why = SharedBytes::own(std::string(why.view()) + ": " + read.error().message);
+        else if (read->next > query.from || read->offset > 0)
+            *page = std::move(*read);
+    };
+    auto done = [this, page] {
+        answer(std::move(*page));
+        return JobOutcome{.unblocks = Unblocks::applying};
+    };
+    jobs_.run({
+        .id = state_job::kReadAudit,
+        .token = StateToken::none(),
+        .work = std::move(work),
+        .done = std::move(done),
+    });
 }
 
 void AuditTrail::answer(AuditRead page) {

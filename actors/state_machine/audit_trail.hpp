@@ -14,14 +14,14 @@ namespace raftbus {
 
 class AuditTrail final : public ChangeTrail {
 public:
-    explicit AuditTrail(Context& context)
-        : ChangeTrail(context, state_job::kWriteAudit, state_timer::kGatherAudit),
-          context_(context) {}
+    AuditTrail(Context& context, TimerTable& timers, StateJobs& jobs)
+        : ChangeTrail(context, timers, jobs, state_job::kWriteAudit, state_timer::kGatherAudit),
+          context_(context),
+          jobs_(jobs) {}
 
     void on(const ReadAudit& query, LogIndex applied);
     // False: another part has asked for it. `notes`: null while the state cannot be read.
     bool on(const LogRead& read, const OutcomeNotes* notes);
-    void on_page_read() { answer(std::move(*page_)); }
 
 private:
     struct Question {
@@ -41,8 +41,8 @@ private:
     void answer(AuditRead page);
 
     Context& context_;
+    StateJobs& jobs_;
     std::deque<Question> questions_;       // bounded by the gateway; the first is under way
-    std::shared_ptr<AuditRead> page_;      // that a job reads from the files
     std::optional<BatchAudit> recording_;  // The batch that is being applied.
 };
 

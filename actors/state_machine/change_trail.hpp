@@ -14,7 +14,8 @@ namespace raftbus {
 
 class ChangeTrail : private ChangeSink {
 public:
-    ChangeTrail(Context& context, JobId job, TimerId gather) : writer_(context, job, gather) {}
+    ChangeTrail(Context& context, TimerTable& timers, StateJobs& jobs, JobId job, TimerId gather)
+        : writer_(context, timers, jobs, job, gather) {}
     virtual ~ChangeTrail() = default;
 
     TrailWriter& writer() { return writer_; }

@@ -15,27 +15,46 @@ constexpr Duration kFlushDeletionsAfter = std::chrono::seconds(10);
 
 }  // namespace
 
-std::function<void()> Flusher::prepare(bool may_begin) {
+std::optional<StateJob> Flusher::prepare(bool may_begin) {
     if (may_begin && !deletions_.running() && state_.flush_frees_space())
         deletions_.start(kFlushDeletionsAfter);
-    if (idle() && may_begin && begin()) phase_ = Preparing();
+    if (idle() && may_begin && begin()) phase_ = Preparing{jobs_.token()};
     if (!std::holds_alternative<Preparing>(phase_)) return {};
     auto job = state_.begin_flush_some(pacer_.work());
     if (!job) {
         pacer_.resume_later();
         return {};
     }
-    // Saving is a job of its own, so that applying continues while the image is written.
-    if (auto save = state_.machine().begin_save())
-        context_.run_in_background(state_job::kSaveMachine, std::move(save));
+    save_machine();
+    StateToken token = std::move(std::get<Preparing>(phase_).token);
+    phase_ = Writing{context_.now()};
     const auto damage = std::make_shared<std::string>();
-    phase_ = Writing{damage, context_.now()};
-    return [damage, job = std::move(job)] { *damage = damage_in(job); };
+    auto done = [this, damage] {
+        finish(condition_.damaged() || !damage->empty());
+        return JobOutcome{.damage = *damage, .unblocks = Unblocks::applying};
+    };
+    return StateJob{
+        .id = state_job::kFlush,
+        .token = std::move(token),
+        .work = [damage, job = std::move(job)] { *damage = damage_in(job); },
+        .done = std::move(done),
+    };
 }
 
-void Flusher::on_timer(TimerId timer) {
-    retry_.fired(timer);
-    if (deletions_.fired(timer)) request_unless_pending();
+// Saving is a job of its own, so that applying continues while the image is written.
+void Flusher::save_machine() {
+    auto save = state_.machine().begin_save();
+    if (!save) return;
+    const auto done = [this] {
+        state_.machine().end_save();
+        return JobOutcome{.unblocks = Unblocks::applying};
+    };
+    jobs_.run({
+        .id = state_job::kSaveMachine,
+        .token = jobs_.token(),
+        .work = std::move(save),
+        .done = done,
+    });
 }
 
 // Returns true if a flush is due. Requests are answered at once if everything is flushed already.
@@ -56,16 +75,13 @@ bool Flusher::begin() {
     return true;
 }
 
-std::string Flusher::finish(bool damaged) {
+// The flush of a damaged state is not reported.
+void Flusher::finish(bool damaged) {
     CHECK(std::holds_alternative<Writing>(phase_), "a flush was begun");
     const Writing writing = std::get<Writing>(std::exchange(phase_, Idle()));
-    std::string damage = *writing.damage;
     const bool written = state_.end_flush();
-    if (damaged || !damage.empty()) return damage;
-    if (!written) {
-        postpone();
-        return {};
-    }
+    if (damaged) return;
+    if (!written) return postpone();
     times_.add(context_.now() - writing.begun);
     if (std::exchange(postponed_, false))
         context_.log(LogLevel::info, "disk space for the state is available again");
@@ -75,7 +91,6 @@ std::string Flusher::finish(bool damaged) {
     if (asks_in_flush_.empty()) send_flushed(0);
     for (const std::uint64_t ask : std::exchange(asks_in_flush_, {})) send_flushed(ask);
     release_memory();
-    return {};
 }
 
 // While the disk is full, the applied entries stay in memory and the log is not compacted.
@@ -100,7 +115,8 @@ void Flusher::send_flushed(std::uint64_t ask) {
 
 void Flusher::release_memory() {
     if (auto job = state_.leftovers())
-        context_.run_in_background(state_job::kLeftovers, std::move(job));
+        jobs_.run(
+            {.id = state_job::kLeftovers, .token = StateToken::none(), .work = std::move(job)});
 }
 
 }  // namespace raftbus

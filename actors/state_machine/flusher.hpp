@@ -5,14 +5,16 @@
 // Must not know: what the state contains, how it is stored.
 #pragma once
 
-#include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
 
+#include "actors/state_machine/jobs.hpp"
 #include "actors/state_machine/pacer.hpp"
 #include "actors/state_machine/snapshots/backup_reader.hpp"
+#include "actors/state_machine/state_condition.hpp"
 #include "actors/state_machine/value_collector.hpp"
 #include "messages/time_buckets.hpp"
 
@@ -21,13 +23,18 @@ namespace raftbus {
 class Flusher {
 public:
     // All references must outlive the flusher.
-    Flusher(Context& context, KvFlushing& state, Pacer& pacer, BackupReader& backups,
+    Flusher(Context& context, TimerTable& timers, StateJobs& jobs, KvFlushing& state,
+            const StateCondition& condition, Pacer& pacer, BackupReader& backups,
             ValueCollector& collector)
         : context_(context),
+          jobs_(jobs),
           state_(state),
+          condition_(condition),
           pacer_(pacer),
           backups_(backups),
-          collector_(collector) {}
+          collector_(collector),
+          retry_(timers, state_timer::kFlushRetry),
+          deletions_(timers, state_timer::kFlushDeletions, [this] { request_unless_pending(); }) {}
 
     // Requests a flush of everything that is applied. The Flushed message carries `ask`.
     void request(std::uint64_t ask) { asks_.push_back(ask); }
@@ -36,17 +43,13 @@ public:
         if (asks_.empty() && idle()) request(0);
     }
     // Continues to prepare a flush, or begins a due one if `may_begin` is true. Returns the job
-    // once it is ready, and otherwise an empty function. Call it after every burst.
-    std::function<void()> prepare(bool may_begin);
-    // Ends the job. Returns the damage that it found, or an empty string. A flush is not reported
-    // if the state has been found `damaged` meanwhile.
-    std::string finish(bool damaged);
+    // once it is ready. Call it after every burst.
+    std::optional<StateJob> prepare(bool may_begin);
     // Moves the requests of a postponed flush to the state that has just been installed.
     void state_replaced();
     // Frees, in the background, the memory that a flush or an installation has left.
     void release_memory();
     void send_flushed(std::uint64_t ask);
-    void on_timer(TimerId timer);
 
     bool idle() const { return std::holds_alternative<Idle>(phase_); }
     bool postponed() const { return postponed_; }
@@ -55,27 +58,32 @@ public:
 
 private:
     struct Idle {};
-    struct Preparing {};  // Preparation may take several turns.
+    // Preparation may take several turns.
+    struct Preparing {
+        StateToken token;  // The job takes it over.
+    };
     struct Writing {
-        std::shared_ptr<std::string> damage;  // The job writes it; empty if it found none.
         Moment begun;
     };
 
     bool begin();
+    void save_machine();
+    void finish(bool damaged);
     void postpone();
 
     Context& context_;
+    StateJobs& jobs_;
     KvFlushing& state_;
+    const StateCondition& condition_;
     Pacer& pacer_;
     BackupReader& backups_;
     ValueCollector& collector_;
     std::variant<Idle, Preparing, Writing> phase_;
     bool postponed_ = false;  // The last flush found the disk full; the next one repeats it.
-    Timer retry_{context_, state_timer::kFlushRetry};  // No flush begins while this timer runs.
-    Timer deletions_{context_,
-                     state_timer::kFlushDeletions};  // It runs while a flush would free space.
-    std::vector<std::uint64_t> asks_;                // These requests wait for the next flush.
-    std::vector<std::uint64_t> asks_in_flush_;       // The current or postponed flush covers these.
+    Timer retry_;             // No flush begins while this timer runs.
+    Timer deletions_;         // It runs while a flush would free space.
+    std::vector<std::uint64_t> asks_;           // These requests wait for the next flush.
+    std::vector<std::uint64_t> asks_in_flush_;  // The current or postponed flush covers these.
     TimeBuckets times_;
 };
 

@@ -6,8 +6,10 @@
 #pragma once
 
 #include <algorithm>
+#include <functional>
+#include <utility>
 
-#include "actors/state_machine/ids.hpp"
+#include "actors/state_machine/jobs.hpp"
 #include "actors/timer.hpp"
 #include "storage/disk/disk.hpp"
 #include "storage/kv/state.hpp"
@@ -16,9 +18,16 @@ namespace raftbus {
 
 class Pacer {
 public:
-    // The context and the state must outlive the pacer.
-    Pacer(Context& context, KvSkipping& state, std::uint64_t work_max)
-        : context_(context), state_(state), work_max_(work_max) {
+    // All references must outlive the pacer. It calls `on_turn` in each turn that was requested,
+    // and `on_skipped` when the job of skip_tombstones() has ended.
+    Pacer(TimerTable& timers, StateJobs& jobs, KvSkipping& state, std::uint64_t work_max,
+          const Timer::Handler& on_turn, std::function<void()> on_skipped)
+        : jobs_(jobs),
+          state_(state),
+          work_max_(work_max),
+          next_turn_(timers, state_timer::kNextTurn, on_turn),
+          paused_turn_(timers, state_timer::kPausedTurn, on_turn),
+          on_skipped_(std::move(on_skipped)) {
         CHECK(work_max > 0, "a burst without work gets nowhere");
     }
 
@@ -41,40 +50,47 @@ public:
     void resume_after_pause() {
         if (!paused_turn_.running()) paused_turn_.start(std::chrono::microseconds(500));
     }
-    bool turn_due(TimerId timer) { return next_turn_.fired(timer) || paused_turn_.fired(timer); }
 
     // Starts the job if a batch or a scan has stopped at tombstones or at the disk. Returns true if
     // the job is running; the caller should then wait for its end instead of the next turn.
     bool skip_tombstones() {
         if (skipping()) return true;
-        auto job = state_.begin_skip_tombstones();
-        if (!job) return false;
-        skip_damage_ = std::make_shared<std::string>();
-        auto run = [damage = skip_damage_, job = std::move(job)] { *damage = damage_in(job); };
+        auto skip = state_.begin_skip_tombstones();
+        if (!skip) return false;
+        skipping_ = true;
+        const auto damage = std::make_shared<std::string>();
+        StateJob job{
+            .id = state_job::kSkipTombstones,
+            .token = jobs_.token(),
+            .work = [damage, skip = std::move(skip)] { *damage = damage_in(skip); },
+            .done = [this, damage] { return end_skip(*damage); },
+        };
         if (state_.reads_ahead())
-            context_.read_in_background(state_job::kSkipTombstones, std::move(run));
+            jobs_.read(std::move(job));
         else
-            context_.run_in_background(state_job::kSkipTombstones, std::move(run));
+            jobs_.run(std::move(job));
         return true;
     }
-    bool skipping() const { return skip_damage_ != nullptr; }
-    // Ends the job. Returns the damage that it found, or an empty string.
-    std::string tombstones_skipped() {
-        CHECK(skipping(), "a job that is done was begun");
-        state_.end_skip_tombstones();
-        return *std::exchange(skip_damage_, nullptr);
-    }
+    bool skipping() const { return skipping_; }
 
 private:
-    Context& context_;
+    JobOutcome end_skip(const std::string& damage) {
+        skipping_ = false;
+        state_.end_skip_tombstones();
+        on_skipped_();
+        return {.damage = damage, .unblocks = Unblocks::reads_and_applying};
+    }
+
+    StateJobs& jobs_;
     KvSkipping& state_;
     const std::uint64_t work_max_;
     Work work_{work_max_};
     std::uint64_t last_work_ = 0;  // The work of the previous burst.
     std::uint64_t most_work_ = 0;  // The maximum over all bursts.
-    Timer next_turn_{context_, state_timer::kNextTurn};
-    Timer paused_turn_{context_, state_timer::kPausedTurn};
-    std::shared_ptr<std::string> skip_damage_;  // The job writes it; null if no job is running.
+    Timer next_turn_;
+    Timer paused_turn_;
+    const std::function<void()> on_skipped_;
+    bool skipping_ = false;
 };
 
 }  // namespace raftbus

@@ -209,8 +209,7 @@ void Queries::schedule_release() {
 }
 
 // An idle cluster writes no entries, so the history cannot wait for the state's clock.
-void Queries::release_pins(bool readable) {
-    if (!readable) return;
+void Queries::release_pins() {
     KvHistory& history = state_.history();
     history.release(context_.now());
     history.trim(state_.applied().index, now());

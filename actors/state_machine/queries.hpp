@@ -16,8 +16,12 @@ namespace raftbus {
 
 class Queries {
 public:
-    // The context and the state must outlive this object.
-    Queries(Context& context, KvReading& state) : context_(context), state_(state) {}
+    // All references must outlive this object. `on_release_due` must renew the pins that are still
+    // needed, and then call release_pins().
+    Queries(Context& context, TimerTable& timers, KvReading& state, Timer::Handler on_release_due)
+        : context_(context),
+          state_(state),
+          tick_(timers, state_timer::kReleasePins, std::move(on_release_due)) {}
 
     // Returns true if the query cannot be answered before a long deletion has ended.
     bool awaits_deletion(const Query& query) const;
@@ -36,10 +40,8 @@ public:
     Moment pin_end() const;
     // Starts the timer if the history has something to release or to expire.
     void schedule_release();
-    // Returns true if it is time to renew the pins that are still needed, and then to release.
-    bool release_due(TimerId timer) { return tick_.fired(timer); }
-    // Releases the expired pins and trims the history, if the state is `readable` now.
-    void release_pins(bool readable);
+    // Releases the expired pins and trims the history. The state must be intact and at one index.
+    void release_pins();
 
 private:
     std::optional<Answer> scan(const ScanQuery& query, Work& work);
@@ -54,7 +56,7 @@ private:
 
     Context& context_;
     KvReading& state_;
-    Timer tick_{context_, state_timer::kReleasePins};  // It runs while the history ages.
+    Timer tick_;  // It runs while the history ages.
     // The searches of the newest unfinished range reads, for their next turns or pages.
     std::vector<SharedSearch> unfinished_;
     WallTime clock_;      // of the state,

@@ -92,6 +92,12 @@ bool ReadQueue::awaits_disk() const {
         [this](ReadWait wait) { return held_.size(wait) > 0; });
 }
 
+void ReadQueue::pause_readers(bool paused) {
+    key_reader_.pause(paused);
+    searcher_.pause(paused);
+    if (!paused && awaits_disk()) pacer_.resume_later();
+}
+
 bool ReadQueue::key_reader_full() const {
     return held_.size(ReadWait::keys) >= kLoadingReadsMax || key_reader_.full();
 }

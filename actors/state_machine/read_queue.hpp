@@ -21,9 +21,15 @@ namespace raftbus {
 class ReadQueue {
 public:
     // All references must outlive the queue.
-    ReadQueue(Context& context, KvReading& state, Pacer& pacer, ValueReader& reader,
-              Queries& queries)
-        : context_(context), state_(state), pacer_(pacer), reader_(reader), queries_(queries) {}
+    ReadQueue(Context& context, StateJobs& jobs, KvReading& state, Pacer& pacer,
+              ValueReader& reader, Queries& queries)
+        : context_(context),
+          state_(state),
+          key_reader_(jobs, lookups_, state_job::kReadLookups, kLoadedBytesMax),
+          pacer_(pacer),
+          reader_(reader),
+          queries_(queries),
+          searcher_(jobs, state) {}
 
     // The next two methods stop at the first damage in the state, and return its description;
     // otherwise they return an empty string.
@@ -44,10 +50,9 @@ public:
     bool awaits_disk() const;
     // Discards what was found in the history of a state that has been replaced.
     void forget_searches();
-    // Call answer_due() after each job of these readers.
-    HistoryReader& history_reader() { return searcher_.reader(); }
-    KeyReader& key_reader() { return key_reader_; }
-    const KeyReader& key_reader() const { return key_reader_; }
+    // Paused readers start no jobs, so that their tokens run out.
+    void pause_readers(bool paused);
+    std::uint64_t keys_loaded() const { return key_reader_.loaded(); }
 
     // These two methods answer without data, because the state is damaged.
     void refuse(const ReadState& read, const Envelope& envelope);
@@ -84,11 +89,11 @@ private:
     KvReading& state_;
     const LargeValues& values_ = state_.values();
     KeyLookups& lookups_ = state_.lookups();
-    KeyReader key_reader_{context_, lookups_, state_job::kReadLookups, kLoadedBytesMax};
+    KeyReader key_reader_;
     Pacer& pacer_;
     ValueReader& reader_;
     Queries& queries_;
-    HistorySearcher searcher_{context_, state_};
+    HistorySearcher searcher_;
     HeldReads held_;
     bool awaits_skip_ = false;          // Long reads wait for the job that skips tombstones.
     std::uint64_t answered_bytes_ = 0;  // The size of the answers in this burst.

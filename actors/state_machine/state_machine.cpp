@@ -16,20 +16,22 @@ StateMachine::StateMachine(Context& context, KvState& state, EntryId log_end,
                            std::uint64_t txn_answer_bytes_max)
     : context_(context),
       state_(state),
-      pacer_(context, state, work_max),
+      pacer_(
+          timers_, jobs_, state, work_max, [this] { resume(); },
+          [this] { on_tombstones_skipped(); }),
       applier_(context.self().node, state, pacer_, reader_, prefetcher_, verdicts_.digests(),
                audit_, archive_, txn_answer_bytes_max),
-      watches_(context, state, pacer_, queries_, past_piece_bytes),
+      watches_(context, timers_, jobs_, state, condition(), pacer_, queries_, past_piece_bytes),
       log_end_(log_end) {
-    if (state.machine().exists()) machine_.emplace(context, state, flusher_, pacer_, verdicts_);
+    if (state.machine().exists())
+        machine_.emplace(context, timers_, state, flusher_, pacer_, verdicts_);
 }
 
 void StateMachine::start() {
     verdicts_.begin();
     if (machine_) machine_->begin();
     watches_.update_incarnation();
-    send_keyring_if_changed();
-    send_settings_if_changed();
+    gateway_.send_changes();
     queries_.applied();
     on_damage(state_.damage());
     if (state_.flushed().index) flusher_.send_flushed(0);
@@ -43,96 +45,28 @@ void StateMachine::on_drained() {
     begin_install_if_ready();
     const bool stays = std::holds_alternative<NoInstall>(install_) && !damage_;
     if (auto job = flusher_.prepare(stays && !applier_.mid_batch() && !applier_.deleting()))
-        write_state(state_job::kFlush, std::move(job));
-    if (auto job = stays ? state_.begin_recount() : nullptr)
-        context_.run_in_background(state_job::kRecount, std::move(job));
+        write_state(std::move(*job));
+    if (stays) recount_if_due();
     collector_.go_on(stays && !flusher_.postponed());
-    if (machine_) {
-        applier_.pause(state_.machine().saving());
-        machine_->end_burst(usable(), applier_.idle());
-    }
+    if (machine_) machine_->end_burst(usable(), applier_.idle());
     if (!usable()) return;
     report_lost_history();
     history_writer_.write_if_due();
-    watches_.read_past(at_one_index());
+    watches_.read_past();
     queries_.schedule_release();
 }
 
-void StateMachine::on_timer(TimerId timer) {
-    if (pacer_.turn_due(timer)) return resume();
-    snapshots_.on_timer(timer);
-    backups_.on_timer(timer);
-    audit_.writer().on_timer(timer);
-    archive_.writer().on_timer(timer);
-    confirmer_.on_timer(timer);
-    collector_.on_timer(timer);
-    flusher_.on_timer(timer);
-    watches_.on_timer(timer);
-    if (machine_) machine_->saver().on_timer(timer);
-    if (!queries_.release_due(timer)) return;
-    const bool pins_change = at_one_index() && !damage_;
-    if (pins_change) watches_.renew_pins();
-    queries_.release_pins(pins_change);
-}
-
 void StateMachine::on_job_done(JobId job) {
-    for (KeyReader* reader : {&reads_.key_reader(), &prefetcher_.reader()})
-        if (reader->owns(job)) return on_loaded(reader->on_job_done(job));
-    using namespace state_job;
-    CHECK((job >= kFlush && job <= kWriteSnapshot) || job == kSaveMachine,
-          "there are no other jobs");
-    switch (static_cast<Id>(job)) {
-        case kFlush:
-            on_damage(flusher_.finish(damage_.has_value()));
-            break;
-        case kSaveMachine:
-            state_.machine().end_save();
-            applier_.pause(false);
-            break;
-        case kWriteHistory:
-            on_damage(history_writer_.on_job_done());
-            collector_.look_again();
-            break;
-        case kSearchHistory:
-            reads_.history_reader().on_job_done();
-            return on_loaded({});
-        case kReadHistory:
-            watches_.history_reader().on_job_done();
-            return watches_.on_history_read(usable(), at_one_index());
-        case kMakeSnapshot:
-        case kReadSnapshot:
-            return on_damage(snapshots_.on_job_done(job));
-        case kMakeBackup:
-        case kReadBackup:
-            return on_damage(backups_.on_job_done(job));
-        case kInstall:
-            return end_install();
-        case kWriteSnapshot:
-            if (!incoming_.on_job_done()) free_history_for_snapshot();
+    const JobOutcome outcome = jobs_.finish(job);
+    on_damage(outcome.damage);
+    switch (outcome.unblocks) {
+        case Unblocks::nothing:
             return;
-        case kLeftovers:
-            return;
-        case kRecount:
-            return state_.end_recount();
-        case kSkipTombstones:
-            return on_tombstones_skipped();
-        case kFetch:
-            return on_values_fetched();
-        case kCollect:
-            return on_damaged_value(collector_.end_round());
-        case kSweep:
-            return collector_.end_sweep();
-        case kWriteAudit:
-            audit_.writer().on_job_done();
-            break;
-        case kReadAudit:
-            audit_.on_page_read();
-            break;
-        case kWriteArchive:
-            archive_.writer().on_job_done();
-            break;
+        case Unblocks::applying:
+            return applier_.resume_if_ready();
+        case Unblocks::reads_and_applying:
+            return resume();
     }
-    applier_.resume_if_ready();  // Applying may have waited for one of these writes.
 }
 
 std::string StateMachine::describe() const {
@@ -170,8 +104,7 @@ void StateMachine::report_applied() {
     CHECK(!applier_.mid_batch(), "a half-done batch is shown to nobody");
     OutcomesReady ready = applier_.take_outcomes();
     context_.tell(ActorName::replicator, progress(state_.values().overloaded()), apply_cause_);
-    send_keyring_if_changed();
-    send_settings_if_changed();
+    gateway_.send_changes();
     queries_.applied();
     watches_.send_applied();
     context_.tell(ActorName::gateway, std::move(ready), apply_cause_);
@@ -197,25 +130,11 @@ void StateMachine::confirm_archive() {
     if (usable() && !verdicts_.diverged()) confirmer_.write_if_reached();
 }
 
-void StateMachine::send_keyring_if_changed() {
-    const auth::Keyring& keyring = state_.keyring();
-    if (keyring.changed() <= keyring_sent_) return;
-    keyring_sent_ = keyring.changed();
-    context_.tell(ActorName::gateway,
-                  KeyringChanged{state_.applied().index, SharedBytes::own(keyring.encode())});
-}
-
-void StateMachine::send_settings_if_changed() {
-    if (state_.parts().settings == settings_sent_) return;
-    settings_sent_ = state_.parts().settings;
-    context_.tell(ActorName::gateway, SettingsChanged{settings_sent_});
-}
-
 // Resumes the requests that waited for this index, for the end of a batch or for an installation.
 void StateMachine::resume_requests() {
     CHECK(at_one_index(), "a half-done batch is shown to nobody");
     watches_.resume();
-    if (usable() && state_.history().records_any()) watches_.read_past(/*at_one_index=*/true);
+    if (usable() && state_.history().records_any()) watches_.read_past();
     release_early_requests_if_recovered();
     answer_due_reads();
     verdicts_.answer_due();
@@ -234,21 +153,6 @@ void StateMachine::resume() {
 void StateMachine::on_tombstones_skipped() {
     applier_.tombstones_skipped();
     reads_.tombstones_skipped();
-    on_damage(pacer_.tombstones_skipped());
-    resume();
-}
-
-// Damage in a state that is being replaced is ignored. It is found again if that state stays.
-void StateMachine::on_values_fetched() {
-    const std::string damage = reader_.on_job_done();
-    if (!installing()) on_damage(damage);
-    resume();
-}
-
-void StateMachine::on_loaded(const std::string& damage) {
-    CHECK(!installing(), "an installation waits for the jobs that read for queries");
-    on_damage(damage);
-    resume();
 }
 
 // ---- reads and watches
@@ -283,9 +187,15 @@ void StateMachine::answer_due_reads() {
     if (at_one_index() && !damage_) on_damage(reads_.answer_due());
 }
 
+void StateMachine::release_pins() {
+    if (!at_one_index() || damage_) return;
+    watches_.renew_pins();
+    queries_.release_pins();
+}
+
 void StateMachine::on(const Watch& watch, const Envelope& envelope) {
     if (!watch.from && !recovered()) return early_.push_back({envelope, watch});
-    watches_.add(watch, at_one_index());
+    watches_.add(watch);
 }
 
 void StateMachine::on(const Unwatch& unwatch, const Envelope&) {
@@ -309,7 +219,7 @@ void StateMachine::on(const ReadAudit& query, const Envelope&) {
 
 void StateMachine::on(const LogRead& read, const Envelope&) {
     if (audit_.on(read, usable() ? &state_.outcome_notes() : nullptr)) return;
-    watches_.on_log_read(read, usable(), at_one_index());
+    watches_.on_log_read(read);
 }
 
 void StateMachine::on(const LogCompacted& compacted, const Envelope&) {
@@ -347,7 +257,7 @@ StateReport StateMachine::report() const {
                      std::max(parts.floor, parts.history.first(report.applied)),
                      parts.history.log().bytes(),
                      parts.history.cut(),
-                     reads_.key_reader().loaded() + prefetcher_.reader().loaded(),
+                     reads_.keys_loaded() + prefetcher_.keys_loaded(),
                      state_.lookups().blocking(),
                      parts.quotas.fullest(&Quota::keys, &Quota::keys_max),
                      parts.quotas.fullest(&Quota::bytes, &Quota::bytes_max),
@@ -365,10 +275,25 @@ StateReport StateMachine::report() const {
 // ---- flushes, snapshots for other nodes, and backups
 
 // Jobs run in order, so the audit and the archive are durable before the log can lose its entries.
-void StateMachine::write_state(JobId id, std::function<void()> job) {
+void StateMachine::write_state(StateJob job) {
     audit_.writer().write();
     archive_.writer().write();
-    context_.run_in_background(id, std::move(job));
+    jobs_.run(std::move(job));
+}
+
+void StateMachine::recount_if_due() {
+    auto recount = state_.begin_recount();
+    if (!recount) return;
+    const auto done = [this] {
+        state_.end_recount();
+        return JobOutcome();
+    };
+    jobs_.run({
+        .id = state_job::kRecount,
+        .token = StateToken::none(),
+        .work = std::move(recount),
+        .done = done,
+    });
 }
 
 void StateMachine::on(const FlushState& flush, const Envelope&) {
@@ -425,19 +350,13 @@ void StateMachine::on(const InstallState& install, const Envelope&) {
 }
 
 void StateMachine::pause_readers(bool paused) {
-    reads_.key_reader().pause(paused);
-    reads_.history_reader().pause(paused);
-    watches_.history_reader().pause(paused);
-    if (!paused && reads_.awaits_disk()) pacer_.resume_later();
+    reads_.pause_readers(paused);
+    watches_.pause_reader(paused);
 }
 
 // An installation waits for the jobs that use the old state, and for the entries that came first.
 void StateMachine::begin_install_if_ready() {
-    if (!std::holds_alternative<InstallState>(install_) || !flusher_.idle() || pacer_.skipping() ||
-        !applier_.idle() || collector_.copying() || !incoming_.idle())
-        return;
-    if (!reads_.key_reader().idle() || !prefetcher_.reader().idle() || !history_writer_.idle() ||
-        !reads_.history_reader().idle() || !watches_.history_reader().idle())
+    if (!std::holds_alternative<InstallState>(install_) || jobs_.state_in_use() || !applier_.idle())
         return;
     CHECK(at_one_index(), "a half-done batch is still to be applied");
     const SnapshotName snapshot =
@@ -449,27 +368,33 @@ void StateMachine::begin_install_if_ready() {
     }
     CHECK(snapshot.last.index >= state_.applied().index, "a snapshot never takes the state back");
     const auto result = std::make_shared<Status>(Done{});
-    install_ = Installing{snapshot, result, report()};
+    install_ = Installing{snapshot, report()};
     snapshots_.state_replaced();
     backups_.state_replaced();
     auto job = state_.begin_install(std::move(whole), snapshot.last,
                                     verdicts_.digests().sound_at(snapshot.last.index));
-    write_state(state_job::kInstall, [result, job = std::move(job)] { *result = job(); });
+    write_state({
+        .id = state_job::kInstall,
+        .token = StateToken::none(),
+        .work = [result, job = std::move(job)] { *result = job(); },
+        .done = [this, result] { return end_install(*result); },
+    });
 }
 
-void StateMachine::end_install() {
+JobOutcome StateMachine::end_install(const Status& result) {
     CHECK(installing(), "an installation was begun");
-    const auto [snapshot, result, before] =
-        std::get<Installing>(std::exchange(install_, NoInstall()));
-    state_.end_install(result->ok());
+    const SnapshotName snapshot =
+        std::get<Installing>(std::exchange(install_, NoInstall())).snapshot;
+    state_.end_install(result.ok());
     pause_readers(false);
-    if (result->ok()) {
+    if (result.ok()) {
         adopt_installed_state(snapshot);
     } else {
-        incoming_.complain("cannot use a snapshot that was received: " + result->error().message);
+        incoming_.complain("cannot use a snapshot that was received: " + result.error().message);
         context_.tell(ActorName::replicator, StateInstalled{snapshot, false, {}, {}});
     }
     resume_requests();
+    return {};
 }
 
 void StateMachine::adopt_installed_state(const SnapshotName& snapshot) {
@@ -486,8 +411,7 @@ void StateMachine::adopt_installed_state(const SnapshotName& snapshot) {
     state_.log_begins_at(applied.index.next());
     const bool was_wrong = verdicts_.diverged() || damage_;
     const bool new_incarnation = watches_.update_incarnation();
-    send_keyring_if_changed();
-    send_settings_if_changed();
+    gateway_.send_changes();
     watches_.end_overtaken(/*sound=*/!was_wrong && !new_incarnation);
     reads_.forget_searches();
     queries_.applied();
@@ -540,7 +464,7 @@ void StateMachine::on_damage(const std::string& what) {
     if (applier_.unreported()) {
         // Clients get the outcomes of the complete batches. The gathered events are discarded,
         // because some of them may belong to the half-done batch.
-        send_keyring_if_changed();
+        gateway_.send_keyring_if_changed();
         context_.tell(ActorName::gateway, applier_.take_outcomes());
         watches_.registry().applied(state_.applied().index);
     }
@@ -552,16 +476,6 @@ void StateMachine::on_damage(const std::string& what) {
     report_health();
     reads_.refuse_all();
     retry_early_requests();
-}
-
-// A node without peers cannot get another state, so it serves until a client reads that value.
-void StateMachine::on_damaged_value(const std::string& damage) {
-    if (damage.empty()) return;
-    const auto configuration = decode_configuration(state_.configuration().body.view());
-    if (configuration && configuration->members.size() > 1) return on_damage(damage);
-    context_.log(LogLevel::error, damage +
-                                      ". No other node has a copy: find its key with raftbus scan "
-                                      "--keys-only -o json, and set it again or delete it");
 }
 
 void StateMachine::report_lost_history() {

@@ -27,6 +27,7 @@
 #include "actors/state_machine/applier.hpp"
 #include "actors/state_machine/archive_confirmer.hpp"
 #include "actors/state_machine/flusher.hpp"
+#include "actors/state_machine/gateway_updates.hpp"
 #include "actors/state_machine/history/history_writer.hpp"
 #include "actors/state_machine/limits.hpp"
 #include "actors/state_machine/machine/machine_keeper.hpp"
@@ -43,7 +44,7 @@ using StateMachineInbox =
              LogRead, ReadAudit, DropRead, ElectionReport, ReadIndexReply, ReadRefused,
              FindDivergence, DivergenceFound, AskToSaveReply, Stop, DivergenceLoaded>;
 
-class StateMachine : public ActorOf<StateMachine, StateMachineInbox> {
+class StateMachine : public ActorOf<StateMachine, StateMachineInbox>, private StateCondition {
 public:
     // The context and the state must outlive the actor. Only the actor and its jobs use the state.
     // `log_end` is the end of the log at start. Before a restart, clients may have seen the state
@@ -102,7 +103,7 @@ public:
     void on(const ReadRefused&, const Envelope&) {}  // The confirmer's timer repeats the question.
 
     void start() override;
-    void on_timer(TimerId timer) override;
+    void on_timer(TimerId timer) override { timers_.fire(timer); }
     void on_drained() override;
     void on_job_done(JobId job) override;
     std::string describe() const override;
@@ -128,77 +129,75 @@ private:
     struct NoInstall {};
     struct Installing {
         SnapshotName snapshot;
-        std::shared_ptr<Status> result;  // The job writes it.
-        StateReport before;              // STATUS gets this report meanwhile.
+        StateReport before;  // STATUS gets this report meanwhile.
     };
 
-    bool installing() const { return std::holds_alternative<Installing>(install_); }
-    // The state is intact, and is not being replaced.
-    bool usable() const { return !installing() && !damage_; }
-    // No batch is half done, and the state is not being replaced.
-    bool at_one_index() const { return !installing() && !applier_.mid_batch(); }
+    const StateCondition& condition() const { return *this; }
+    bool installing() const final { return std::holds_alternative<Installing>(install_); }
+    bool damaged() const final { return damage_.has_value(); }
+    bool usable() const final { return !installing() && !damaged(); }
+    bool at_one_index() const final { return !installing() && !applier_.mid_batch(); }
 
     void apply_queued();
     void report_applied();
     Applied progress(bool overloaded);
     void confirm_archive();
-    void send_keyring_if_changed();
-    void send_settings_if_changed();
     void resume_requests();
     void resume();
     void on_tombstones_skipped();
-    void on_values_fetched();
-    void on_loaded(const std::string& damage);
 
     bool recovered() const;
     void release_early_requests_if_recovered();
     void retry_early_requests();
     void answer_due_reads();
+    void release_pins();
     StateReport report() const;
 
-    void write_state(JobId id, std::function<void()> job);
+    void write_state(StateJob job);
+    void recount_if_due();
     void free_history_for_snapshot();
     void pause_readers(bool paused);
     void begin_install_if_ready();
-    void end_install();
+    JobOutcome end_install(const Status& result);
     void adopt_installed_state(const SnapshotName& snapshot);
 
     void on_damage(const std::string& what);
-    void on_damaged_value(const std::string& damage);
     void report_lost_history();
     void report_health();
 
     Context& context_;
+    TimerTable timers_{context_};
+    StateJobs jobs_{context_};
     KvState& state_;
     Pacer pacer_;
     StateVerdicts verdicts_{context_, state_};
-    AuditTrail audit_{context_};
-    ArchiveTrail archive_{context_};
-    ArchiveConfirmer confirmer_{context_, archive_.writer()};
-    ValueReader reader_{context_, state_.values()};
-    ValueCollector collector_{context_, state_.values()};
-    Prefetcher prefetcher_{context_, state_};
+    AuditTrail audit_{context_, timers_, jobs_};
+    ArchiveTrail archive_{context_, timers_, jobs_};
+    ArchiveConfirmer confirmer_{context_, timers_, archive_.writer()};
+    ValueReader reader_{context_, jobs_, state_.values(), condition()};
+    ValueCollector collector_{context_, timers_, jobs_, state_};
+    Prefetcher prefetcher_{jobs_, state_};
     Applier applier_;
-    Queries queries_{context_, state_};
-    ReadQueue reads_{context_, state_, pacer_, reader_, queries_};
+    Queries queries_{context_, timers_, state_, [this] { release_pins(); }};
+    ReadQueue reads_{context_, jobs_, state_, pacer_, reader_, queries_};
     WatchServer watches_;
-    SnapshotReader snapshots_{context_, state_};
-    BackupReader backups_{context_, state_};
-    SnapshotReceiver incoming_{context_, [this] { return state_.receive_snapshot(); }};
-    Flusher flusher_{context_, state_, pacer_, backups_, collector_};
-    HistoryWriter history_writer_{context_, state_};
+    SnapshotReader snapshots_{context_, timers_, jobs_, state_};
+    BackupReader backups_{context_, timers_, jobs_, state_};
+    SnapshotReceiver incoming_{context_, jobs_, [this] { return state_.receive_snapshot(); },
+                               [this] { free_history_for_snapshot(); }};
+    Flusher flusher_{context_, timers_, jobs_, state_, condition(), pacer_, backups_, collector_};
+    HistoryWriter history_writer_{context_, jobs_, state_, collector_};
+    GatewayUpdates gateway_{context_, state_};
     std::optional<MachineKeeper> machine_;  // It is empty if the program has no user's machine.
 
     // An InstallState waits here until the old state is no longer in use.
     std::variant<NoInstall, InstallState, Installing> install_;
     std::optional<StateDamage> damage_;  // While it is set, nothing is applied, read or flushed.
     std::optional<HistoryDamaged> history_damage_;  // See history_damage().
-    EntryId log_end_;                          // The log's end at start; {0, 0} once it is applied.
-    std::vector<EarlyRequest> early_;          // The gateway's limits bound these requests.
-    Cause apply_cause_;                        // The latest Apply, for the trace.
-    bool reads_first_ = false;                 // Reads precede entries in the current turn.
-    LogIndex keyring_sent_;                    // The keyring's last change that the gateway knows.
-    std::vector<SettingValue> settings_sent_;  // The settings that the gateway knows.
+    EntryId log_end_;                  // The log's end at start; {0, 0} once it is applied.
+    std::vector<EarlyRequest> early_;  // The gateway's limits bound these requests.
+    Cause apply_cause_;                // The latest Apply, for the trace.
+    bool reads_first_ = false;         // Reads precede entries in the current turn.
 };
 
 }  // namespace raftbus

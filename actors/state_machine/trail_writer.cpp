@@ -68,8 +68,8 @@ void TrailWriter::add(const BatchHeader& batch, std::string_view lines, std::str
     if (!gather_.running()) gather_.start(kGatherFor);
 }
 
-void TrailWriter::on_timer(TimerId id) {
-    if (gather_.fired(id) && writing_.empty()) write();
+void TrailWriter::write_if_idle() {
+    if (writing_.empty()) write();
 }
 
 void TrailWriter::write() {
@@ -88,8 +88,14 @@ void TrailWriter::submit(TrailPiece piece, WallTime time) {
     const auto writing = std::make_shared<Writing>(Writing{std::move(piece), {}, skipped_});
     writing_bytes_ += writing->piece.lines.size();
     writing_.push_back(writing);
-    context_.run_in_background(job_, [writing, files = files_, time] {
+    auto work = [writing, files = files_, time] {
         writing->done = files->append(writing->piece, time);
+    };
+    jobs_.run({
+        .id = job_,
+        .token = StateToken::none(),
+        .work = std::move(work),
+        .done = [this] { return end_write(); },
     });
 }
 
@@ -104,7 +110,7 @@ Status TrailWriter::finish(TrailFiles& files, WallTime now) {
     return files.append({std::exchange(first_, {}), last_, std::move(lines_)}, now);
 }
 
-void TrailWriter::on_job_done() {
+JobOutcome TrailWriter::end_write() {
     const Writing& writing = *writing_.front();
     if (!writing.is_mark()) {  // A mark that fails loses no change.
         if (!writing.piece.more || !*writing.done) report(*writing.done);
@@ -116,6 +122,7 @@ void TrailWriter::on_job_done() {
     writing_bytes_ -= writing.piece.lines.size();
     writing_.pop_front();
     if (first_ && !gather_.running()) gather_.start(kGatherFor);
+    return {.unblocks = Unblocks::applying};
 }
 
 void TrailWriter::report(const Status& status) {

@@ -7,6 +7,7 @@
 
 #include <deque>
 
+#include "actors/state_machine/jobs.hpp"
 #include "actors/timer.hpp"
 #include "storage/audit/files.hpp"
 
@@ -14,8 +15,11 @@ namespace raftbus {
 
 class TrailWriter {
 public:
-    TrailWriter(Context& context, JobId job, TimerId gather)
-        : context_(context), job_(job), gather_(context, gather) {}
+    TrailWriter(Context& context, TimerTable& timers, StateJobs& jobs, JobId job, TimerId gather)
+        : context_(context),
+          jobs_(jobs),
+          job_(job),
+          gather_(timers, gather, [this] { write_if_idle(); }) {}
 
     // From now on lines are written there. The files must outlive the node's jobs.
     void keep_in(TrailFiles& files);
@@ -63,9 +67,6 @@ public:
     // with the files behind those of keep_in().
     Status finish(TrailFiles& files, WallTime now);
 
-    void on_timer(TimerId id);
-    void on_job_done();
-
 private:
     struct Writing {
         TrailPiece piece;
@@ -88,9 +89,12 @@ private:
     void defer(Waiting waiting);
     void submit_part(const BatchHeader& batch, std::string lines);
     void submit(TrailPiece piece, WallTime time);
+    void write_if_idle();
+    JobOutcome end_write();
     void report(const Status& status);
 
     Context& context_;
+    StateJobs& jobs_;
     const JobId job_;
     TrailFiles* files_ = nullptr;
     std::string lines_;             // gathered,

@@ -20,9 +20,7 @@ void ValueCollector::go_on(bool may_copy) {
     if (copy_due_ && may_copy && !round_ && !pause_.running()) begin_round();
 }
 
-void ValueCollector::on_timer(TimerId timer) {
-    pause_.fired(timer);
-    if (!tick_.fired(timer)) return;
+void ValueCollector::tick() {
     values_.tick();
     look_again();
 }
@@ -30,9 +28,17 @@ void ValueCollector::on_timer(TimerId timer) {
 void ValueCollector::sweep() {
     sweep_due_ = false;
     sweeping_ = values_.files()->unpinned_bytes() > 0;
-    if (sweeping_)
-        context_.run_in_background(state_job::kSweep,
-                                   [files = values_.files()] { files->sweep(); });
+    if (!sweeping_) return;
+    const auto done = [this] {
+        sweeping_ = false;
+        return JobOutcome();
+    };
+    jobs_.run({
+        .id = state_job::kSweep,
+        .token = StateToken::none(),
+        .work = [files = values_.files()] { files->sweep(); },
+        .done = done,
+    });
 }
 
 void ValueCollector::begin_round() {
@@ -43,8 +49,12 @@ void ValueCollector::begin_round() {
     round_bytes_ = collection->bytes();
     pause_after_round();
     round_ = std::make_shared<Round>(Round{std::move(collection), {}});
-    context_.run_in_background(state_job::kCollect, [round = round_] {
-        round->damage = damage_in([&] { round->collection->copy(); });
+    auto work = [round = round_] { round->damage = damage_in([&] { round->collection->copy(); }); };
+    jobs_.run({
+        .id = state_job::kCollect,
+        .token = jobs_.token(),
+        .work = std::move(work),
+        .done = [this] { return end_round(); },
     });
 }
 
@@ -54,18 +64,29 @@ void ValueCollector::pause_after_round() {
     pause_.start(std::max(round_began_ + pause - context_.now(), Duration(0)));
 }
 
-std::string ValueCollector::end_round() {
+JobOutcome ValueCollector::end_round() {
     CHECK(round_, "a round was begun");
     const auto round = std::exchange(round_, nullptr);
     const bool copied = values_.end_collection(*round->collection);
     if (!copied) pause_.start(kCollectorTick);
-    if (!round->damage.empty() || std::exchange(room_, copied) == copied) return round->damage;
+    if (!round->damage.empty()) return on_damaged_value(round->damage);
+    if (std::exchange(room_, copied) == copied) return {};
     if (copied)
         context_.log(LogLevel::info, "disk space for garbage collection is available again");
     else
         context_.log(LogLevel::error,
                      "no disk space for garbage collection: free a few megabytes, so that this "
                      "node can free more");
+    return {};
+}
+
+// A node without peers cannot get another state, so it serves until a client reads that value.
+JobOutcome ValueCollector::on_damaged_value(const std::string& damage) {
+    const auto configuration = decode_configuration(state_.configuration().body.view());
+    if (configuration && configuration->members.size() > 1) return {.damage = damage};
+    context_.log(LogLevel::error, damage +
+                                      ". No other node has a copy: find its key with raftbus scan "
+                                      "--keys-only -o json, and set it again or delete it");
     return {};
 }
 

@@ -9,26 +9,28 @@
 #include <memory>
 #include <string>
 
-#include "actors/state_machine/ids.hpp"
+#include "actors/state_machine/jobs.hpp"
 #include "actors/timer.hpp"
+#include "storage/kv/state.hpp"
 #include "storage/values/large_values.hpp"
 
 namespace raftbus {
 
 class ValueCollector {
 public:
-    // Context and values outlive it.
-    ValueCollector(Context& context, LargeValues& values) : context_(context), values_(values) {}
+    // All references must outlive the collector.
+    ValueCollector(Context& context, TimerTable& timers, StateJobs& jobs, KvView& state)
+        : context_(context),
+          jobs_(jobs),
+          state_(state),
+          values_(state.values()),
+          tick_(timers, state_timer::kCollectTick, [this] { tick(); }),
+          pause_(timers, state_timer::kCollectPause) {}
 
     // After each burst. `may_copy`: the state is sound, is going to stay, and can be flushed.
     void go_on(bool may_copy);
     // Files may have become free, or have left the log.
     void look_again() { sweep_due_ = copy_due_ = true; }
-    void on_timer(TimerId timer);
-    // Ends the job that copies. Returns the damage that it found, or an empty string.
-    std::string end_round();
-    void end_sweep() { sweeping_ = false; }
-    bool copying() const { return round_ != nullptr; }
 
 private:
     struct Round {
@@ -36,14 +38,19 @@ private:
         std::string damage;
     };
 
+    void tick();
     void sweep();
     void begin_round();
     void pause_after_round();
+    JobOutcome end_round();
+    JobOutcome on_damaged_value(const std::string& damage);
 
     Context& context_;
+    StateJobs& jobs_;
+    const KvView& state_;
     LargeValues& values_;
-    Timer tick_{context_, state_timer::kCollectTick};    // runs while large values are in use
-    Timer pause_{context_, state_timer::kCollectPause};  // runs until the next round may begin
+    Timer tick_;   // runs while large values are in use
+    Timer pause_;  // runs until the next round may begin
     // The last round's beginning and size, and the setting with which its pause was computed.
     Moment round_began_;
     std::uint64_t round_bytes_ = 0, paused_at_rate_ = 0;

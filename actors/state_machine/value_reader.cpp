@@ -16,11 +16,15 @@ void ValueReader::fetch(StateRead reply, const Envelope& asked) {
     const auto job = std::make_shared<Job>();
     job->fetch = std::move(fetch);
     waiting_.push_back({job, std::move(reply), asked});
-    context_.read_in_background(state_job::kFetch,
-                                [job] { job->damage = damage_in([&] { job->fetch->run(); }); });
+    jobs_.read({
+        .id = state_job::kFetch,
+        .token = StateToken::none(),
+        .work = [job] { job->damage = damage_in([&] { job->fetch->run(); }); },
+        .done = [this] { return end_fetch(); },
+    });
 }
 
-std::string ValueReader::on_job_done() {
+JobOutcome ValueReader::end_fetch() {
     CHECK(!waiting_.empty(), "fetches end in the order in which they began");
     auto [job, reply, asked, of_old_state] = std::move(waiting_.front());
     waiting_.pop_front();
@@ -31,7 +35,10 @@ std::string ValueReader::on_job_done() {
         std::ranges::fill(reply.answers, Answer(NoAnswer{job->damage}));
     pack_long_scans(reply);
     if (!reply.answers.empty()) context_.reply(asked, std::move(reply));
-    return of_old_state ? std::string() : job->damage;
+    // Damage in a state that is being replaced is found again if that state stays.
+    const bool ignored = of_old_state || condition_.installing();
+    return {.damage = ignored ? std::string() : job->damage,
+            .unblocks = Unblocks::reads_and_applying};
 }
 
 void ValueReader::state_replaced() {

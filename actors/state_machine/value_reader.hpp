@@ -10,20 +10,21 @@
 #include <memory>
 #include <string>
 
-#include "actors/state_machine/ids.hpp"
+#include "actors/state_machine/jobs.hpp"
+#include "actors/state_machine/state_condition.hpp"
 #include "storage/values/large_values.hpp"
 
 namespace raftbus {
 
 class ValueReader {
 public:
-    // Context and values outlive it.
-    ValueReader(Context& context, LargeValues& values) : context_(context), values_(values) {}
+    // All references must outlive the reader.
+    ValueReader(Context& context, StateJobs& jobs, LargeValues& values,
+                const StateCondition& condition)
+        : context_(context), jobs_(jobs), values_(values), condition_(condition) {}
 
     // Fetches the values that are wanted, if any. Then sends `reply`, if it has answers.
     void fetch(StateRead reply = {}, const Envelope& asked = {});
-    // Returns what was found damaged; empty: nothing.
-    std::string on_job_done();
     // The fetches under way are of a state that has been replaced: their damage is no news.
     void state_replaced();
     // No more reads should be taken for now.
@@ -43,8 +44,12 @@ private:
         bool of_old_state = false;
     };
 
+    JobOutcome end_fetch();
+
     Context& context_;
+    StateJobs& jobs_;
     LargeValues& values_;
+    const StateCondition& condition_;
     std::deque<Waiting> waiting_;
     std::uint64_t bytes_ = 0;  // of their values
 };

@@ -40,10 +40,10 @@ LogIndex begin_of(const Append& append) {
 StorageActor::StorageActor(Context& context, Log& log)
     : context_(context),
       log_(log),
-      retry_timer_(context, kRetryTimer),
-      idle_timer_(context, kIdleTimer),
-      trim_timer_(context, kTrimTimer),
-      offer_timer_(context, kOfferTimer) {}
+      retry_timer_(timers_, kRetryTimer, [this] { on_retry_timer(); }),
+      idle_timer_(timers_, kIdleTimer, [this] { on_idle_timer(); }),
+      trim_timer_(timers_, kTrimTimer, [this] { on_trim_timer(); }),
+      offer_timer_(timers_, kOfferTimer, [this] { log_.offer({}); }) {}
 
 void StorageActor::start() {
     if (const std::optional<Divergence> diverged = log_.stored_divergence())
@@ -176,27 +176,26 @@ void StorageActor::await_room_for_saves() {
     if (!retry_timer_.running()) retry_timer_.start(kRetryAfter);
 }
 
-void StorageActor::on_timer(TimerId id) {
-    if (offer_timer_.fired(id)) log_.offer({});
-    if (retry_timer_.fired(id)) {
-        stage_saves();
-        take_waiting_changes();
-        look_ahead();
+void StorageActor::on_retry_timer() {
+    stage_saves();
+    take_waiting_changes();
+    look_ahead();
+}
+
+void StorageActor::on_idle_timer() {
+    CHECK(activity_ == Activity::active || activity_ == Activity::idle,
+          "a write starts the timer, and it runs until the log is sealed");
+    if (activity_ == Activity::active) {
+        activity_ = Activity::idle;
+        idle_timer_.start(kIdleAfter);
+    } else {
+        activity_ = Activity::seal_due;
     }
-    if (idle_timer_.fired(id)) {
-        CHECK(activity_ == Activity::active || activity_ == Activity::idle,
-              "a write starts the timer, and it runs until the log is sealed");
-        if (activity_ == Activity::active) {
-            activity_ = Activity::idle;
-            idle_timer_.start(kIdleAfter);
-        } else {
-            activity_ = Activity::seal_due;
-        }
-    }
-    if (trim_timer_.fired(id)) {
-        CHECK(activity_ == Activity::sealed, "a write stops the timer");
-        activity_ = Activity::trim_due;
-    }
+}
+
+void StorageActor::on_trim_timer() {
+    CHECK(activity_ == Activity::sealed, "a write stops the timer");
+    activity_ = Activity::trim_due;
 }
 
 void StorageActor::on_drained() {

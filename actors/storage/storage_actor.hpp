@@ -49,7 +49,7 @@ public:
     void on(const SavePromise& save, const Envelope& envelope);
     void on(const SaveDivergence& save, const Envelope& envelope);
     void on_job_done(JobId job) override;
-    void on_timer(TimerId id) override;
+    void on_timer(TimerId timer) override { timers_.fire(timer); }
     void on_drained() override;
     std::string describe() const override;
 
@@ -88,6 +88,9 @@ private:
     void take_waiting_changes();
     void write_burst();
     void await_room_for_saves();
+    void on_retry_timer();
+    void on_idle_timer();
+    void on_trim_timer();
     void answer(const Pending& pending);
     LogRead read(const ReadLog& read);
     Compacted compact(const Compact& compact);
@@ -96,6 +99,7 @@ private:
     void look_ahead();
 
     Context& context_;
+    TimerTable timers_{context_};
     Log& log_;
     std::function<void(Log&)> sync_ = &Log::sync;
     std::vector<Pending> burst_;

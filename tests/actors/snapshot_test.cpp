@@ -186,12 +186,13 @@ protected:
         receiver.take(piece, {});
         EXPECT_TRUE(context.sent.empty()) << "a job writes the piece";
         for (const auto& [id, job] : std::exchange(context.jobs, {})) job();
-        receiver.on_job_done();
+        EXPECT_EQ(jobs.finish(state_job::kWriteSnapshot).damage, "");
         return context.take<SnapshotWritten>().at(0).received;
     }
     FakeContext context{{kSelf, ActorName::state_machine}};
     sim::SimBase base;
-    SnapshotReceiver receiver{context, [this] { return base.receive(); }};
+    StateJobs jobs{context};
+    SnapshotReceiver receiver{context, jobs, [this] { return base.receive(); }, [] {}};
     SnapshotName name{entry(12, 5), 99, 10};
 };
 

@@ -20,15 +20,20 @@ constexpr std::uint64_t kSecondsPerLine = 60;
 
 }  // namespace
 
-GatewayAccess::GatewayAccess(Context& context, const GatewayOptions& options, InFlight& in_flight,
-                             Replies& replies, GatewayWatches& watches, TimerId confirm)
+GatewayAccess::GatewayAccess(Context& context, TimerTable& timers, const GatewayOptions& options,
+                             InFlight& in_flight, Replies& replies, GatewayWatches& watches,
+                             Timer::Handler on_tick)
     : keys(context, options.keys, options.confirmation_lasts),
       context_(context),
       open_ports_(options.open_ports),
       in_flight_(in_flight),
       replies_(replies),
       watches_(watches),
-      confirm_(context, confirm) {
+      confirm_(timers, gateway_timer::kConfirm, [this, on_tick = std::move(on_tick)] {
+          start();
+          keys.tick();
+          on_tick();
+      }) {
     replies.charge_by([this](auth::Caller caller, std::uint64_t bytes) { charge(caller, bytes); });
     replies.marks().know_users(
         {.identify = [this](std::string_view credential) { return identify(credential); },
@@ -157,13 +162,6 @@ Author GatewayAccess::author(auth::Caller caller) const {
 }
 
 // ---- the keyring
-
-bool GatewayAccess::on_timer(TimerId id) {
-    if (!confirm_.fired(id)) return false;
-    start();
-    keys.tick();
-    return true;
-}
 
 std::optional<std::pair<RequestKey, std::string>> GatewayAccess::own_change(Duration timeout) {
     if (own_change_ && in_flight_.has(*own_change_)) return std::nullopt;

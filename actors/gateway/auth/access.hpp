@@ -9,6 +9,7 @@
 #pragma once
 
 #include "actors/gateway/auth/keys.hpp"
+#include "actors/gateway/ids.hpp"
 #include "actors/gateway/options.hpp"
 #include "actors/gateway/requests/replies.hpp"
 #include "actors/timer.hpp"
@@ -22,8 +23,10 @@ class GatewayWatches;
 
 class GatewayAccess {
 public:
-    GatewayAccess(Context& context, const GatewayOptions& options, InFlight& in_flight,
-                  Replies& replies, GatewayWatches& watches, TimerId confirm);
+    // `on_tick` is called after each periodic request for a confirmation.
+    GatewayAccess(Context& context, TimerTable& timers, const GatewayOptions& options,
+                  InFlight& in_flight, Replies& replies, GatewayWatches& watches,
+                  Timer::Handler on_tick);
 
     GatewayKeys keys;
 
@@ -31,8 +34,6 @@ public:
     void start() {
         if (keys.in_force() && !confirm_.running()) confirm_.start(Confirmations::kEvery);
     }
-    // Returns true if the timer was this one's, and a confirmation has been requested.
-    bool on_timer(TimerId id);
     // Installs a new keyring, and ends the reads and watches that it forbids.
     void on(const KeyringChanged& changed);
     // Ends the watches whose credentials are invalid, or have not been confirmed recently.

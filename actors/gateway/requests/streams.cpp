@@ -22,9 +22,12 @@ constexpr std::size_t kOfferedAtOnce = 256;  // clients that are offered room in
 
 }  // namespace
 
-ClientStreams::ClientStreams(Context& context, const StreamLimits& limits, Listener& listener,
-                             TimerId retry)
-    : context_(context), limits_(limits), listener_(listener), retry_(context, retry) {}
+ClientStreams::ClientStreams(Context& context, TimerTable& timers, const StreamLimits& limits,
+                             Listener& listener)
+    : context_(context),
+      limits_(limits),
+      listener_(listener),
+      retry_(timers, gateway_timer::kRetryStreams, [this] { retry_blocked(); }) {}
 
 void ClientStreams::add(const SharedBytes& route, SharedBytes body, WatchNumber mark,
                         SharedFields shared) {
@@ -164,8 +167,7 @@ ClientStreams::Stream ClientStreams::remove(Streams::iterator at) {
     return stream;
 }
 
-void ClientStreams::on_timer(TimerId id) {
-    if (!retry_.fired(id)) return;
+void ClientStreams::retry_blocked() {
     const Moment now = context_.now();
     for (const std::uint64_t number : std::exchange(blocked_, {})) {
         const auto at = streams_.find(number);

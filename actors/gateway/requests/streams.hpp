@@ -22,6 +22,7 @@
 #include <vector>
 
 #include "actors/context.hpp"
+#include "actors/gateway/ids.hpp"
 #include "actors/timer.hpp"
 
 namespace raftbus {
@@ -52,7 +53,8 @@ public:
         ~Listener() = default;
     };
 
-    ClientStreams(Context& context, const StreamLimits& limits, Listener& listener, TimerId retry);
+    ClientStreams(Context& context, TimerTable& timers, const StreamLimits& limits,
+                  Listener& listener);
 
     // Appends a message to the client's queue. Mark 0: nobody is told when it was sent.
     void add(const SharedBytes& route, SharedBytes body, WatchNumber mark = {},
@@ -67,7 +69,6 @@ public:
     // Sends the next burst to the bus.
     void send_waiting();
     void on_taken(const StreamsTaken& taken);
-    void on_timer(TimerId id);
 
     bool empty() const { return streams_.empty(); }
     // Forgets everything.
@@ -98,6 +99,7 @@ private:
     void left(std::uint64_t number, std::uint64_t count);
     void stop(std::uint64_t number, bool gone);
     Stream remove(Streams::iterator at);
+    void retry_blocked();
 
     Context& context_;
     const StreamLimits limits_;

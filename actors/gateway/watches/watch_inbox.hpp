@@ -10,6 +10,7 @@
 #include <utility>
 #include <variant>
 
+#include "actors/gateway/ids.hpp"
 #include "actors/timer.hpp"
 #include "messages/check.hpp"
 
@@ -26,7 +27,9 @@ class WatchInbox {
 public:
     using Update = std::variant<WatchEvents, Watching, WatchEnded, AppliedUpTo>;
 
-    WatchInbox(Context& context, TimerId timer) : timer_(context, timer) {}
+    // `on_turn` is called in each later turn, and must call deliver().
+    WatchInbox(TimerTable& timers, Timer::Handler on_turn)
+        : timer_(timers, gateway_timer::kMoreNews, std::move(on_turn)) {}
 
     // An event counts once, and once more for each KiB.
     static std::uint64_t weight_of(const WatchEvent& event) {
@@ -40,11 +43,10 @@ public:
         waiting_weight_ += total_weight(update);
         updates_.push_back(std::move(update));
     }
-    // If `id` is the timer of the inbox, passes the updates in order to `handle` until it returns
-    // false. The update for which it does so stays first.
+    // Passes the updates in order to `handle` until it returns false. The update for which it does
+    // so stays first.
     template <class Handle>
-    void on_timer(TimerId id, Handle handle) {
-        if (!timer_.fired(id)) return;
+    void deliver(Handle handle) {
         for (; !empty() && std::visit(handle, updates_.front()); updates_.pop_front())
             waiting_weight_ -= total_weight(updates_.front());
     }

@@ -40,16 +40,17 @@ bool fans_out(const WatchEvents& events) {
 
 }  // namespace
 
-GatewayWatches::GatewayWatches(Context& context, const GatewayOptions& options, InFlight& in_flight,
-                               Replies& replies, Timers timers)
+GatewayWatches::GatewayWatches(Context& context, TimerTable& timers, const GatewayOptions& options,
+                               InFlight& in_flight, Replies& replies)
     : context_(context),
       options_(options),
       in_flight_(in_flight),
       replies_(replies),
-      streams_(context, options.streams, *this, timers.retry),
-      progress_timer_(context, timers.progress),
-      inbox_(context, timers.news),
-      leaderless_(context, timers.leaderless) {}
+      streams_(context, timers, options.streams, *this),
+      progress_timer_(context, timers, gateway_timer::kProgress, [this] { ask_leader_age(); }),
+      inbox_(timers, [this] { take_waiting_news(); }),
+      leaderless_(timers, gateway_timer::kLeaderless,
+                  [this] { end_all(watch_failures::kLeaderless); }) {}
 
 // ---- requests
 
@@ -606,11 +607,11 @@ void GatewayWatches::on_leader_changed(const LeaderChanged& leader) {
     if (leader_) leaderless_.stop();
 }
 
-void GatewayWatches::on_timer(TimerId id) {
-    if (leaderless_.fired(id)) end_all(watch_failures::kLeaderless);
-    streams_.on_timer(id);
-    inbox_.on_timer(id, [this](const auto& update) { return take(update); });
-    if (!progress_timer_.fired(id)) return;
+void GatewayWatches::take_waiting_news() {
+    inbox_.deliver([this](const auto& update) { return take(update); });
+}
+
+void GatewayWatches::ask_leader_age() {
     awaits_report_ = true;
     context_.tell(ActorName::replicator, AskReport{});
 }
@@ -628,10 +629,7 @@ void GatewayWatches::on_report(const ReplicatorReport& report) {
 void GatewayWatches::restart_timer() {
     if (due_.empty()) return;
     if (!leader_ && !leaderless_.running()) leaderless_.start(options_.watch_leaderless_max);
-    const Moment next = due_.begin()->first;
-    if (awaits_report_ || (progress_timer_.running() && progress_at_ <= next)) return;
-    progress_at_ = next;
-    progress_timer_.start(std::max(next - context_.now(), Duration(0)));
+    if (!awaits_report_) progress_timer_.fire_by(due_.begin()->first);
 }
 
 void GatewayWatches::send_waiting() {

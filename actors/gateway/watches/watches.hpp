@@ -30,6 +30,7 @@
 #include <utility>
 
 #include "actors/context.hpp"
+#include "actors/gateway/ids.hpp"
 #include "actors/gateway/options.hpp"
 #include "actors/gateway/requests/in_flight.hpp"
 #include "actors/gateway/requests/replies.hpp"
@@ -42,11 +43,8 @@ namespace raftbus {
 
 class GatewayWatches final : private ClientStreams::Listener {
 public:
-    struct Timers {
-        TimerId retry, progress, news, leaderless;
-    };
-    GatewayWatches(Context& context, const GatewayOptions& options, InFlight& in_flight,
-                   Replies& replies, Timers timers);
+    GatewayWatches(Context& context, TimerTable& timers, const GatewayOptions& options,
+                   InFlight& in_flight, Replies& replies);
 
     // These three take a request that is in flight. If a watch is to begin ahead of what this node
     // has applied, the leader is asked for the newest revision, through the function given to
@@ -74,7 +72,6 @@ public:
     // Ends the watches of those connections that have really closed.
     void on_closed(const std::vector<SharedBytes>& connections);
     void on_leader_changed(const LeaderChanged& leader);
-    void on_timer(TimerId id);
     void send_waiting();
 
     // The node is stopping: ends every watch.
@@ -154,6 +151,7 @@ private:
     bool take(const Watching& watching);
     bool take(const WatchEnded& ended);
     bool take(const AppliedUpTo& applied);
+    void take_waiting_news();
     // The copies of the events that their messages share; empty if the messages share nothing.
     using SharedEvents = std::vector<std::optional<WatchEvent>>;
     void send_share(const WatchEvents& events, const WatchShare& share, SharedEvents& shared);
@@ -182,6 +180,7 @@ private:
     std::optional<LogIndex> common_progress(const Client& client) const;
     void schedule(WatchNumber number, Watched& watched);
     void maybe_speak(WatchNumber number, std::optional<Duration> leader_age);
+    void ask_leader_age();
     void restart_timer();
     template <class Reply>
     void say(const Watched& watched, const Reply& reply, WatchNumber mark = {},
@@ -192,8 +191,7 @@ private:
     InFlight& in_flight_;
     Replies& replies_;
     ClientStreams streams_;
-    Timer progress_timer_;
-    Moment progress_at_;          // when it fires, if it runs
+    DeadlineTimer progress_timer_;
     bool awaits_report_ = false;  // it has fired, and the replicator is asked for the leader's age
     WatchInbox inbox_;
     NodeId leader_;     // 0: none is known
@@ -213,9 +211,9 @@ private:
     StoreRevision last_change_;  // The store's revision at applied_.
     LogIndex told_max_;          // No watch has a greater `told`, unless that is at most applied_.
     std::string own_fields_;     // say_shared() keeps it only for its memory.
-    RAFTBUS_STATE(streams_, progress_timer_, progress_at_, awaits_report_, inbox_, leader_,
-                  leaderless_, watches_, clients_, by_connection_, bytes_, by_name_, expelled_,
-                  room_again_, due_, unanswered_, last_watch_, applied_, told_max_, last_change_);
+    RAFTBUS_STATE(streams_, progress_timer_, awaits_report_, inbox_, leader_, leaderless_, watches_,
+                  clients_, by_connection_, bytes_, by_name_, expelled_, room_again_, due_,
+                  unanswered_, last_watch_, applied_, told_max_, last_change_);
 };
 
 template <class Reply>

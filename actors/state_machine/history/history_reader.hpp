@@ -8,7 +8,7 @@
 #include <functional>
 #include <utility>
 
-#include "actors/context.hpp"
+#include "actors/state_machine/jobs.hpp"
 #include "storage/kv/history/history.hpp"
 #include "storage/kv/state.hpp"
 
@@ -16,38 +16,39 @@ namespace raftbus {
 
 class HistoryReader {
 public:
-    // The context and the state must outlive the reader.
-    HistoryReader(Context& context, KvView& state, JobId id)
-        : context_(context), state_(state), id_(id) {}
+    // The jobs and the state must outlive the reader.
+    HistoryReader(StateJobs& jobs, KvView& state, JobId id) : jobs_(jobs), state_(state), id_(id) {}
 
     // Returns true if a job may start.
     bool ready() const { return idle() && !paused_; }
-    bool idle() const { return !outcome_; }
+    bool idle() const { return !running_; }
     // A paused reader is not ready, so that it becomes idle and the base can be replaced.
     void pause(bool paused) { paused_ = paused; }
 
-    void start(std::function<void(SegmentSource&)> read) {
+    // If a segment is damaged or missing, the history begins after it when `done` is called.
+    void start(std::function<void(SegmentSource&)> read, std::function<JobOutcome()> done) {
         CHECK(ready());
-        outcome_ = std::make_shared<Outcome>();
-        context_.read_in_background(
-            id_, [outcome = outcome_, source = state_.segments(), read = std::move(read)] {
-                try {
-                    // Damage that no segment is blamed for costs the whole history.
-                    outcome->damage = history_damage_in([&] {
-                        within_segment(HistoryDamaged::kUnwritten, [&] { read(*source); });
-                    });
-                } catch (const SegmentMissing& missing) {
-                    outcome->missing = missing.segment;
-                }
-            });
-    }
-    // If a segment was damaged or missing, the history now begins after it.
-    void on_job_done() {
-        CHECK(outcome_, "a job that is done was begun");
-        const std::shared_ptr<Outcome> outcome = std::exchange(outcome_, nullptr);
-        if (outcome->missing) state_.history().segment_missing(*outcome->missing);
-        if (outcome->damage)
-            state_.history().give_up_damaged(*outcome->damage, state_.applied().index);
+        running_ = true;
+        const auto outcome = std::make_shared<Outcome>();
+        auto work = [outcome, source = state_.segments(), read = std::move(read)] {
+            try {
+                // Damage that no segment is blamed for costs the whole history.
+                outcome->damage = history_damage_in(
+                    [&] { within_segment(HistoryDamaged::kUnwritten, [&] { read(*source); }); });
+            } catch (const SegmentMissing& missing) {
+                outcome->missing = missing.segment;
+            }
+        };
+        auto end = [this, outcome, done = std::move(done)] {
+            finish(*outcome);
+            return done();
+        };
+        jobs_.read({
+            .id = id_,
+            .token = jobs_.token(),
+            .work = std::move(work),
+            .done = std::move(end),
+        });
     }
 
 private:
@@ -56,10 +57,17 @@ private:
         std::optional<std::uint64_t> missing;
     };
 
-    Context& context_;
+    void finish(const Outcome& outcome) {
+        running_ = false;
+        if (outcome.missing) state_.history().segment_missing(*outcome.missing);
+        if (outcome.damage)
+            state_.history().give_up_damaged(*outcome.damage, state_.applied().index);
+    }
+
+    StateJobs& jobs_;
     KvView& state_;
     const JobId id_;
-    std::shared_ptr<Outcome> outcome_;  // The job writes it; null if no job is running.
+    bool running_ = false;
     bool paused_ = false;
 };
 

@@ -29,15 +29,17 @@ bool HistorySearcher::done(const std::vector<SharedSearch>& searches) const {
 
 void HistorySearcher::advance(const std::vector<SharedSearch>& searches) {
     if (!reader_.ready() || done(searches)) return;
-    reader_.start([searches, view = state_.history().view({}, state_.applied().index)](
-                      SegmentSource& source) {
+    auto read = [searches,
+                 view = state_.history().view({}, state_.applied().index)](SegmentSource& source) {
         std::size_t index = 0;
         std::uint64_t bytes = 0, segments_left = kSegmentsPerJob;
         while (HistorySearch* search = next_search(searches, index, bytes)) {
             search->advance(view, source, segments_left);
             if (search->pending) return;
         }
-    });
+    };
+    reader_.start(std::move(read),
+                  [] { return JobOutcome{.unblocks = Unblocks::reads_and_applying}; });
 }
 
 }  // namespace raftbus

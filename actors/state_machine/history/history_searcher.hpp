@@ -16,15 +16,15 @@ namespace raftbus {
 
 class HistorySearcher {
 public:
-    // The context and the state must outlive the searcher.
-    HistorySearcher(Context& context, KvView& state)
-        : state_(state), reader_(context, state, state_job::kSearchHistory) {}
+    // The jobs and the state must outlive the searcher.
+    HistorySearcher(StateJobs& jobs, KvView& state)
+        : state_(state), reader_(jobs, state, state_job::kSearchHistory) {}
 
     // Returns true if the read with these searches can be evaluated again.
     bool done(const std::vector<SharedSearch>& searches) const;
     // Starts a job if the searches need one and none is running. The state must be at one index.
     void advance(const std::vector<SharedSearch>& searches);
-    HistoryReader& reader() { return reader_; }
+    void pause(bool paused) { reader_.pause(paused); }
 
 private:
     KvView& state_;

@@ -35,16 +35,22 @@ void HistoryWriter::write_if_due() {
     std::shared_ptr<HistoryWrite> write = job_ ? nullptr : state_.history().begin_write();
     if (!write) return;
     job_ = std::make_shared<Job>(Job{std::move(write)});
-    context_.run_in_background(state_job::kWriteHistory, [job = job_, store = state_.segments()] {
+    auto work = [job = job_, store = state_.segments()] {
         job->damage = damage_in([&] { job->write->run(*store); });
+    };
+    jobs_.run({
+        .id = state_job::kWriteHistory,
+        .token = jobs_.token(),
+        .work = std::move(work),
+        .done = [this] { return end_write(); },
     });
 }
 
-std::string HistoryWriter::on_job_done() {
-    CHECK(job_, "a job that is done was begun");
+JobOutcome HistoryWriter::end_write() {
     const std::shared_ptr<Job> job = std::exchange(job_, nullptr);
     state_.history().end_write(*job->write);
-    return job->damage;
+    collector_.look_again();
+    return {.damage = job->damage, .unblocks = Unblocks::applying};
 }
 
 void HistoryWriter::warn_if_cut() {

@@ -4,7 +4,8 @@
 // Owns: the job. Must not know: what a write does.
 #pragma once
 
-#include "actors/state_machine/ids.hpp"
+#include "actors/state_machine/jobs.hpp"
+#include "actors/state_machine/value_collector.hpp"
 #include "storage/kv/history/history_write.hpp"
 #include "storage/kv/state.hpp"
 
@@ -12,24 +13,25 @@ namespace raftbus {
 
 class HistoryWriter {
 public:
-    // The context and the state must outlive the writer.
-    HistoryWriter(Context& context, KvView& state) : context_(context), state_(state) {}
+    // All references must outlive the writer.
+    HistoryWriter(Context& context, StateJobs& jobs, KvView& state, ValueCollector& collector)
+        : context_(context), jobs_(jobs), state_(state), collector_(collector) {}
 
     // Starts a write if one is due and none is running. The state must be usable.
     void write_if_due();
-    bool idle() const { return !job_; }
-    // Returns the damage that the job has found, or an empty string.
-    [[nodiscard]] std::string on_job_done();
 
 private:
     struct Job {
         std::shared_ptr<HistoryWrite> write;
         std::string damage = {};
     };
+    JobOutcome end_write();
     void warn_if_cut();
 
     Context& context_;
+    StateJobs& jobs_;
     KvView& state_;
+    ValueCollector& collector_;
     std::shared_ptr<Job> job_;
     HistoryCut warned_of_ = HistoryCut::none;  // The reason in the last warning.
     Moment warned_at_;

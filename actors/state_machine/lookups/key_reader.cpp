@@ -38,15 +38,14 @@ void KeyReader::pause(bool paused) {
     start_jobs();
 }
 
-std::string KeyReader::on_job_done(JobId job) {
-    const std::shared_ptr<Job> done = std::exchange(jobs_.at(job - first_job_), nullptr);
-    CHECK(done, "a job that is done was begun");
+JobOutcome KeyReader::end_job(std::size_t thread) {
+    const std::shared_ptr<Job> job = std::exchange(threads_.at(thread), nullptr);
     --running_;
     // After damage the caller gives up all sets, so they need not be completed.
-    if (!done->damage.empty()) return done->damage;
-    loaded_ += done->lookup->finish();
+    if (!job->damage.empty()) return {.damage = job->damage};
+    loaded_ += job->lookup->finish();
     start_jobs();
-    return {};
+    return {.unblocks = Unblocks::reads_and_applying};
 }
 
 void KeyReader::start_jobs() {
@@ -55,18 +54,23 @@ void KeyReader::start_jobs() {
     if (paused_) return;
     // The oldest set is always loaded, so that the reader makes progress at any size.
     for (const std::shared_ptr<KeySet>& set : std::span(sets_).first(full() ? 1 : sets_.size()))
-        while (set->waiting() > 0 && running_ < jobs_.size()) start_job(set);
+        while (set->waiting() > 0 && running_ < threads_.size()) start_job(set);
 }
 
 void KeyReader::start_job(const std::shared_ptr<KeySet>& set) {
-    const std::size_t share = (set->size() + jobs_.size() - 1) / jobs_.size();
+    const std::size_t share = (set->size() + threads_.size() - 1) / threads_.size();
     const auto job = std::make_shared<Job>(
         Job{lookups_.begin_job(set, std::clamp(share, kJobKeysMin, kJobKeysMax))});
-    const auto thread = std::ranges::find(jobs_, std::shared_ptr<Job>());
-    *thread = job;
+    const auto unused = std::ranges::find(threads_, std::shared_ptr<Job>());
+    const auto thread = static_cast<JobId>(unused - threads_.begin());
+    *unused = job;
     ++running_;
-    context_.read_in_background(first_job_ + static_cast<JobId>(thread - jobs_.begin()),
-                                [job] { job->damage = damage_in([&] { job->lookup->run(); }); });
+    jobs_.read({
+        .id = first_job_ + thread,
+        .token = jobs_.token(),
+        .work = [job] { job->damage = damage_in([&] { job->lookup->run(); }); },
+        .done = [this, thread] { return end_job(thread); },
+    });
 }
 
 }  // namespace raftbus

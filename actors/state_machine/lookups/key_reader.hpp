@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "actors/state_machine/ids.hpp"
+#include "actors/state_machine/jobs.hpp"
 #include "storage/kv/lookups/key_lookups.hpp"
 
 namespace raftbus {
@@ -18,15 +18,15 @@ public:
     // The reader is full when its sets take this much memory.
     static constexpr std::uint64_t kBytesMax = 4 << 20;
 
-    // The context and the look-ups must outlive the reader. A set is truncated when its values
+    // The jobs and the look-ups must outlive the reader. A set is truncated when its values
     // reach `value_bytes_max`.
-    KeyReader(Context& context, const KeyLookups& lookups, state_job::Range threads,
+    KeyReader(StateJobs& jobs, const KeyLookups& lookups, state_job::Range threads,
               std::uint64_t value_bytes_max)
-        : context_(context),
+        : jobs_(jobs),
           lookups_(lookups),
           first_job_(threads.first),
           value_bytes_max_(value_bytes_max),
-          jobs_(threads.count) {}
+          threads_(threads.count) {}
 
     // A full reader loads only its oldest set, and should be given no further sets.
     bool full() const;
@@ -35,13 +35,8 @@ public:
     // Starts no further job for the set, and stops counting its bytes.
     void release(const std::shared_ptr<KeySet>& set);
 
-    bool owns(JobId job) const { return job >= first_job_ && job - first_job_ < jobs_.size(); }
-    // Returns the damage that the job has found, or an empty string.
-    [[nodiscard]] std::string on_job_done(JobId job);
-
     // A paused reader starts no job, so that it becomes idle and the base can be replaced.
     void pause(bool paused);
-    bool idle() const { return running_ == 0; }
     // Returns the number of keys that were loaded since the start.
     std::uint64_t loaded() const { return loaded_; }
 
@@ -53,12 +48,13 @@ private:
 
     void start_jobs();
     void start_job(const std::shared_ptr<KeySet>& set);
+    JobOutcome end_job(std::size_t thread);
 
-    Context& context_;
+    StateJobs& jobs_;
     const KeyLookups& lookups_;
     const JobId first_job_;
     const std::uint64_t value_bytes_max_;
-    std::vector<std::shared_ptr<Job>> jobs_;     // One per thread; null if the thread is free.
+    std::vector<std::shared_ptr<Job>> threads_;  // One per thread; null if the thread is free.
     std::size_t running_ = 0;                    // The number of jobs that are not null.
     std::vector<std::shared_ptr<KeySet>> sets_;  // The sets that are not released, oldest first.
     bool paused_ = false;

@@ -21,10 +21,10 @@ namespace raftbus {
 
 class Prefetcher {
 public:
-    // The context and the state must outlive the prefetcher.
-    Prefetcher(Context& context, KvReading& state)
+    // The jobs and the state must outlive the prefetcher.
+    Prefetcher(StateJobs& jobs, KvReading& state)
         : state_(state),
-          reader_(context, state.lookups(), state_job::kWriteLookups, KeyReader::kBytesMax) {}
+          reader_(jobs, state.lookups(), state_job::kWriteLookups, KeyReader::kBytesMax) {}
 
     // Prepares the first batches of the queue, unless that is done. No batch may be half applied.
     // Throws StateDamaged.
@@ -40,8 +40,7 @@ public:
     }
     void abandon();
 
-    KeyReader& reader() { return reader_; }
-    const KeyReader& reader() const { return reader_; }
+    std::uint64_t keys_loaded() const { return reader_.loaded(); }
 
 private:
     bool loading() const { return keys_ && !keys_->done(); }

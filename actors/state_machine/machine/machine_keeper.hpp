@@ -17,12 +17,12 @@ namespace raftbus {
 class MachineKeeper {
 public:
     // All references must outlive the keeper.
-    MachineKeeper(Context& context, KvView& state, Flusher& flusher, Pacer& pacer,
-                  StateVerdicts& verdicts)
+    MachineKeeper(Context& context, TimerTable& timers, KvView& state, Flusher& flusher,
+                  Pacer& pacer, StateVerdicts& verdicts)
         : context_(context),
           state_(state),
           verdicts_(verdicts),
-          saver_(context, state, flusher, pacer) {}
+          saver_(context, timers, state, flusher, pacer) {}
 
     // Call it at the start, and after an installation.
     void begin();

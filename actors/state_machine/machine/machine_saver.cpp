@@ -38,10 +38,6 @@ void MachineSaver::on(const AskToSaveReply& reply) {
     if (reply.granted) begin_save();
 }
 
-void MachineSaver::on_timer(TimerId timer) {
-    if (repeat_.fired(timer)) tell_leader();
-}
-
 void MachineSaver::end_burst(bool caught_up) {
     measure_save();
     const Duration lasted = context_.now() - since_;

@@ -21,15 +21,19 @@ namespace raftbus {
 class MachineSaver {
 public:
     // All references must outlive the saver.
-    MachineSaver(Context& context, KvView& state, Flusher& flusher, Pacer& pacer)
-        : context_(context), state_(state), flusher_(flusher), pacer_(pacer) {}
+    MachineSaver(Context& context, TimerTable& timers, KvView& state, Flusher& flusher,
+                 Pacer& pacer)
+        : context_(context),
+          state_(state),
+          flusher_(flusher),
+          pacer_(pacer),
+          repeat_(timers, state_timer::kSaveTurn, [this] { tell_leader(); }) {}
 
     // Passes a SNAPSHOT request to the flusher, once that flush will save the machine.
     void flush_with_save(std::uint64_t ask);
     // Sends Stopped when the machine is saved, or at once unless `saves`.
     void stop(bool saves);
     void on(const AskToSaveReply& reply);
-    void on_timer(TimerId timer);
     // Call one of these two after every burst. `caught_up`: no entry waits to be applied.
     void end_burst(bool caught_up);
     void end_burst_without_state();
@@ -55,7 +59,7 @@ private:
     Pacer& pacer_;
     Phase phase_ = Phase::idle;
     Moment since_;  // The start of the phase or, while waiting, the leader's last answer.
-    Timer repeat_{context_, state_timer::kSaveTurn};
+    Timer repeat_;
     bool handed_over_ = false;
     std::optional<Moment> save_began_;
     std::vector<std::uint64_t> asks_;  // The gateway bounds their number.

@@ -48,7 +48,7 @@ void BackupReader::flushing(std::uint64_t digest, WallTime clock) {
 void BackupReader::flushed() {
     if (!covered_ || snapshot_.making()) return;
     CHECK(asked_.has_value(), "a flush covers a backup that was requested");
-    snapshot_.make({.merged = true});
+    snapshot_.make({.merged = true}, std::bind_front(&BackupReader::made, this));
 }
 
 void BackupReader::flush_lost() {
@@ -75,26 +75,21 @@ void BackupReader::read_next() {
     if (!reading_) return;
     BackupPiece& piece = reading_->piece;
     piece.offset = std::min(reading_->asked.read.offset, head_.snapshot.size);
-    snapshot_.read(piece.offset, reading_->asked.read.bytes_max);
-}
-
-std::string BackupReader::on_job_done(JobId job) {
-    snapshot_.made_by(job) ? made() : piece_read();
-    return snapshot_.take_damage();
+    snapshot_.read(piece.offset, reading_->asked.read.bytes_max,
+                   std::bind_front(&BackupReader::piece_read, this));
 }
 
 BackupFault BackupReader::kind_of_damage() const {
     return snapshot_.history_was_damaged() ? BackupFault::history_damaged : BackupFault::damaged;
 }
 
-void BackupReader::made() {
+void BackupReader::made(OpenSnapshot::Made result) {
     CHECK(asked_);
     CHECK(covered_, "a backup is made for a request");
-    const auto made = snapshot_.finish_making();
     Asked asked = *std::exchange(asked_, std::nullopt);
     const Covered covered = *std::exchange(covered_, std::nullopt);
-    if (made != OpenSnapshot::Made::done) {
-        const bool damaged = made == OpenSnapshot::Made::damaged;
+    if (result != OpenSnapshot::Made::done) {
+        const bool damaged = result == OpenSnapshot::Made::damaged;
         return answer(asked, NoBackup{damaged ? kind_of_damage() : BackupFault::no_room});
     }
     head_ = BackupPiece{};
@@ -107,10 +102,9 @@ void BackupReader::made() {
     read_next();
 }
 
-void BackupReader::piece_read() {
+void BackupReader::piece_read(std::optional<OpenSnapshot::Piece> read) {
     CHECK(reading_.has_value(), "a piece was being read");
     auto [asked, piece] = *std::exchange(reading_, std::nullopt);
-    auto read = snapshot_.finish_reading();
     if (!read) {
         answer(asked, NoBackup{kind_of_damage()});
         return read_next();

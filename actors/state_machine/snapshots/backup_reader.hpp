@@ -18,9 +18,9 @@ namespace raftbus {
 
 class BackupReader {
 public:
-    BackupReader(Context& context, KvSnapshots& state)
+    BackupReader(Context& context, TimerTable& timers, StateJobs& jobs, KvSnapshots& state)
         : context_(context),
-          snapshot_(context, state,
+          snapshot_(context, timers, jobs, state,
                     {state_job::kMakeBackup, state_job::kReadBackup, state_timer::kBackupIdle}) {}
 
     // Answers now, or keeps the request until it can.
@@ -38,10 +38,6 @@ public:
     void drop();
     void state_replaced() { snapshot_.state_replaced(); }
 
-    // Ends one of its jobs. Returns the damage that the job found, or an empty string.
-    std::string on_job_done(JobId job);
-    void on_timer(TimerId timer) { snapshot_.on_timer(timer); }
-
 private:
     struct Asked {
         Envelope envelope;
@@ -58,9 +54,9 @@ private:
     void begin(Asked asked);
     bool in_use() const;
     BackupFault kind_of_damage() const;
-    void made();
+    void made(OpenSnapshot::Made result);
     void read_next();
-    void piece_read();
+    void piece_read(std::optional<OpenSnapshot::Piece> read);
     void answer(const Asked& asked, std::variant<BackupPiece, NoBackup> outcome);
 
     Context& context_;

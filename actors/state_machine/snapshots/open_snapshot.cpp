@@ -8,20 +8,34 @@
 
 namespace raftbus {
 
-OpenSnapshot::OpenSnapshot(Context& context, KvSnapshots& state, Means means)
-    : context_(context), state_(state), means_(means), idle_(context, means_.idle_timer) {
-    CHECK(means_.make_job != means_.read_job, "a finished job is known by its number");
-}
+OpenSnapshot::OpenSnapshot(Context& context, TimerTable& timers, StateJobs& jobs,
+                           KvSnapshots& state, Means means)
+    : context_(context),
+      jobs_(jobs),
+      state_(state),
+      means_(means),
+      idle_(timers, means_.idle_timer, [this] {
+          if (!reading()) close();
+      }) {}
 
-void OpenSnapshot::make(const SnapshotOptions& options) {
+void OpenSnapshot::make(const SnapshotOptions& options, std::function<void(Made)> done) {
     CHECK(!making(), "one snapshot at a time");
     close();  // its files have to go before the next one's are made
     of_current_state_ = true;
     making_ = std::make_shared<Job>();
-    context_.run_in_background(means_.make_job,
-                               [job = making_, make = state_.begin_snapshot(options)] {
-                                   job->run([&] { job->made = make(); });
-                               });
+    auto work = [job = making_, make = state_.begin_snapshot(options)] {
+        job->run([&] { job->made = make(); });
+    };
+    auto end = [this, job = making_, done = std::move(done)] {
+        done(finish_making());
+        return job->outcome();
+    };
+    jobs_.run({
+        .id = means_.make_job,
+        .token = StateToken::none(),
+        .work = std::move(work),
+        .done = std::move(end),
+    });
 }
 
 OpenSnapshot::Made OpenSnapshot::finish_making() {
@@ -34,14 +48,25 @@ OpenSnapshot::Made OpenSnapshot::finish_making() {
     return Made::done;
 }
 
-void OpenSnapshot::read(std::uint64_t offset, std::uint64_t bytes_max) {
+void OpenSnapshot::read(std::uint64_t offset, std::uint64_t bytes_max,
+                        std::function<void(std::optional<Piece>)> done) {
     CHECK(is_open());
     CHECK(!reading(), "one piece at a time");
     reading_ = std::make_shared<Job>();
-    context_.run_in_background(means_.read_job, [=, job = reading_, snapshot = snapshot_] {
+    auto work = [=, job = reading_, snapshot = snapshot_] {
         Piece& piece = job->piece;
         job->run([&] { piece.bytes = SharedBytes::own(snapshot->read(offset, bytes_max)); });
         piece.crc = crc32c(piece.bytes.view());
+    };
+    auto end = [this, job = reading_, done = std::move(done)] {
+        done(finish_reading());
+        return job->outcome();
+    };
+    jobs_.run({
+        .id = means_.read_job,
+        .token = StateToken::none(),
+        .work = std::move(work),
+        .done = std::move(end),
     });
 }
 
@@ -51,7 +76,7 @@ std::optional<OpenSnapshot::Piece> OpenSnapshot::finish_reading() {
     return std::nullopt;
 }
 
-// Null if the job has failed. Damage that a dropped job found is no news.
+// Null if the job has failed.
 std::shared_ptr<OpenSnapshot::Job> OpenSnapshot::finish(std::shared_ptr<Job>& under_way) {
     CHECK(under_way != nullptr, "a job that is done was begun");
     auto job = std::exchange(under_way, nullptr);
@@ -60,18 +85,13 @@ std::shared_ptr<OpenSnapshot::Job> OpenSnapshot::finish(std::shared_ptr<Job>& un
     if (history_was_damaged_ && of_current_state_)
         state_.history().give_up_damaged(*job->history_damage, state_.applied().index);
     if (job->dropped || history_was_damaged_) return nullptr;
-    damage_ = std::move(job->damage);
-    return damage_.empty() ? job : nullptr;
+    return job->damage.empty() ? job : nullptr;
 }
 
 void OpenSnapshot::drop() {
     close();
     if (making_) making_->dropped = true;
     if (reading_) reading_->dropped = true;
-}
-
-void OpenSnapshot::on_timer(TimerId timer) {
-    if (idle_.fired(timer) && !reading()) close();
 }
 
 }  // namespace raftbus

@@ -5,12 +5,13 @@
 // timer that closes it when it is no longer read. Must not know: who reads it.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 #include <utility>
 
-#include "actors/state_machine/ids.hpp"
+#include "actors/state_machine/jobs.hpp"
 #include "actors/timer.hpp"
 #include "storage/kv/history/history_damage.hpp"
 #include "storage/kv/state.hpp"
@@ -32,37 +33,32 @@ public:
     };
     static constexpr Duration kClosedAfter = std::chrono::seconds(30);  // without a read
 
-    OpenSnapshot(Context& context, KvSnapshots& state, Means means);
+    OpenSnapshot(Context& context, TimerTable& timers, StateJobs& jobs, KvSnapshots& state,
+                 Means means);
 
     bool is_open() const { return snapshot_ != nullptr; }
     // Of the last one that was made.
     const SnapshotName& name() const { return name_; }
 
     // Closes it, and makes a new one in the background. CHECKs that none is being made.
-    void make(const SnapshotOptions& options);
+    void make(const SnapshotOptions& options, std::function<void(Made)> done);
     bool making() const { return making_ != nullptr; }
-    bool made_by(JobId job) const { return job == means_.make_job; }
-    // To be called when that job is done.
-    Made finish_making();
 
     // Reads a piece in the background. CHECKs that it is open, and that none is being read.
-    void read(std::uint64_t offset, std::uint64_t bytes_max);
+    // `done` gets nullopt if the state is damaged; the snapshot is closed then.
+    void read(std::uint64_t offset, std::uint64_t bytes_max,
+              std::function<void(std::optional<Piece>)> done);
     bool reading() const { return reading_ != nullptr; }
-    // To be called when that job is done. nullopt: the state is damaged, and the snapshot closed.
-    std::optional<Piece> finish_reading();
 
     // Its files are removed once no job reads them.
     void close() { snapshot_.reset(); }
     // The state is damaged: closes it, and makes the jobs under way fail.
     void drop();
-    // What a job could not read of the state; empty: nothing was damaged. Returns it once.
-    std::string take_damage() { return std::exchange(damage_, {}); }
     // Returns true if the last job has failed only because the history was damaged. That part of
     // the history is given up, so another snapshot may succeed.
     bool history_was_damaged() const { return history_was_damaged_; }
     // The segments of an open snapshot no longer belong to the state's history.
     void state_replaced() { of_current_state_ = false; }
-    void on_timer(TimerId timer);
 
 private:
     // Shared with the thread that works on it, but for `dropped`.
@@ -73,21 +69,26 @@ private:
         std::optional<HistoryDamaged> history_damage;
         bool dropped = false;
 
+        // The damage that a dropped job has found is known already.
+        JobOutcome outcome() const { return {.damage = dropped ? std::string() : damage}; }
+
         template <class Work>
         void run(const Work& work) {
             damage = damage_in([&] { history_damage = history_damage_in(work); });
         }
     };
+    Made finish_making();
+    std::optional<Piece> finish_reading();
     std::shared_ptr<Job> finish(std::shared_ptr<Job>& under_way);
 
     Context& context_;
+    StateJobs& jobs_;
     KvSnapshots& state_;
     const Means means_;
     std::shared_ptr<Snapshot> snapshot_;  // null: closed
     SnapshotName name_;
     std::shared_ptr<Job> making_;
     std::shared_ptr<Job> reading_;
-    std::string damage_;
     bool history_was_damaged_ = false;
     bool of_current_state_ = false;
     Timer idle_;

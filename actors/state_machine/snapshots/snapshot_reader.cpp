@@ -24,33 +24,28 @@ void SnapshotReader::work() {
         (asked.without_history && with_history_)) {
         wanted_ = asked.at_least;
         with_history_ = !asked.without_history && state_.parts().history.enabled();
-        return snapshot_.make({.with_history = !asked.without_history});
+        return snapshot_.make({.with_history = !asked.without_history},
+                              std::bind_front(&SnapshotReader::made, this));
     }
     waiting_.pop_front();
     reply_ = {asked.peer, name, asked.id == name.id ? asked.offset : 0};
-    snapshot_.read(reply_.offset, asked.bytes_max);
+    snapshot_.read(reply_.offset, asked.bytes_max,
+                   std::bind_front(&SnapshotReader::piece_read, this));
 }
 
-std::string SnapshotReader::on_job_done(JobId job) {
-    const bool succeeded = snapshot_.made_by(job) ? made() : piece_read();
-    if (!succeeded) waiting_.clear();  // a leader that still needs it asks again
-    work();
-    return snapshot_.take_damage();
-}
-
-bool SnapshotReader::made() {
-    if (snapshot_.finish_making() != OpenSnapshot::Made::done) return false;
+// After a failure, a leader that still needs the snapshot asks again.
+void SnapshotReader::made(OpenSnapshot::Made result) {
+    if (result != OpenSnapshot::Made::done) return waiting_.clear();
     CHECK(snapshot_.name().last.index >= wanted_,
           "the log is compacted only up to what is flushed");
-    return true;
+    work();
 }
 
-bool SnapshotReader::piece_read() {
-    auto piece = snapshot_.finish_reading();
-    if (!piece) return false;
+void SnapshotReader::piece_read(std::optional<OpenSnapshot::Piece> piece) {
+    if (!piece) return waiting_.clear();
     context_.tell(ActorName::replicator, SnapshotRead{reply_.peer, reply_.snapshot, reply_.offset,
                                                       piece->crc, std::move(piece->bytes)});
-    return true;
+    work();
 }
 
 void SnapshotReader::drop() {

@@ -18,16 +18,14 @@ namespace raftbus {
 
 class SnapshotReader {
 public:
-    SnapshotReader(Context& context, KvSnapshots& state)
+    SnapshotReader(Context& context, TimerTable& timers, StateJobs& jobs, KvSnapshots& state)
         : context_(context),
           state_(state),
           snapshot_(
-              context, state,
+              context, timers, jobs, state,
               {state_job::kMakeSnapshot, state_job::kReadSnapshot, state_timer::kSnapshotIdle}) {}
 
     void on(const ReadSnapshot& read);
-    // Ends one of its jobs. Returns the damage that the job found, or an empty string.
-    std::string on_job_done(JobId job);
     // The state is damaged: drops the snapshot and the requests. The leader asks again.
     void drop();
     void state_replaced() { snapshot_.state_replaced(); }
@@ -35,14 +33,13 @@ public:
     void close_if_idle() {
         if (context_.now() - asked_at_ >= kIdleAfter) drop();
     }
-    void on_timer(TimerId timer) { snapshot_.on_timer(timer); }
 
 private:
     static constexpr Duration kIdleAfter = std::chrono::seconds(3);
 
     void work();
-    bool made();
-    bool piece_read();
+    void made(OpenSnapshot::Made result);
+    void piece_read(std::optional<OpenSnapshot::Piece> piece);
 
     Context& context_;
     const KvView& state_;

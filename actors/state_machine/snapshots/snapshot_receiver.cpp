@@ -42,40 +42,50 @@ struct SnapshotReceiver::Job {
     Progress progress = {};
 };
 
-SnapshotReceiver::SnapshotReceiver(Context& context, Receive receive)
-    : context_(context), files_(std::make_shared<Files>(Files{std::move(receive)})) {}
+SnapshotReceiver::SnapshotReceiver(Context& context, StateJobs& jobs, Receive receive,
+                                   std::function<void()> on_no_space)
+    : context_(context),
+      jobs_(jobs),
+      on_no_space_(std::move(on_no_space)),
+      files_(std::make_shared<Files>(Files{std::move(receive)})) {}
 
 void SnapshotReceiver::take(const WriteSnapshot& piece, const Envelope& envelope) {
-    if (waiting_.size() >= kWaitingMax) return;
-    const auto job = waiting_.emplace_back(std::make_shared<Job>(Job{envelope.from, piece}));
-    context_.run_in_background(state_job::kWriteSnapshot, [job, files = files_] {
+    if (waiting_ >= kWaitingMax) return;
+    ++waiting_;
+    const auto job = std::make_shared<Job>(Job{envelope.from, piece});
+    auto work = [job, files = files_] {
         job->damaged = crc32c(job->piece.bytes.view()) != job->piece.crc;
         job->declined = !job->damaged && !files->store(job->piece);
         if (job->declined) files->drop();
         job->progress = files->progress;
+    };
+    jobs_.run({
+        .id = state_job::kWriteSnapshot,
+        .token = jobs_.token(),
+        .work = std::move(work),
+        .done = [this, job] { return end_write(*job); },
     });
 }
 
-bool SnapshotReceiver::on_job_done() {
-    CHECK(!idle(), "a job that is done was begun");
-    const std::shared_ptr<Job> job = std::move(waiting_.front());
-    waiting_.pop_front();
-    progress_ = job->progress;
-    if (job->damaged) context_.log(LogLevel::error, "dropped a damaged piece of a snapshot");
-    if (job->declined)
+JobOutcome SnapshotReceiver::end_write(const Job& job) {
+    --waiting_;
+    progress_ = job.progress;
+    if (job.damaged) context_.log(LogLevel::error, "dropped a damaged piece of a snapshot");
+    if (job.declined)
         complain(
             "no disk space for the snapshot that is being received: this node drops its history, "
             "and if that is not enough, stays behind until keys are deleted, or space is freed "
             "here");
-    const SnapshotName& snapshot = job->piece.snapshot;
-    context_.send(job->from,
+    const SnapshotName& snapshot = job.piece.snapshot;
+    context_.send(job.from,
                   SnapshotWritten{snapshot, progress_.name == snapshot ? progress_.received : 0,
-                                  job->declined});
-    return !job->declined;
+                                  job.declined});
+    if (job.declined) on_no_space_();
+    return {};
 }
 
 std::unique_ptr<IncomingSnapshot> SnapshotReceiver::hand_over(const SnapshotName& snapshot) {
-    CHECK(idle(), "no job uses the files");
+    CHECK(waiting_ == 0, "no job uses the files");
     if (progress_.name != snapshot || progress_.received != snapshot.size) return nullptr;
     progress_ = files_->progress = {};
     return std::move(files_->incoming);

@@ -6,13 +6,12 @@
 // installed.
 #pragma once
 
-#include <deque>
 #include <functional>
 #include <memory>
 #include <string>
 #include <utility>
 
-#include "actors/state_machine/ids.hpp"
+#include "actors/state_machine/jobs.hpp"
 #include "storage/kv/snapshot.hpp"
 
 namespace raftbus {
@@ -25,14 +24,13 @@ public:
     // them while a slow disk does not answer.
     static constexpr std::size_t kWaitingMax = 16;
 
-    SnapshotReceiver(Context& context, Receive receive);
+    // `on_no_space` is called when a piece has been declined because the disk is full.
+    SnapshotReceiver(Context& context, StateJobs& jobs, Receive receive,
+                     std::function<void()> on_no_space);
 
     // Stores the piece if it is the next one of the snapshot that is being received, or the first
-    // one of another. The answer follows in on_job_done().
+    // one of another. The answer follows when the piece is written.
     void take(const WriteSnapshot& piece, const Envelope& envelope);
-    // Returns false if the disk has no space for the snapshot.
-    bool on_job_done();
-    bool idle() const { return waiting_.empty(); }
 
     // Logs why a snapshot is of no use, unless the snapshot before it failed in the same way.
     void complain(const std::string& why) {
@@ -40,7 +38,7 @@ public:
     }
     void installed() { complaint_.clear(); }
 
-    // Hands over the snapshot if it is complete; null if it is not. The receiver must be idle.
+    // Hands over the snapshot if it is complete; null if it is not. No piece may be waiting.
     std::unique_ptr<IncomingSnapshot> hand_over(const SnapshotName& snapshot);
 
     // In bytes; 0 if none is being received.
@@ -55,11 +53,15 @@ private:
     struct Files;
     struct Job;
 
+    JobOutcome end_write(const Job& job);
+
     Context& context_;
-    const std::shared_ptr<Files> files_;  // Only jobs use it, unless the receiver is idle.
-    std::deque<std::shared_ptr<Job>> waiting_;
-    Progress progress_;      // The result of the last job.
-    std::string complaint_;  // the last one that was logged
+    StateJobs& jobs_;
+    const std::function<void()> on_no_space_;
+    const std::shared_ptr<Files> files_;  // Only jobs use it while pieces are waiting.
+    std::size_t waiting_ = 0;             // The number of pieces whose jobs have not ended.
+    Progress progress_;                   // The result of the last job.
+    std::string complaint_;               // the last one that was logged
 };
 
 }  // namespace raftbus

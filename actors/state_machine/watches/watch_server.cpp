@@ -7,8 +7,8 @@
 
 namespace raftbus {
 
-void WatchServer::add(const Watch& watch, bool at_one_index) {
-    if (at_one_index && watch.at <= state_.applied().index) return begin(watch);
+void WatchServer::add(const Watch& watch) {
+    if (condition_.at_one_index() && watch.at <= state_.applied().index) return begin(watch);
     pending_.emplace(watch.at, watch);
 }
 
@@ -25,10 +25,10 @@ void WatchServer::remove(WatchNumber watch) {
 }
 
 // Applying can record several pieces of the log in one turn, and a watch has to read faster.
-void WatchServer::read_past(bool at_one_index) {
+void WatchServer::read_past() {
     constexpr std::uint64_t kLogPiecesPerHistoryPiece = 8;
     const KvHistory& history = state_.history();
-    if (history.records_any() && !(at_one_index && history_reader_.ready())) return;
+    if (history.records_any() && !(condition_.at_one_index() && history_reader_.ready())) return;
     const LogIndex applied = state_.applied().index;
     const WatchRegistry::PastRequest* const request = registry_.begin_read(applied);
     if (!request) return;
@@ -45,31 +45,35 @@ void WatchServer::read_past(bool at_one_index) {
         return;
     }
     piece_ = std::make_shared<std::optional<HistoryPiece>>();
-    history_reader_.start(
-        [piece = piece_, view = std::move(view), request = *request, bytes](SegmentSource& source) {
-            *piece = read_piece(view, source, request.from, bytes, request.wanted);
-        });
+    auto read = [piece = piece_, view = std::move(view), request = *request,
+                 bytes](SegmentSource& source) {
+        *piece = read_piece(view, source, request.from, bytes, request.wanted);
+    };
+    history_reader_.start(std::move(read), [this] {
+        on_history_read();
+        return JobOutcome();
+    });
 }
 
-void WatchServer::on_history_read(bool usable, bool at_one_index) {
-    if (!usable || !*piece_) {
+void WatchServer::on_history_read() {
+    if (!condition_.usable() || !*piece_) {
         piece_.reset();
         return registry_.forget_read();
     }
-    if (at_one_index)
+    if (condition_.at_one_index())
         send(registry_.read(**std::exchange(piece_, nullptr), state_.applied().index));
 }
 
-void WatchServer::on_log_read(const LogRead& read, bool usable, bool at_one_index) {
+void WatchServer::on_log_read(const LogRead& read) {
     CHECK(read.request == last_request_, "one piece is read at a time");
-    if (!usable) return registry_.forget_read();
-    if (at_one_index && !deleting()) return serve(read);
+    if (!condition_.usable()) return registry_.forget_read();
+    if (condition_.at_one_index() && !deleting()) return serve(read);
     held_read_ = read;
 }
 
 void WatchServer::drop_log_read() {
     if (std::exchange(held_read_, std::nullopt)) registry_.forget_read();
-    if (piece_ && history_reader_.idle()) on_history_read(/*usable=*/false, false);
+    if (piece_ && history_reader_.idle()) on_history_read();
 }
 
 void WatchServer::serve(const LogRead& read) {
@@ -100,7 +104,7 @@ void WatchServer::resume() {
     while (!pending_.empty() && pending_.begin()->first <= state_.applied().index)
         begin(pending_.extract(pending_.begin()).mapped());
     if (held_read_ && !deleting()) serve(*std::exchange(held_read_, std::nullopt));
-    if (piece_ && history_reader_.idle()) on_history_read(/*usable=*/true, /*at_one_index=*/true);
+    if (piece_ && history_reader_.idle()) on_history_read();
 }
 
 void WatchServer::renew_pins() {

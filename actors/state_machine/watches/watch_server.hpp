@@ -12,6 +12,7 @@
 #include "actors/state_machine/history/history_reader.hpp"
 #include "actors/state_machine/pacer.hpp"
 #include "actors/state_machine/queries.hpp"
+#include "actors/state_machine/state_condition.hpp"
 #include "actors/state_machine/watches/watch_registry.hpp"
 #include "actors/state_machine/watches/watch_surge.hpp"
 
@@ -20,34 +21,34 @@ namespace raftbus {
 class WatchServer {
 public:
     // All references must outlive the server. `piece_bytes` is the size of one read of the log.
-    WatchServer(Context& context, KvReading& state, Pacer& pacer, Queries& queries,
+    WatchServer(Context& context, TimerTable& timers, StateJobs& jobs, KvReading& state,
+                const StateCondition& condition, Pacer& pacer, Queries& queries,
                 std::uint64_t piece_bytes)
         : context_(context),
           state_(state),
+          condition_(condition),
           pacer_(pacer),
           queries_(queries),
-          piece_bytes_(piece_bytes) {
+          piece_bytes_(piece_bytes),
+          surge_(context, timers, [this] { registry_.release_deferred(); }),
+          history_reader_(jobs, state, state_job::kReadHistory) {
         registry_.use_history(state.history(), [&queries] { return queries.pin_end(); });
     }
 
     WatchRegistry& registry() { return registry_; }
     const WatchRegistry& registry() const { return registry_; }
-    // Begins the watch or holds it. `at_one_index` is false while the state must not be shown.
-    void add(const Watch& watch, bool at_one_index);
+    // Begins the watch, or holds it while the state is behind or must not be shown.
+    void add(const Watch& watch);
     void remove(WatchNumber watch);
-    void on_timer(TimerId timer) {
-        if (surge_.ended(timer)) registry_.release_deferred();
-    }
 
     // Reads the next piece of the past, if a watch needs one and none is being read. The state must
     // be usable.
-    void read_past(bool at_one_index);
-    HistoryReader& history_reader() { return history_reader_; }
-    // Call it after each job of that reader. It acts like the next method.
-    void on_history_read(bool usable, bool at_one_index);
+    void read_past();
+    // See HistoryReader::pause().
+    void pause_reader(bool paused) { history_reader_.pause(paused); }
     // Serves watches from the piece, holds it while a batch is half done, or discards it if the
-    // state is not `usable` because it is damaged or being replaced.
-    void on_log_read(const LogRead& read, bool usable, bool at_one_index);
+    // state is damaged or being replaced.
+    void on_log_read(const LogRead& read);
     // Discards a piece that is held, because the state is damaged.
     void drop_log_read();
 
@@ -69,19 +70,21 @@ private:
     // The outcome notes are incomplete while a long deletion runs.
     bool deleting() const;
     void begin(const Watch& watch);
+    void on_history_read();
     void serve(const LogRead& read);
     void send(WatchRegistry::News updates);
 
     Context& context_;
     KvView& state_;
+    const StateCondition& condition_;
     Pacer& pacer_;
     Queries& queries_;
     const std::uint64_t piece_bytes_;
     WatchRegistry registry_{piece_bytes_};
-    WatchSurge surge_{context_};
+    WatchSurge surge_;
     std::multimap<LogIndex, Watch> pending_;  // Ordered by the index that each watch waits for.
     std::optional<LogRead> held_read_;        // This piece arrived while a batch was half done.
-    HistoryReader history_reader_{context_, state_, state_job::kReadHistory};
+    HistoryReader history_reader_;
     // The job stores its piece here, which may then wait for the end of a batch.
     std::shared_ptr<std::optional<HistoryPiece>> piece_;
     LogIndex told_ =

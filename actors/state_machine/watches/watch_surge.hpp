@@ -16,10 +16,11 @@ namespace raftbus {
 
 class WatchSurge {
 public:
-    // The context must outlive this object.
-    explicit WatchSurge(Context& context) : context_(context) {}
+    // The references must outlive this object. `on_end` is called when a wait ends.
+    WatchSurge(Context& context, TimerTable& timers, Timer::Handler on_end)
+        : context_(context), timer_(timers, state_timer::kWatchSurge, std::move(on_end)) {}
 
-    // A watch begins in the past. Returns true if the watch should wait until ended() is true.
+    // A watch begins in the past. Returns true if the watch should wait for the end of the surge.
     bool on_arrival() {
         const Moment now = context_.now();
         const Duration pause = now - std::exchange(last_arrival_, now);
@@ -31,8 +32,6 @@ public:
         if (now < deadline_) timer_.start(std::min<Duration>(kPause, deadline_ - now));
         return true;
     }
-    // Returns true if that timer ends the wait.
-    bool ended(TimerId timer) { return timer_.fired(timer); }
 
 private:
     static constexpr std::uint64_t kArrivalsWithoutWait = 4;
@@ -40,7 +39,7 @@ private:
     static constexpr Duration kWaitMax = std::chrono::milliseconds(25);
 
     Context& context_;
-    Timer timer_{context_, state_timer::kWatchSurge};
+    Timer timer_;
     std::uint64_t arrivals_ = 0;  // The number of watches since the last pause.
     Moment last_arrival_;
     Moment deadline_;  // The current wait ends at this moment at the latest.
