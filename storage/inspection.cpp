@@ -24,6 +24,10 @@ public:
         look_at_identity();
         look_at_log();
         look_at_state();
+        if (found_.identity) {
+            const Status exists = check_log_exists(disk_, *found_.identity);
+            if (!exists) add_error(exists.error());
+        }
         if (found_.log && found_.state) {
             const auto together =
                 judge_together(*found_.log, found_.state->applied, found_.installed);

@@ -8,10 +8,17 @@
 
 #include "messages/check.hpp"
 #include "storage/kv/commands/command_body.hpp"
+#include "storage/log/applied_mark.hpp"
+#include "storage/log/format.hpp"
+#include "storage/log/log_mark.hpp"
 #include "storage/log/recovery.hpp"
 
 namespace raftbus {
 namespace {
+
+constexpr const char* kMissingFilesAdvice =
+    "; put them back, or see `raftbus check` and let `raftbus repair` rebuild the node from its "
+    "peers; if it has none, restore a backup into a new cluster, which loses all later writes";
 
 std::string number(LogIndex index) {
     return std::to_string(index.value);
@@ -23,14 +30,34 @@ std::vector<std::string> segments_of(Disk& disk) {
     return names;
 }
 
+// Earlier releases leave no log mark, but an applied mark, which survives a repair.
+bool has_had_log(Disk& disk, const Identity& identity) {
+    return has_log_mark(disk, identity.disk) ||
+           (!identity.rejoin_at && load_applied_mark(disk, identity_hash(identity)).index);
+}
+
 }  // namespace
+
+Status check_log_exists(Disk& disk, const Identity& identity) {
+    const auto has_header = [&](const std::string& name) {
+        if (!segment_number(name)) return false;
+        const auto header = decode_segment_header(disk.open(name)->read(0, kSegmentHeaderBytes));
+        return header && *header;
+    };
+    if (std::ranges::any_of(disk.list(), has_header) || !has_had_log(disk, identity)) return Done{};
+    // Recovery describes the damage better, if it notices any.
+    if (!judge_log(disk, {.identity = identity_hash(identity)})) return Done{};
+    return Error{
+        std::string("the node has run before, but its log files (seg-*) are missing or erased") +
+        kMissingFilesAdvice};
+}
 
 bool never_took_part(Disk& disk, const Identity& identity) {
     const bool joined = std::ranges::any_of(identity.members, std::not_fn(&Member::voter));
     if (identity.joining || identity.rejoin_at || joined || segments_of(disk).size() > 1)
         return false;
     const auto log = judge_log(disk, {.identity = identity_hash(identity)});
-    if (!log) return false;
+    if (!log || !check_log_exists(disk, identity)) return false;
     const RecoveredLog found = report_of(*log);
     return !found.hard_state.term && !found.last.index;
 }
@@ -38,6 +65,7 @@ bool never_took_part(Disk& disk, const Identity& identity) {
 void forget_first_start(Disk& disk) {
     const std::vector<std::string> segments = segments_of(disk);
     CHECK(segments.size() <= 1, "a node with more has taken part");
+    remove_log_marks(disk);
     for (const std::string& name : segments) disk.remove(name);
     forget_identity(disk);
 }
@@ -54,19 +82,16 @@ Result<std::unique_ptr<Log>> open_log(Disk& disk, const Identity& identity, LogO
 }
 
 Result<bool> judge_together(const RecoveredLog& log, EntryId applied, bool installed) {
-    constexpr const char* next =
-        "; put them back, or see `raftbus check` and let `raftbus repair` rebuild the node from "
-        "its peers";
     if (!reaches(log, applied)) {
         if (installed) return true;
         return Error{"the state holds entries up to " + number(applied.index) +
                      ", but the log ends at " + number(log.last.index) +
-                     ", or holds other ones: log files are missing" + next};
+                     ", or holds other ones: log files are missing" + kMissingFilesAdvice};
     }
     if (applied.index < log.before_first.index)
         return Error{"the log begins at " + number(log.before_first.index.next()) +
                      ", but the state holds only entries up to " + number(applied.index) +
-                     ": log files or files of the state are missing" + next};
+                     ": log files or files of the state are missing" + kMissingFilesAdvice};
     return false;
 }
 

@@ -13,6 +13,10 @@ namespace raftbus {
 // not know what it promised in older ones.
 Result<std::unique_ptr<Log>> open_log(Disk& disk, const Identity& identity, LogOptions options);
 
+// Returns an error if the directory has had a log, of which no segment is left. Call it before
+// open_log(), which would begin an empty log.
+Status check_log_exists(Disk& disk, const Identity& identity);
+
 // True if the node has entered no term since its first start on this disk: it promised nothing,
 // holds nothing, and no other node counts on it. Also false if finding out would take long.
 bool never_took_part(Disk& disk, const Identity& identity);

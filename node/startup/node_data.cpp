@@ -14,6 +14,7 @@
 #include "storage/disk/posix_disk.hpp"
 #include "storage/inspection.hpp"
 #include "storage/kv/rocksdb/archive.hpp"
+#include "storage/log/log_mark.hpp"
 #include "storage/startup.hpp"
 #include "toolkit/key_files.hpp"
 
@@ -21,19 +22,27 @@ namespace raftbus::cli {
 namespace {
 
 // Opening the log would create a first segment, beside which the missing ones cannot be put back.
-void refuse_state_without_log(Disk& disk, const std::string& path) {
+void refuse_lost_log(Disk& disk, const Identity& identity, const std::string& path,
+                     spdlog::logger& log) {
+    if (const Status exists = check_log_exists(disk, identity); !exists)
+        throw Failure(Exit::refused, path + ": " + exists.error().message);
     const auto is_segment = [](const std::string& name) { return name.starts_with("seg-"); };
     if (std::ranges::any_of(disk.list(), is_segment)) return;
     const Inspection found = inspect(disk, path, [](auto, auto, auto) {});
     if (!found.log || !found.state) return;
     const Result<bool> together = judge_together(*found.log, found.state->applied, found.installed);
     if (!together) throw Failure(Exit::refused, path + ": " + together.error().message);
+    if (found.state->applied.index) return;
+    // Without a mark, the files cannot distinguish these two causes.
+    log.warn(
+        "{} has an empty state and no log files, so the node starts empty: either it has never "
+        "taken part in a cluster, or it has lost the log that an earlier release wrote",
+        path);
 }
 
 // A cluster never goes back to an older version, so neither may its data.
 std::unique_ptr<Log> open_known_log(const NodeData& data, const LogOptions& options,
                                     const std::string& path) {
-    refuse_state_without_log(*data.disk, path);
     auto log = open_log(*data.disk, data.identity, options);
     // After a compaction, only the state may show why the log cannot be read.
     if (const auto newer = log ? std::nullopt : KvArchive::newer_format(path + "/state"))
@@ -114,7 +123,9 @@ NodeData open_node_data(const NodeSettings& settings, Inspector& inspector, cons
         std::make_shared<ValueFiles>(open_posix_value_disk(settings.data, data.disk.get()),
                                      settings.log.segment_bytes, settings.state.values.threshold);
     data.versions = spoken_versions(log);
+    refuse_lost_log(*data.disk, data.identity, settings.data, log);
     data.log = open_known_log(data, log_options, settings.data);
+    save_log_mark(*data.disk, data.identity.disk);
     data.recorder =
         std::make_unique<recording::DataRecorder>(std::bind_front(&Inspector::tape, &inspector));
     open_state(data, settings, log_options.values, hooks, log);

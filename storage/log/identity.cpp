@@ -11,6 +11,7 @@
 #include "messages/raft/membership.hpp"
 #include "storage/log/damage.hpp"
 #include "storage/log/format.hpp"
+#include "storage/log/log_mark.hpp"
 
 namespace raftbus {
 namespace {
@@ -115,6 +116,8 @@ Result<std::optional<Identity>> load_identity(Disk& disk) {
         });
         if (in_use)
             return damage(kIdentityFile, 0, "the file is missing, but there are log segments");
+        if (std::ranges::any_of(names, is_log_mark))
+            return damage(kIdentityFile, 0, "the file is missing, and so are all log files");
         return std::optional<Identity>{};
     }
     const std::unique_ptr<DiskFile> file = disk.open(kIdentityFile);

@@ -3,6 +3,9 @@
 
 #include <gtest/gtest.h>
 
+#include "storage/log/applied_mark.hpp"
+#include "storage/log/format.hpp"
+#include "storage/log/log_mark.hpp"
 #include "tests/testing/log_scene.hpp"
 
 namespace raftbus::testing {
@@ -14,6 +17,7 @@ protected:
     void SetUp() override {
         ASSERT_TRUE(save_identity(disk_, identity_));
         ASSERT_TRUE(open_log(disk_, identity_, {}).ok());
+        save_log_mark(disk_, identity_.disk);
     }
     SimDisk disk_;
     Identity identity_{"prod-eu",
@@ -46,6 +50,32 @@ TEST_F(FirstStart, ANodeThatJoinedOrIsRebuiltCounts) {
     Identity rebuilt = identity_;
     rebuilt.rejoin_at = LogIndex(7);
     EXPECT_FALSE(never_took_part(disk_, rebuilt));
+}
+
+TEST_F(FirstStart, ALostLogIsNoFirstStart) {
+    EXPECT_TRUE(check_log_exists(disk_, identity_).ok());
+    disk_.remove(segment_name(1));
+    EXPECT_FALSE(check_log_exists(disk_, identity_).ok());
+    EXPECT_FALSE(never_took_part(disk_, identity_));
+    forget_identity(disk_);
+    EXPECT_FALSE(load_identity(disk_).ok());
+}
+
+TEST_F(FirstStart, ACrashBeforeTheFirstSegmentLosesNothing) {
+    forget_first_start(disk_);
+    ASSERT_TRUE(save_identity(disk_, identity_));
+    EXPECT_TRUE(check_log_exists(disk_, identity_).ok());
+    ASSERT_TRUE(disk_.create_file(segment_name(1), kSegmentBytesMin));
+    EXPECT_TRUE(check_log_exists(disk_, identity_).ok());
+}
+
+TEST_F(FirstStart, ARepairCancelsBothMarks) {
+    save_applied_mark(disk_, identity_hash(identity_), {LogIndex(5), Term(1)});
+    disk_.remove(segment_name(1));
+    ++identity_.disk;
+    EXPECT_FALSE(check_log_exists(disk_, identity_).ok());
+    identity_.rejoin_at = LogIndex(7);
+    EXPECT_TRUE(check_log_exists(disk_, identity_).ok());
 }
 
 }  // namespace startup_test
