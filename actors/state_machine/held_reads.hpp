@@ -14,25 +14,13 @@
 #include <utility>
 #include <vector>
 
+#include "actors/state_machine/query_result.hpp"
 #include "messages/envelope.hpp"
 #include "messages/local/reads.hpp"
 #include "storage/kv/history/history_search.hpp"
 #include "storage/kv/lookups/key_set.hpp"
 
 namespace raftbus {
-
-// The reason for which a read waits.
-enum class ReadWait : std::uint8_t {
-    recovery,      // The state is still behind what it may have shown before a restart.
-    index,         // The state has not applied the read's index, or the burst has no work left.
-    turn,          // The first query needs a whole turn, or several.
-    value_reader,  // The reader of large values is full.
-    key_reader,    // The reader of keys is full.
-    keys,          // The read's keys are being loaded.
-    history,       // Each query has a pending search of the history.
-    deletion,      // The queries overlap a long deletion.
-};
-inline constexpr std::size_t kReadWaitCount = static_cast<std::size_t>(ReadWait::deletion) + 1;
 
 // A read that is evaluated again later.
 struct HeldRead {

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "actors/state_machine/queries.hpp"
 
+#include "storage/disk/disk.hpp"
 #include "storage/kv/commands/permission.hpp"
 #include "storage/kv/deletion/long_deletion.hpp"
+#include "storage/kv/lookups/key_lookups.hpp"
 #include "storage/kv/metadata/key_ttl.hpp"
 #include "storage/kv/past_reads.hpp"
+#include "storage/values/large_values.hpp"
 
 namespace raftbus {
 namespace {
@@ -45,7 +48,51 @@ void list_keys(const Leases::Lease& lease, const ScanQuery& query, LeaseAnswer& 
     }
 }
 
+// Converts the result of a function of past_reads.hpp.
+QueryResult answer_or_wait(std::optional<Answer> answer, const SharedSearch& search) {
+    if (answer) return *std::move(answer);
+    return search && search->pending ? ReadWait::history : ReadWait::turn;
+}
+
 }  // namespace
+
+QueryResult Queries::answer(const Query& query, SharedSearch& search, bool may_fetch, Work& work) {
+    if (state_.parts().deletion && awaits_deletion(query)) return ReadWait::deletion;
+    if (!may_fetch && may_need_large_value(query)) return ReadWait::value_reader;
+    try {
+        return evaluate_in_memory(query, search, work);
+    } catch (const StateDamaged& damaged) {
+        return QueryDamage{damaged.what()};
+    }
+}
+
+// The state does not wait for the disk: it reports a missed key as absent, and returns unfilled
+// memory for a large value. A missed key voids the whole result, including such values.
+QueryResult Queries::evaluate_in_memory(const Query& query, SharedSearch& search, Work& work) {
+    const std::size_t wanted = values_.wanted();
+    QueryResult result = evaluate(query, search, work);
+    if (lookups_.take_miss())
+        result = ReadWait::keys;
+    else if (values_.wanted() > wanted && std::holds_alternative<Answer>(result))
+        result = UnfetchedAnswer{std::get<Answer>(std::move(result))};
+    return result;
+}
+
+bool Queries::may_need_large_value(const Query& query) const {
+    if (const auto* get = std::get_if<GetQuery>(&query))
+        return values_.on_disk_only(get->key.view());
+    if (const auto* key = std::get_if<TtlQuery>(&query))
+        return values_.on_disk_only(key->key.view());
+    if (const auto* key = std::get_if<HistoryQuery>(&query))
+        return values_.on_disk_only(key->key.view());
+    if (const auto* many = std::get_if<KeysQuery>(&query))
+        return std::ranges::any_of(many->keys, [this](const SharedBytes& key) {
+            return values_.on_disk_only(key.view());
+        });
+    const auto* range = std::get_if<RangeQuery>(&query);
+    const ScanQuery* scan = range ? &range->scan : std::get_if<ScanQuery>(&query);
+    return scan && !scan->keys_only;
+}
 
 bool Queries::awaits_deletion(const Query& query) const {
     const KeyInterval& deleted = state_.parts().deletion->range();
@@ -65,22 +112,21 @@ bool Queries::awaits_deletion(const Query& query) const {
     return !leases || leases->form == LeaseForm::list;
 }
 
-std::optional<Answer> Queries::answer(const Query& query, std::optional<Query>& rest,
-                                      SharedSearch& search, Work& work) {
+QueryResult Queries::evaluate(const Query& query, SharedSearch& search, Work& work) {
     if (const auto* get = std::get_if<GetQuery>(&query)) {
         if (get->pin) pin_revision(get->as_of);
-        if (get->as_of) return get_as_of(state_, *get, search, work);
+        if (get->as_of) return answer_or_wait(get_as_of(state_, *get, search, work), search);
         GetAnswer answer{state_.get_some(get->key.view(), work), {}, get->with_version};
         work.spend_find(answer.item ? answer.item->value.size() : 0);
         return answer;
     }
     if (const auto* plain = std::get_if<ScanQuery>(&query)) return scan(*plain, work);
-    if (const auto* keys = std::get_if<RangeQuery>(&query)) return range(*keys, rest, search, work);
+    if (const auto* keys = std::get_if<RangeQuery>(&query)) return range(*keys, search, work);
     if (const auto* key = std::get_if<HistoryQuery>(&query))
-        return history_of(state_, *key, search, work);
+        return answer_or_wait(history_of(state_, *key, search, work), search);
     if (const auto* many = std::get_if<KeysQuery>(&query)) {
         if (many->pin) pin_revision(many->as_of);
-        return get_many(state_, *many, search, work);
+        return answer_or_wait(get_many(state_, *many, search, work), search);
     }
     if (const auto* wanted = std::get_if<LeaseQuery>(&query)) return leases(*wanted, work);
     if (const auto* key = std::get_if<TtlQuery>(&query)) return with_ttl(key->key.view(), work);
@@ -95,15 +141,15 @@ std::optional<Answer> Queries::answer(const Query& query, std::optional<Query>& 
     return QuotaAnswer{shown.all()};
 }
 
-std::optional<Answer> Queries::scan(const ScanQuery& query, Work& work) {
+QueryResult Queries::scan(const ScanQuery& query, Work& work) {
     std::optional<ScanAnswer> answer = state_.scan_some(query, work);
-    if (!answer) return std::nullopt;
+    if (!answer) return ReadWait::turn;
     if (answer->more) pin(KeyInterval::of(query), state_.applied().index);
     return std::move(*answer);
 }
 
-std::optional<Answer> Queries::range(RangeQuery query, std::optional<Query>& rest,
-                                     SharedSearch& search, Work& work) {
+QueryResult Queries::range(const RangeQuery& asked, SharedSearch& search, Work& work) {
+    RangeQuery query = asked;  // read_range() reduces it to what is left.
     const KeyInterval keys = KeyInterval::of(query.scan);
     if (query.pin) pin_revision(query.as_of);
     for (auto kept = unfinished_.begin(); !search && kept != unfinished_.end(); ++kept)
@@ -121,10 +167,12 @@ std::optional<Answer> Queries::range(RangeQuery query, std::optional<Query>& res
         unfinished_.push_back(std::exchange(search, nullptr));
     }
     if (!answer || (page && page->more)) pin(keys, query.as_of);
-    if (answer) return answer;
+    if (answer) return *std::move(answer);
+    if (search && search->pending) return ReadWait::history;
     query.pin = true;  // A compaction must not end a read that has begun.
-    rest = std::move(query);
-    return std::nullopt;
+    if (query == asked) return ReadWait::turn;
+    // The gateway decides whether a read that has made progress gets another turn.
+    return Unfinished{std::move(query)};
 }
 
 // The state's clock does not advance between entries, so this node's clock measures the time since.

@@ -7,6 +7,7 @@
 #pragma once
 
 #include "actors/state_machine/ids.hpp"
+#include "actors/state_machine/query_result.hpp"
 #include "actors/timer.hpp"
 #include "storage/kv/history/history_search.hpp"
 #include "storage/kv/key_interval.hpp"
@@ -23,13 +24,13 @@ public:
           state_(state),
           tick_(timers, state_timer::kReleasePins, std::move(on_release_due)) {}
 
-    // Returns true if the query cannot be answered before a long deletion has ended.
-    bool awaits_deletion(const Query& query) const;
+    // Returns true if the answer may contain a large value that no cache has.
+    bool may_need_large_value(const Query& query) const;
     // The next two methods require the state to be at one index.
-    // Returns nullopt if the query needs another turn; repeat it, or `rest` if that was set.
-    // `search` is null at first. If it is pending afterwards, advance it and repeat the call.
-    std::optional<Answer> answer(const Query& query, std::optional<Query>& rest,
-                                 SharedSearch& search, Work& work);
+    // The caller must have a pass of look-ups that collects its misses. `search` is null at first,
+    // and must be advanced after ReadWait::history. Unless `may_fetch`, a query that may need a
+    // large value gets ReadWait::value_reader.
+    QueryResult answer(const Query& query, SharedSearch& search, bool may_fetch, Work& work);
     // Keeps the values readable that changes from revision `from` on replace; 0 is the next one.
     void pin_from(const KeyInterval& keys, LogIndex from);
 
@@ -44,9 +45,11 @@ public:
     void release_pins();
 
 private:
-    std::optional<Answer> scan(const ScanQuery& query, Work& work);
-    std::optional<Answer> range(RangeQuery query, std::optional<Query>& rest, SharedSearch& search,
-                                Work& work);
+    bool awaits_deletion(const Query& query) const;
+    QueryResult evaluate_in_memory(const Query& query, SharedSearch& search, Work& work);
+    QueryResult evaluate(const Query& query, SharedSearch& search, Work& work);
+    QueryResult scan(const ScanQuery& query, Work& work);
+    QueryResult range(const RangeQuery& asked, SharedSearch& search, Work& work);
     WallTime now() const;
     TtlAnswer with_ttl(std::string_view key, Work& work);
     LeaseAnswer leases(const LeaseQuery& query, Work& work) const;
@@ -56,6 +59,8 @@ private:
 
     Context& context_;
     KvReading& state_;
+    const LargeValues& values_ = state_.values();
+    KeyLookups& lookups_ = state_.lookups();
     Timer tick_;  // It runs while the history ages.
     // The searches of the newest unfinished range reads, for their next turns or pages.
     std::vector<SharedSearch> unfinished_;

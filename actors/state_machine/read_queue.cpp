@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <array>
-#include <numeric>
 #include <utility>
 
 #include "actors/state_machine/packed_scans.hpp"
@@ -14,8 +13,6 @@ namespace {
 
 // The bytes of answers in one burst. Further reads wait until the gateway has had its turn.
 constexpr std::uint64_t kAnswersAtOnce = 32 << 20;
-// Memory is reserved for at most this many answers, because a turn may end long before the last.
-constexpr std::size_t kAnswersExpected = 512;
 // The number of queries whose keys are prefetched together.
 constexpr std::size_t kReadAhead = 16;
 static_assert(kReadAhead > 0, "every kReadAhead-th query announces the next ones");
@@ -23,52 +20,10 @@ static_assert(kReadAhead > 0, "every kReadAhead-th query announces the next ones
 constexpr ReadWait kServingOrder[] = {ReadWait::keys, ReadWait::key_reader, ReadWait::history,
                                       ReadWait::value_reader, ReadWait::index};
 
-std::span<const SharedBytes> keys_of(const LeaseAnswer& answer) {
-    return answer.keys ? std::span(*answer.keys) : std::span<const SharedBytes>();
-}
-std::uint64_t bytes_of(const Item& item) {
-    return item.key.size() + item.value.size();
-}
-std::uint64_t bytes_of(const Answer& answer) {
-    if (const auto* get = std::get_if<GetAnswer>(&answer))
-        return get->item ? bytes_of(*get->item) : 0;
-    if (const auto* timed = std::get_if<TtlAnswer>(&answer))
-        return timed->get.item ? bytes_of(*timed->get.item) : 0;
-    if (const auto* machine = std::get_if<MachineAnswer>(&answer)) return machine->value.size();
-    constexpr std::uint64_t kLeaseBytes = 48;
-    if (const auto* leases = std::get_if<LeaseAnswer>(&answer))
-        return std::transform_reduce(keys_of(*leases).begin(), keys_of(*leases).end(),
-                                     leases->leases.size() * kLeaseBytes, std::plus<>(),
-                                     [](const SharedBytes& key) { return key.size(); });
-    std::uint64_t bytes = 0;
-    if (const auto* scan = std::get_if<ScanAnswer>(&answer))
-        for (const Item& item : scan->items) bytes += bytes_of(item);
-    if (const auto* history = std::get_if<HistoryAnswer>(&answer))
-        for (const KeyVersion& version : history->versions)
-            bytes += history->key.size() + version.value.size();
-    return bytes;
-}
-
 }  // namespace
 
 bool ReadQueue::may_answer() const {
     return damage_.empty() && answered_bytes_ < kAnswersAtOnce && pacer_.work().left();
-}
-
-bool ReadQueue::may_need_large_value(const Query& query) const {
-    if (const auto* get = std::get_if<GetQuery>(&query))
-        return values_.on_disk_only(get->key.view());
-    if (const auto* key = std::get_if<TtlQuery>(&query))
-        return values_.on_disk_only(key->key.view());
-    if (const auto* key = std::get_if<HistoryQuery>(&query))
-        return values_.on_disk_only(key->key.view());
-    if (const auto* many = std::get_if<KeysQuery>(&query))
-        return std::ranges::any_of(many->keys, [this](const SharedBytes& key) {
-            return values_.on_disk_only(key.view());
-        });
-    const auto* range = std::get_if<RangeQuery>(&query);
-    const ScanQuery* scan = range ? &range->scan : std::get_if<ScanQuery>(&query);
-    return scan && !scan->keys_only;
 }
 
 std::string ReadQueue::add(const ReadState& read, const Envelope& envelope, bool at_one_index) {
@@ -210,91 +165,77 @@ void ReadQueue::answer_or_hold(const ReadState& read, const Envelope& envelope,
 }
 
 // Answers at least the first query, or queues the read if all its queries wait for the reader.
-// Returns false if the first query needs more turns. A read gets only one later reply, so its
-// queries wait for one of large values, keys, the history and a deletion. The gateway asks again
-// for the others.
+// Returns false if the first query needs more turns.
 bool ReadQueue::answer(const ReadState& read, const Envelope& envelope,
                        std::span<const SharedSearch> searches, const KeySet* loaded) {
     CHECK(damage_.empty(), "a damaged state answers nothing");
     CHECK(read.at <= state_.applied().index, "a read waits for its index");
-    bool takes_large_values = !reader_.full();
-    if (!takes_large_values && std::ranges::all_of(read.queries, [&](const Query& one) {
-            return may_need_large_value(one);
-        })) {
+    const auto needs_reader = [this](const Query& query) {
+        return queries_.may_need_large_value(query);
+    };
+    if (reader_.full() && std::ranges::all_of(read.queries, needs_reader)) {
         answer_all_with(LaterAnswer{}, read, envelope);
         held_.add({envelope, read}, ReadWait::value_reader);
         return true;
     }
-    StateRead reply;
-    reply.read = read.read;
-    reply.applied = state_.applied().index;
-    reply.last_change = state_.parts().last_change.revision();
-    StateRead later = reply;
-    reply.answers.reserve(std::min(read.queries.size(), kAnswersExpected));
-    HeldRead missed{envelope, {read.read, read.at, {}, read.bytes_max}};
-    ReadWait awaited = ReadWait::keys;  // by the missed queries
     const KeyLookups::Pass pass(lookups_, KeyLookups::OnMiss::collect, loaded);
-    std::uint64_t bytes = 0, misses = lookups_.misses();
-    for (std::size_t i = 0; i < read.queries.size() && bytes < read.bytes_max; ++i) {
-        if (i > 0 && !pacer_.work().left()) break;
-        if (i % kReadAhead == 0) prefetch(std::span(read.queries).subspan(i));
-        std::optional<Answer> answer = NoAnswer{};
-        const std::size_t wanted = values_.wanted();
-        std::optional<Query> rest;
-        SharedSearch search = i < searches.size() ? searches[i] : nullptr;
-        const Query& query = read.queries[i];
-        std::optional<ReadWait> needs;
-        if (state_.parts().deletion && queries_.awaits_deletion(query)) needs = ReadWait::deletion;
-        damage_ = damage_in([&] {
-            if (needs) return;
-            answer = !takes_large_values && may_need_large_value(query)
-                         ? AskAgain{}
-                         : queries_.answer(query, rest, search, pacer_.work());
-        });
-        if (!answer && search && search->pending) needs = ReadWait::history;
-        if (std::exchange(misses, lookups_.misses()) != lookups_.misses()) needs = ReadWait::keys;
-        const bool deferred = needs && damage_.empty();
-        if (deferred) {
-            takes_large_values = false;
-            if (missed.read.queries.empty()) awaited = *needs;
-            const bool waits = later.answers.empty() && awaited == *needs;
-            if (waits) {
-                missed.read.queries.push_back(read.queries[i]);
-                missed.searches.push_back(std::move(search));
-            }
-            answer = waits ? Answer(LaterAnswer{}) : AskAgain{};
-            rest.reset();
-        }
-        // The gateway decides whether a read that has made progress gets another turn.
-        if (rest && *rest != read.queries[i])
-            answer = Unfinished{std::get<RangeQuery>(*std::move(rest))};
-        if (!answer && i == 0) {
-            // Otherwise the next read would wait for the values that this one has requested.
-            reader_.fetch();
-            awaits_skip_ = pacer_.skip_tombstones();
-            return false;
-        }
-        if (!answer) break;
-        bytes += bytes_of(*answer);
-        // A deferred query is evaluated again, so it does not wait for the values that it wanted.
-        if (!deferred && values_.wanted() > wanted) {
-            if (missed.read.queries.empty())
-                later.answers.push_back(std::exchange(*answer, LaterAnswer{}));
-            else
-                answer = AskAgain{};
-        }
-        reply.answers.push_back(std::move(*answer));
-        if (!damage_.empty()) break;
+    ReadAnswers answers = evaluate(read, searches);
+    if (answers.empty()) {
+        reader_.fetch();  // Otherwise the next read would wait for this one's values.
+        awaits_skip_ = pacer_.skip_tombstones();
+        return false;
     }
-    CHECK(!reply.answers.empty(), "the gateway sends a query, and takes its answer");
-    answered_bytes_ += bytes;
+    answered_bytes_ += answers.bytes();
+    ReadAnswers::Replies replies = std::move(answers).finish();
+    StateRead reply = reply_to(read, std::move(replies.now));
     pack_long_scans(reply);
     context_.reply(envelope, std::move(reply));
-    reader_.fetch(std::move(later), envelope);
-    if (missed.read.queries.empty()) return true;
-    missed.keys = pass.collected();
-    hold(std::move(missed), awaited);
+    if (auto* later = std::get_if<ReadAnswers::AfterFetch>(&replies.later)) {
+        reader_.fetch(reply_to(read, std::move(later->answers)), envelope);
+        return true;
+    }
+    reader_.fetch();  // Queries without an answer may have requested values too.
+    if (auto* later = std::get_if<ReadAnswers::AfterWait>(&replies.later))
+        hold({.envelope = envelope,
+              .read = {read.read, read.at, std::move(later->queries), read.bytes_max},
+              .searches = std::move(later->searches),
+              .keys = pass.collected()},
+             later->wait);
     return true;
+}
+
+// Stops at the limits of the reply and of the turn, and at damage.
+ReadAnswers ReadQueue::evaluate(const ReadState& read, std::span<const SharedSearch> searches) {
+    CHECK(!read.queries.empty() && read.bytes_max > 0, "the gateway asks for at least one answer");
+    ReadAnswers answers(read.queries.size());
+    bool may_fetch = !reader_.full();
+    for (std::size_t i = 0; i < read.queries.size() && answers.bytes() < read.bytes_max; ++i) {
+        if (i > 0 && !pacer_.work().left()) break;
+        if (i % kReadAhead == 0) prefetch(std::span(read.queries).subspan(i));
+        SharedSearch search = i < searches.size() ? searches[i] : nullptr;
+        QueryResult result = queries_.answer(read.queries[i], search, may_fetch, pacer_.work());
+        if (auto* answer = std::get_if<Answer>(&result)) {
+            answers.add(std::move(*answer));
+        } else if (auto* unfetched = std::get_if<UnfetchedAnswer>(&result)) {
+            answers.add_unfetched(std::move(unfetched->answer));
+        } else if (const auto* wait = std::get_if<ReadWait>(&result)) {
+            if (*wait == ReadWait::turn) break;
+            answers.add_waiting(*wait, read.queries[i], std::move(search));
+            may_fetch = false;  // The later reply cannot wait for a fetch as well.
+        } else {
+            damage_ = std::get<QueryDamage>(result).what;
+            answers.add(NoAnswer{});
+            break;
+        }
+    }
+    return answers;
+}
+
+StateRead ReadQueue::reply_to(const ReadState& read, std::vector<Answer> answers) const {
+    return {.read = read.read,
+            .applied = state_.applied().index,
+            .answers = std::move(answers),
+            .last_change = state_.parts().last_change.revision()};
 }
 
 void ReadQueue::refuse(const ReadState& read, const Envelope& envelope) {

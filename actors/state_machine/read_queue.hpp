@@ -14,6 +14,7 @@
 #include "actors/state_machine/lookups/key_reader.hpp"
 #include "actors/state_machine/pacer.hpp"
 #include "actors/state_machine/queries.hpp"
+#include "actors/state_machine/read_answers.hpp"
 #include "actors/state_machine/value_reader.hpp"
 
 namespace raftbus {
@@ -70,7 +71,6 @@ private:
     static constexpr std::uint64_t kLoadedBytesMax = 1 << 20;
 
     bool may_answer() const;
-    bool may_need_large_value(const Query& query) const;
     bool key_reader_full() const;
     const HeldRead* first_due(ReadWait wait) const;
     void answer_long_read();
@@ -82,12 +82,13 @@ private:
                         const KeySet* loaded = nullptr);
     bool answer(const ReadState& read, const Envelope& envelope,
                 std::span<const SharedSearch> searches = {}, const KeySet* loaded = nullptr);
+    ReadAnswers evaluate(const ReadState& read, std::span<const SharedSearch> searches);
+    StateRead reply_to(const ReadState& read, std::vector<Answer> answers) const;
     void answer_all_with(const Answer& answer, const ReadState& read, const Envelope& envelope);
     void prefetch(std::span<const Query> queries);
 
     Context& context_;
     KvReading& state_;
-    const LargeValues& values_ = state_.values();
     KeyLookups& lookups_ = state_.lookups();
     KeyReader key_reader_;
     Pacer& pacer_;

@@ -122,8 +122,8 @@ mutate(turn_without_end actors/state_machine/pacer.hpp
 
 # ---- look-ups on reader threads
 
-mutate(miss_taken_for_absence actors/state_machine/read_queue.cpp
-    REPLACE [[std::exchange(misses, lookups_.misses()) != lookups_.misses()]] BY false)
+mutate(miss_taken_for_absence actors/state_machine/queries.cpp
+    REPLACE [[lookups_.take_miss()]] BY false)
 
 # ---- sessions and times
 

@@ -66,10 +66,9 @@ void Prefetcher::look_up_keys_of(const Batch& batch, const KeyLookups::Pass& pas
 // Asking for the expiry time is a look-up that copies no value.
 void Prefetcher::look_up(std::string_view key, const Batch& batch, const KeyLookups::Pass& pass) {
     if (++looked_up_ > kLookupsMax || bytes_in(pass) >= KeyReader::kBytesMax) return;
-    const std::uint64_t misses = state_.lookups().misses();
     Work unlimited;
     state_.expiry_of(key, unlimited);
-    if (state_.lookups().misses() > misses) needed_at_ = std::min(needed_at_, batch.header.first);
+    if (state_.lookups().take_miss()) needed_at_ = std::min(needed_at_, batch.header.first);
 }
 
 // Looks up the keys that expire with the first `count` batches.

@@ -50,6 +50,7 @@ KeyLookups::Pass::Pass(KeyLookups& lookups, OnMiss on_miss, const KeySet* loaded
 
 KeyLookups::Pass::~Pass() {
     lookups_.in_pass_ = false;
+    lookups_.missed_ = false;
     lookups_.on_miss_ = OnMiss::block;
     lookups_.loaded_ = nullptr;
     lookups_.collected_.reset();
@@ -65,7 +66,7 @@ std::optional<KvFound> KeyLookups::find(std::string_view key, Work& work) {
     }
     std::optional<KvFound> found;
     if (!probe(key, found, work)) {
-        ++misses_;
+        missed_ = true;
         collected().want(key);
         return std::nullopt;
     }

@@ -9,6 +9,7 @@
 #pragma once
 
 #include <memory>
+#include <utility>
 #include <vector>
 
 #include "storage/kv/lookups/key_set.hpp"
@@ -42,7 +43,7 @@ public:
     // What a look-up does if no memory has the key.
     enum class OnMiss : std::uint8_t {
         block,    // The look-up reads the disk on the calling thread.
-        collect,  // The look-up is counted in misses(), and its result must be discarded.
+        collect,  // The look-up adds the key to the set; see take_miss().
         prepare,  // As `collect`, but the set also keeps the records from the base's cache.
     };
     // While a pass exists, look-ups consult `loaded` unless it is null. Without a pass they block.
@@ -72,9 +73,10 @@ public:
     void base_written(const KvTable& flushed);
     void base_replaced();
 
-    // These two methods count, since the start, the look-ups that were collected, and those that
-    // were allowed to block.
-    std::uint64_t misses() const { return misses_; }
+    // Returns true if a look-up of this pass has missed its key since the last call. Such a look-up
+    // reports the key as absent, so everything that was computed from it must be discarded.
+    bool take_miss() { return std::exchange(missed_, false); }
+    // Returns the number of look-ups since the start that were allowed to block.
     std::uint64_t blocking() const { return blocking_; }
 
 private:
@@ -83,10 +85,11 @@ private:
 
     const std::shared_ptr<KvBase> base_;
     std::vector<std::weak_ptr<KeySet>> sets_;  // Every set that is still in use.
-    std::uint64_t misses_ = 0, blocking_ = 0;
+    std::uint64_t blocking_ = 0;
 
     // The current pass.
     bool in_pass_ = false;
+    bool missed_ = false;  // See take_miss().
     OnMiss on_miss_ = OnMiss::block;
     const KeySet* loaded_ = nullptr;
     std::shared_ptr<KeySet> collected_;
