@@ -201,7 +201,7 @@ mutate(removed_watch_silent actors/gateway/gateway.cpp
 mutate(removed_watch_silent actors/gateway/watches/watches.cpp
     REPLACE [[end_all(watch_failures::kLeaderless);]] BY [[return;]])
 mutate(events_not_numbered actors/gateway/watches/watches.cpp
-    AFTER [[watched.parts++,]] REPLACE [[++watched.seq]] BY [[watched.seq]])
+    AFTER [[watched.position.take_part(),]] REPLACE [[++watched.seq]] BY [[watched.seq]])
 
 # ---- machines that sleep, peers that forge, a restore
 

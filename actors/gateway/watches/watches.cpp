@@ -13,6 +13,7 @@ namespace {
 
 using client::ErrorCode;
 using client::Failure;
+using watch_phase::is;
 
 // How often to look after a watch whose client did not ask to be told its progress.
 constexpr Duration kLookAfter = 60s;
@@ -52,6 +53,55 @@ GatewayWatches::GatewayWatches(Context& context, TimerTable& timers, const Gatew
       leaderless_(timers, gateway_timer::kLeaderless,
                   [this] { end_all(watch_failures::kLeaderless); }) {}
 
+// ---- phases
+
+void GatewayWatches::enter(WatchNumber number, Watched& watched, const watch_phase::Any& phase) {
+    CHECK(may_change(watched.phase, phase), "a watch passes through its phases in order");
+    unindex_phase(number, watched);
+    watched.phase = phase;
+    index_phase(number, watched);
+}
+
+void GatewayWatches::set_present(WatchNumber number, Watched& watched, bool present) {
+    if (is<watch_phase::Present>(watched.phase) == present) return;
+    if (present)
+        enter(number, watched, watch_phase::Present{});
+    else
+        enter(number, watched, watch_phase::CatchingUp{});
+}
+
+void GatewayWatches::index_phase(WatchNumber number, const Watched& watched) {
+    if (const auto request = unanswered(watched.phase)) {
+        CHECK(in_flight_.has(*request), "a watch whose request has expired is gone");
+        unanswered_.emplace(*request, number);
+    } else if (is<watch_phase::LeftBehind>(watched.phase)) {
+        owner_of(watched).left_behind.insert(number);
+    } else if (is<watch_phase::Present>(watched.phase)) {
+        ++owner_of(watched).present;
+    }
+}
+
+void GatewayWatches::unindex_phase(WatchNumber number, const Watched& watched) {
+    if (const auto request = unanswered(watched.phase)) {
+        CHECK(watched.seq == 0 && !watched.position.told(), "nothing precedes the first reply");
+        const std::size_t erased = unanswered_.erase(*request);
+        CHECK(erased == 1, "a watch that has not begun is found by its request");
+    } else if (is<watch_phase::LeftBehind>(watched.phase)) {
+        const std::size_t erased = owner_of(watched).left_behind.erase(number);
+        CHECK(erased == 1, "a watch that was left behind waits for its client");
+    } else if (is<watch_phase::Present>(watched.phase)) {
+        Client& client = owner_of(watched);
+        CHECK(client.present > 0, "a client counts its watches of the present");
+        --client.present;
+    }
+}
+
+GatewayWatches::Client& GatewayWatches::owner_of(const Watched& watched) {
+    const auto client = clients_.find(watched.spec.route.view());
+    CHECK(client != clients_.end(), "a client is known while it has watches");
+    return client->second;
+}
+
 // ---- requests
 
 void GatewayWatches::add(RequestKey key, const client::Watch& watch) {
@@ -65,33 +115,16 @@ void GatewayWatches::add(RequestKey key, const client::Watch& watch) {
     client.heard = context_.now();
     ++by_connection_[std::string(client_of(route))];
     Watched& watched = watches_[last_watch_];
-    watched.route = request->route;
-    watched.id = request->id;
-    watched.key = SharedBytes::copy(watch.key);
-    watched.prefix = watch.prefix;
-    watched.only = watch.only;
-    watched.previous = watch.previous;
-    watched.with_version = watch.with_version;
-    watched.range = watch.range;
-    if (watch.end) watched.end = SharedBytes::copy(*watch.end);
-    watched.request = key;
-    watched.name = request->request;
-    watched.caller = request->caller;
-    ++by_name_[watched.caller.holder];
-    bytes_ += bytes_of(watched);
-    const auto time_of = [&](std::uint64_t ms) -> Duration {
-        return std::chrono::milliseconds(
-            std::min(ms, static_cast<std::uint64_t>(options_.timeout_max / 1ms)));
-    };
-    if (watch.progress_ms) watched.progress = time_of(*watch.progress_ms);
-    if (watch.keepalive_ms) watched.keepalive = time_of(*watch.keepalive_ms);
-    if (watch.from) watched.from = LogIndex(std::max<std::uint64_t>(*watch.from, 1));
-    watched.from_part = watch.from_part;
+    watched.spec = WatchSpec::of(*request, watch, options_.timeout_max);
+    watched.phase = watch_phase::Starting{key};
+    watched.position = WatchPosition(watched.spec.from, watch.from_part);
     watched.incarnation = watch.incarnation;
     watched.spoke = context_.now();
-    unanswered_[key] = last_watch_;
+    ++by_name_[watched.spec.caller.holder];
+    bytes_ += bytes_of(watched);
+    index_phase(last_watch_, watched);
     schedule(last_watch_, watched);
-    ask(last_watch_, watched, watched.from);
+    ask(last_watch_, watched, watched.spec.from);
 }
 
 std::optional<Failure> GatewayWatches::refusal(const InFlightRequest& request,
@@ -149,7 +182,7 @@ bool GatewayWatches::make_room() {
     auto longest = watches_.end();
     Moment heard = context_.now() - options_.proxied_silence_scarce;
     for (auto at = watches_.begin(); at != watches_.end(); ++at) {
-        if (at->second.keepalive || !proxied(at->second.route.view())) continue;
+        if (at->second.spec.keepalive || !proxied(at->second.spec.route.view())) continue;
         const Moment last = last_heard(at->second);
         if (last >= heard) continue;
         heard = last;
@@ -164,12 +197,23 @@ bool GatewayWatches::make_room() {
 }
 
 void GatewayWatches::ask(WatchNumber number, const Watched& watched, LogIndex from, LogIndex at) {
-    const InFlightRequest* request = watched.request ? in_flight_.find(*watched.request) : nullptr;
-    context_.tell(
-        ActorName::state_machine,
-        Watch{number, watched.key, watched.prefix, from, watched.incarnation, watched.checked, at,
-              watched.only, watched.previous, watched.range, watched.end, watched.with_version},
-        context_.cause_for(request ? request->request : RequestId()));
+    const WatchSpec& spec = watched.spec;
+    const std::optional<RequestKey> key = unanswered(watched.phase);
+    const InFlightRequest* request = key ? in_flight_.find(*key) : nullptr;
+    context_.tell(ActorName::state_machine,
+                  Watch{.watch = number,
+                        .key = spec.key,
+                        .prefix = spec.prefix,
+                        .from = from,
+                        .incarnation = watched.incarnation,
+                        .checked = !is<watch_phase::Starting>(watched.phase),
+                        .at = at,
+                        .only = spec.only,
+                        .previous = spec.previous,
+                        .range = spec.range,
+                        .end = spec.end,
+                        .with_version = spec.with_version},
+                  context_.cause_for(request ? request->request : RequestId()));
 }
 
 // The reply is queued behind the changes that were told before.
@@ -185,7 +229,8 @@ void GatewayWatches::cancel(RequestKey key) {
     const auto id = client->second.ids.find(request->id);
     if (id == client->second.ids.end()) return none();
     const Watched watched = remove(watches_.find(id->second));
-    if (watched.request) replies_.settle(*watched.request, {});  // one reply answers both
+    // One reply answers both requests.
+    if (const auto watch = unanswered(watched.phase)) replies_.settle(*watch, {});
     replies_.settle(key, {});
     say(watched, client::CancelledReply{});
 }
@@ -247,7 +292,7 @@ void GatewayWatches::divert_to_catch_up(const WatchEvents& events) {
     for (const WatchShare& share : events.shares) {
         const auto at = watches_.find(share.watch);
         if (at == watches_.end()) continue;
-        if (share.events.empty() || at->second.request) {
+        if (share.events.empty() || unanswered(at->second.phase)) {
             rest.shares.push_back(share);
             continue;
         }
@@ -272,14 +317,14 @@ bool GatewayWatches::take(const Watching& watching) {
     const auto at = watches_.find(watching.watch);
     if (at == watches_.end()) return true;  // it was ended meanwhile
     Watched& watched = at->second;
+    const std::optional<RequestKey> request = unanswered(watched.phase);
+    enter(watching.watch, watched, watch_phase::CatchingUp{});
     note_told(watched, watching.after);
     watched.incarnation = watching.incarnation;
-    watched.checked = true;
-    if (!watched.request) return true;  // it was left behind, and continues
-    unanswered_.erase(*watched.request);
-    CHECK(in_flight_.has(*watched.request), "a watch whose request has expired is gone");
-    const bool asked = in_flight_.find(*watched.request)->with_last_change;
-    replies_.settle(*std::exchange(watched.request, std::nullopt), {watching.after.value});
+    if (!request) return true;  // it was left behind, and continues
+    CHECK(in_flight_.has(*request), "a watch whose request has expired is gone");
+    const bool asked = in_flight_.find(*request)->with_last_change;
+    replies_.settle(*request, {watching.after.value});
     say(watched, client::WatchingReply{watching.after, watching.incarnation}, {},
         asked ? watching.last_change : StoreRevision());
     return true;
@@ -295,11 +340,11 @@ bool GatewayWatches::take(const WatchEvents& events) {
 void GatewayWatches::say_shared(const Watched& watched, const client::WatchEventReply& reply,
                                 WatchNumber mark, std::optional<WatchEvent>& copy) {
     if (!copy) copy.emplace(reply.event).pairs = SharedBytes::copy(reply.event.pairs.view());
-    SharedFields fields = client::write_sharing_reply(own_fields_, {watched.id, {}},
+    SharedFields fields = client::write_sharing_reply(own_fields_, {watched.spec.id, {}},
                                                       {*copy, reply.more, reply.part, reply.seq});
-    replies_.count_event(watched.route, watched.caller, watched.key.view(),
+    replies_.count_event(watched.spec.route, watched.spec.caller, watched.spec.key.view(),
                          own_fields_.size() + fields.pairs.size());
-    streams_.add(watched.route, SharedBytes::copy(own_fields_), mark, std::move(fields));
+    streams_.add(watched.spec.route, SharedBytes::copy(own_fields_), mark, std::move(fields));
 }
 
 void GatewayWatches::send_share(const WatchEvents& events, const WatchShare& share,
@@ -307,41 +352,41 @@ void GatewayWatches::send_share(const WatchEvents& events, const WatchShare& sha
     const auto at = watches_.find(share.watch);
     if (at == watches_.end()) return;
     Watched& watched = at->second;
-    CHECK(!watched.request, "a watch begins before it is told of changes");
+    CHECK((is<watch_phase::CatchingUp, watch_phase::Present>(watched.phase)),
+          "a watch begins before it is told of changes");
     std::uint64_t unchecked = kCheckedEvery;
     for (std::size_t i = 0; i < share.events.size(); ++i) {
         const WatchEvent& event = events.events.at(share.events[i]);
-        if (LogIndex(event.revision) != watched.revision) watched.parts = 0;
-        watched.revision = LogIndex(event.revision);
+        const LogIndex revision(event.revision);
         const bool last = i + 1 == share.events.size();
         const bool more =
             last ? share.more : events.events.at(share.events[i + 1]).revision == event.revision;
         const WatchNumber mark = last && share.past ? share.watch : WatchNumber();
-        if (watched.revision == watched.from && watched.parts < watched.from_part) {
-            ++watched.parts;
+        if (watched.position.skip_if_known(revision)) {
             if (mark)
                 context_.tell(ActorName::state_machine, WatchCredit{mark});  // nothing to wait for
             continue;
         }
         if (unchecked >= kCheckedEvery || event.pairs.size() >= ClientStreams::kShortBytes) {
             unchecked = 0;
-            if (streams_.full(watched.route, event.pairs.size())) {
-                note_told(watched, watched.revision.previous());
-                set_present(watched, false);
+            if (streams_.full(watched.spec.route, event.pairs.size())) {
+                note_told(watched, revision.previous());
+                set_present(share.watch, watched, false);
                 return leave_behind(at);
             }
         }
         const std::uint64_t weight = WatchInbox::weight_of(event);
         unchecked += weight;
         inbox_.spend(weight);
-        const client::WatchEventReply reply{event, more, watched.parts++, ++watched.seq};
+        const client::WatchEventReply reply{event, more, watched.position.take_part(),
+                                            ++watched.seq};
         if (shared.empty())
             say(watched, reply, mark);
         else
             say_shared(watched, reply, mark, shared[share.events[i]]);
     }
     note_told(watched, share.up_to);
-    set_present(watched, !share.past);
+    set_present(share.watch, watched, !share.past);
     if (!share.events.empty()) watched.spoke = context_.now();
 }
 
@@ -350,20 +395,14 @@ void GatewayWatches::leave_behind(ByNumber::iterator at) {
     const WatchNumber before = at->first;
     context_.tell(ActorName::state_machine, Unwatch{before});
     Watched watched = std::move(at->second);
-    watched.told = told(watched);
-    set_present(watched, false);
-    if (watched.revision > watched.told) {  // the client has the first parts of that revision
-        if (watched.from != watched.revision) watched.from_part = 0;
-        watched.from = std::exchange(watched.revision, {});
-        watched.from_part = std::max(watched.from_part, watched.parts);
-    }
-    const SharedBytes route = watched.route;
+    watched.position.advance_to(told(watched));
+    watched.position.rewind();
+    const SharedBytes route = watched.spec.route;
     due_.erase({watched.due, before});
     watches_.erase(at);
     last_watch_ = last_watch_.next();
-    Client& client = clients_.find(watched.route.view())->second;
-    client.ids.at(watched.id) = last_watch_;
-    client.left_behind.insert(last_watch_);
+    owner_of(watched).ids.at(watched.spec.id) = last_watch_;
+    enter(last_watch_, watched, watch_phase::LeftBehind{});
     schedule(last_watch_, watches_[last_watch_] = std::move(watched));
     streams_.await_room(route);
 }
@@ -372,15 +411,19 @@ bool GatewayWatches::take(const WatchEnded& ended) {
     const auto at = watches_.find(ended.watch);
     if (at == watches_.end()) return true;
     Watched& watched = at->second;
-    if (ended.why == WatchEnd::compacted || ended.why == WatchEnd::forgotten || !watched.request)
+    const std::optional<RequestKey> request = unanswered(watched.phase);
+    if (ended.why == WatchEnd::compacted || ended.why == WatchEnd::forgotten || !request) {
         end(at, watch_failures::compacted(ended), EndedBy::state_machine);
-    else if (!watched.checked)
-        ask_newest_(*watched.request);  // this node may lag behind: the leader knows
-    else if (ended.why == WatchEnd::ahead)
-        end(at, watch_failures::ahead(watched.from, watched.newest), EndedBy::state_machine);
-    else
-        end(at, watch_failures::other_incarnation(watched.incarnation, ended, watched.newest),
-            EndedBy::state_machine);
+    } else if (const auto* checked = std::get_if<watch_phase::Checked>(&watched.phase)) {
+        const Failure failure =
+            ended.why == WatchEnd::ahead
+                ? watch_failures::ahead(watched.spec.from, checked->newest)
+                : watch_failures::other_incarnation(watched.incarnation, ended, checked->newest);
+        end(at, failure, EndedBy::state_machine);
+    } else {
+        enter(ended.watch, watched, watch_phase::Checking{*request});
+        ask_newest_(*request);
+    }
     return true;
 }
 
@@ -392,32 +435,28 @@ void GatewayWatches::on_newest(RequestKey key, LogIndex newest) {
     const auto at = watches_.find(found->second);
     CHECK(at != watches_.end());
     Watched& watched = at->second;
-    watched.checked = true;
-    watched.newest = newest;
-    if (watched.from > newest.next())
-        return end(at, watch_failures::ahead(watched.from, newest), EndedBy::state_machine);
-    ask(at->first, watched, watched.from,
-        watched.incarnation == 0 ? watched.from.previous() : newest);
+    enter(at->first, watched, watch_phase::Checked{key, newest});
+    if (watched.spec.from > newest.next())
+        return end(at, watch_failures::ahead(watched.spec.from, newest), EndedBy::state_machine);
+    ask(at->first, watched, watched.spec.from,
+        watched.incarnation == 0 ? watched.spec.from.previous() : newest);
 }
 
 // ---- ends
 
 void GatewayWatches::end(ByNumber::iterator at, const Failure& failure, EndedBy by) {
     const Watched watched = remove(at, by);
-    if (watched.request) return replies_.give(*watched.request, failure);
+    if (const auto request = unanswered(watched.phase)) return replies_.give(*request, failure);
     Failure last = failure;
     last.seq = watched.seq + 1;
     say(watched, last);
     if (!context_.traces_failures()) return;
-    client::Watch asked{
-        .key = watched.key.view(), .prefix = watched.prefix, .range = watched.range};
-    if (watched.end) asked.end = watched.end->view();
     KeySummary keys;
-    keys.describe(asked);
-    replies_.marks().ended({.route = watched.route,
+    keys.describe(watched.spec.keys());
+    replies_.marks().ended({.route = watched.spec.route,
                             .op = client::kOp<client::Watch>,
-                            .request = watched.name,
-                            .caller = watched.caller},
+                            .request = watched.spec.name,
+                            .caller = watched.spec.caller},
                            keys, {0, std::string(to_string(failure.code)), failure.message}, 0);
 }
 
@@ -426,18 +465,16 @@ GatewayWatches::Watched GatewayWatches::remove(ByNumber::iterator at, EndedBy by
     if (by == EndedBy::gateway) context_.tell(ActorName::state_machine, Unwatch{at->first});
     Watched watched = std::move(at->second);
     due_.erase({watched.due, at->first});
-    if (watched.request) unanswered_.erase(*watched.request);
+    unindex_phase(at->first, watched);
     CHECK(bytes_ >= bytes_of(watched));
     bytes_ -= bytes_of(watched);
-    --by_name_[watched.caller.holder];
-    const auto connection = by_connection_.find(client_of(watched.route.view()));
+    --by_name_[watched.spec.caller.holder];
+    const auto connection = by_connection_.find(client_of(watched.spec.route.view()));
     CHECK(connection != by_connection_.end(), "each watch counts for its connection");
     if (--connection->second == 0) by_connection_.erase(connection);
-    const auto client = clients_.find(watched.route.view());
+    const auto client = clients_.find(watched.spec.route.view());
     CHECK(client != clients_.end(), "a client is known while it has watches");
-    client->second.present -= watched.present ? 1 : 0;
-    client->second.ids.erase(watched.id);
-    client->second.left_behind.erase(at->first);
+    client->second.ids.erase(watched.spec.id);
     if (client->second.ids.empty()) clients_.erase(client);
     watches_.erase(at);
     return watched;
@@ -464,8 +501,8 @@ void GatewayWatches::interrupt(ByNumber::iterator at, const watch_failures::Inte
 }
 
 std::uint64_t GatewayWatches::bytes_of(const Watched& watched) {
-    return watched.key.size() + (watched.end ? watched.end->size() : 0) + watched.id.size() +
-           2 * watched.route.size() + kWatchOverhead;
+    return watched.spec.key.size() + (watched.spec.end ? watched.spec.end->size() : 0) +
+           watched.spec.id.size() + 2 * watched.spec.route.size() + kWatchOverhead;
 }
 
 void GatewayWatches::end_all(const client::Failure& failure) {
@@ -475,11 +512,8 @@ void GatewayWatches::end_all(const client::Failure& failure) {
 void GatewayWatches::end_if(const std::function<std::optional<Failure>(const Named&)>& judge) {
     std::vector<std::pair<WatchNumber, Failure>> ending;
     for (const auto& [number, watched] : watches_) {
-        if (!watched.caller && !watched.caller.is_guest()) continue;
-        client::Watch asked{
-            .key = watched.key.view(), .prefix = watched.prefix, .range = watched.range};
-        if (watched.end) asked.end = watched.end->view();
-        if (auto failure = judge({watched.caller, asked, told(watched)}))
+        if (!watched.spec.caller && !watched.spec.caller.is_guest()) continue;
+        if (auto failure = judge({watched.spec.caller, watched.spec.keys(), told(watched)}))
             ending.emplace_back(number, *std::move(failure));
     }
     for (const auto& [number, failure] : ending) end(watches_.find(number), failure);
@@ -494,12 +528,12 @@ void GatewayWatches::on_left(WatchNumber mark) {
 void GatewayWatches::on_drained(const SharedBytes& route) {
     const auto client = clients_.find(route.view());
     if (client == clients_.end()) return;
-    auto& left_behind = client->second.left_behind;
+    const auto& left_behind = client->second.left_behind;
     for (std::size_t begun = 0; begun < kContinueAtOnce && !left_behind.empty(); ++begun) {
         const auto at = watches_.find(*left_behind.begin());
         CHECK(at != watches_.end());
-        left_behind.erase(left_behind.begin());
-        ask(at->first, at->second, at->second.told.next());
+        enter(at->first, at->second, watch_phase::Resuming{});
+        ask(at->first, at->second, at->second.position.told().next());
     }
 }
 
@@ -509,8 +543,8 @@ void GatewayWatches::on_gone(const SharedBytes& route) {
         if (client == clients_.end()) return;
         CHECK(!client->second.ids.empty(), "a client without watches is forgotten");
         const Watched watched = remove(watches_.find(client->second.ids.begin()->second));
-        if (watched.request)
-            replies_.settle(*watched.request, {0, "DISCONNECTED", "the client has left"});
+        if (const auto request = unanswered(watched.phase))
+            replies_.settle(*request, {0, "DISCONNECTED", "the client has left"});
     }
 }
 
@@ -525,30 +559,25 @@ void GatewayWatches::on_stuck(const SharedBytes& route) {
 // ---- signs of life
 
 LogIndex GatewayWatches::told(const Watched& watched) const {
-    return watched.present ? std::max(watched.told, applied_) : watched.told;
+    const LogIndex revision = watched.position.told();
+    return is<watch_phase::Present>(watched.phase) ? std::max(revision, applied_) : revision;
 }
 
 void GatewayWatches::note_told(Watched& watched, LogIndex revision) {
-    watched.told = std::max(watched.told, revision);
+    watched.position.advance_to(revision);
     told_max_ = std::max(told_max_, revision);
 }
 
-void GatewayWatches::set_present(Watched& watched, bool present) {
-    if (std::exchange(watched.present, present) == present) return;
-    std::uint64_t& count = clients_.find(watched.route.view())->second.present;
-    count = present ? count + 1 : count - 1;
-}
-
 Moment GatewayWatches::last_heard(const Watched& watched) const {
-    const auto client = clients_.find(watched.route.view());
+    const auto client = clients_.find(watched.spec.route.view());
     CHECK(client != clients_.end(), "a client is known while it has watches");
     return client->second.heard;
 }
 
 // How long the client may be silent.
 Duration GatewayWatches::patience(const Watched& watched) const {
-    if (watched.keepalive) return *watched.keepalive;
-    return proxied(watched.route.view()) ? options_.proxied_silence_max : Duration::max();
+    if (watched.spec.keepalive) return *watched.spec.keepalive;
+    return proxied(watched.spec.route.view()) ? options_.proxied_silence_max : Duration::max();
 }
 
 bool GatewayWatches::silent(const Watched& watched) const {
@@ -556,16 +585,17 @@ bool GatewayWatches::silent(const Watched& watched) const {
 }
 
 void GatewayWatches::end_silent(ByNumber::iterator at) {
-    interrupt(at,
-              at->second.keepalive ? watch_failures::kSilent : watch_failures::kSilentBehindProxy);
+    interrupt(at, at->second.spec.keepalive ? watch_failures::kSilent
+                                            : watch_failures::kSilentBehindProxy);
 }
 
 void GatewayWatches::schedule(WatchNumber number, Watched& watched) {
-    const Duration speak = watched.progress.value_or(kLookAfter);
+    const Duration speak = watched.spec.progress.value_or(kLookAfter);
     Moment due = watched.spoke + speak;
     // No client waits for this moment, so the watches of one second share a wake-up.
-    if (!watched.progress) due = Moment() + std::chrono::ceil<std::chrono::seconds>(due - Moment());
-    if (watched.keepalive) due = std::min(due, last_heard(watched) + *watched.keepalive);
+    if (!watched.spec.progress)
+        due = Moment() + std::chrono::ceil<std::chrono::seconds>(due - Moment());
+    if (watched.spec.keepalive) due = std::min(due, last_heard(watched) + *watched.spec.keepalive);
     watched.due = std::max(due, context_.now() + Duration(1));
     due_.insert({watched.due, number});
 }
@@ -578,9 +608,9 @@ void GatewayWatches::maybe_speak(WatchNumber number, std::optional<Duration> lea
     Watched& watched = at->second;
     if (silent(watched)) return end_silent(at);
     const Moment now = context_.now();
-    const bool quiet = now - watched.spoke >= watched.progress.value_or(kLookAfter);
-    const bool wanted = watched.progress || watches_.size() > options_.watches_max / 2;
-    if (quiet && !watched.request && wanted && !streams_.full(watched.route)) {
+    const bool quiet = now - watched.spoke >= watched.spec.progress.value_or(kLookAfter);
+    const bool wanted = watched.spec.progress || watches_.size() > options_.watches_max / 2;
+    if (quiet && !unanswered(watched.phase) && wanted && !streams_.full(watched.spec.route)) {
         client::ProgressReply progress{told(watched), ++watched.seq};
         if (leader_age) progress.leader_age_ms = *leader_age / 1ms;
         say(watched, progress);
@@ -596,8 +626,9 @@ void GatewayWatches::on_closed(const std::vector<SharedBytes>& connections) {
         if (by_connection_.contains(connection.view())) closed.insert(connection.view());
     if (closed.empty()) return;
     for (auto& [number, watched] : watches_) {
-        const std::string_view route = watched.route.view();
-        if (!watched.request && closed.contains(client_of(route)) && probed.insert(route).second)
+        const std::string_view route = watched.spec.route.view();
+        if (!unanswered(watched.phase) && closed.contains(client_of(route)) &&
+            probed.insert(route).second)
             say(watched, client::ProgressReply{told(watched), ++watched.seq});
     }
 }

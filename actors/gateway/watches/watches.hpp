@@ -37,6 +37,9 @@
 #include "actors/gateway/requests/streams.hpp"
 #include "actors/gateway/watches/watch_failures.hpp"
 #include "actors/gateway/watches/watch_inbox.hpp"
+#include "actors/gateway/watches/watch_phase.hpp"
+#include "actors/gateway/watches/watch_position.hpp"
+#include "actors/gateway/watches/watch_spec.hpp"
 #include "actors/timer.hpp"
 
 namespace raftbus {
@@ -100,41 +103,21 @@ public:
 
 private:
     struct Watched {
-        SharedBytes route;
-        std::string id;  // msgpack, as the client sent it
-        SharedBytes key;
-        bool prefix = false;
-        WatchOnly only = WatchOnly::all;
-        bool previous = false, with_version = false;
-        bool range = false;  // `key` is the start of a range, and `end` is its end.
-        std::optional<SharedBytes> end;
-        auth::Caller caller;
-        std::optional<RequestKey> request;  // until the watch has begun
-        RequestId name;                     // It appears only in marks, so no picture has it.
-        std::optional<Duration> progress;   // how often the client wants to be told it
-        std::optional<Duration> keepalive;  // how often the client promised a sign of life
-        LogIndex from;  // as the client asked, or where it was left behind; 0: from now on
-        std::uint64_t from_part = 0;    // changes of that revision that the client has already
-        std::uint64_t incarnation = 0;  // that `from` belongs to; 0: not known
-        bool checked = false;           // `from` was compared with the cluster's newest revision
-        LogIndex newest;                // the cluster's newest revision at that time
-        LogIndex revision;              // of the last change
-        std::uint64_t parts = 0;        // changes of that revision so far
-        std::uint64_t seq = 0;          // of the last message; that the watch has begun is 0
-        LogIndex told;                  // all changes up to here are in the client's queue
-        bool present = false;           // all changes up to applied_ are
-        Moment spoke;                   // when the last message was queued
-        Moment due;                     // its place in due_
-        RAFTBUS_STATE(route, id, key, prefix, only, previous, with_version, range, end, caller,
-                      request, progress, keepalive, from, from_part, incarnation, checked, newest,
-                      revision, parts, seq, told, present, spoke, due);
+        WatchSpec spec;
+        watch_phase::Any phase;  // Only enter() changes it.
+        WatchPosition position;
+        std::uint64_t incarnation = 0;  // The watch's revisions belong to it; 0 if it is unknown.
+        std::uint64_t seq = 0;          // The number of the last message. The first reply has 0.
+        Moment spoke;                   // The last message was queued at this time.
+        Moment due;                     // The watch's place in due_.
+        RAFTBUS_STATE(spec, phase, position, incarnation, seq, spoke, due);
     };
     using ByNumber = absl::btree_map<WatchNumber, Watched>;
     struct Client {
         absl::btree_map<std::string, WatchNumber> ids;
         absl::btree_set<WatchNumber> left_behind;  // they continue when the queue is empty
         Moment heard;                              // when its last request arrived
-        std::uint64_t present = 0;                 // The number of its watches that are `present`.
+        std::uint64_t present = 0;                 // The number of its watches that are Present.
         RAFTBUS_STATE(ids, left_behind, heard, present);
     };
     template <class Value>
@@ -145,6 +128,12 @@ private:
     void on_drained(const SharedBytes& route) override;
     void on_gone(const SharedBytes& route) override;
     void on_stuck(const SharedBytes& route) override;
+
+    void enter(WatchNumber number, Watched& watched, const watch_phase::Any& phase);
+    void set_present(WatchNumber number, Watched& watched, bool present);
+    void index_phase(WatchNumber number, const Watched& watched);
+    void unindex_phase(WatchNumber number, const Watched& watched);
+    Client& owner_of(const Watched& watched);
 
     // False: the rest has to wait for the next turn.
     bool take(const WatchEvents& events);
@@ -176,7 +165,6 @@ private:
     Watched remove(ByNumber::iterator at, EndedBy by = EndedBy::gateway);
     LogIndex told(const Watched& watched) const;
     void note_told(Watched& watched, LogIndex revision);
-    void set_present(Watched& watched, bool present);
     std::optional<LogIndex> common_progress(const Client& client) const;
     void schedule(WatchNumber number, Watched& watched);
     void maybe_speak(WatchNumber number, std::optional<Duration> leader_age);
@@ -223,11 +211,12 @@ void GatewayWatches::say(const Watched& watched, const Reply& reply, WatchNumber
     // The queues count a message's size, so the last fields must not double its capacity.
     if constexpr (std::is_same_v<Reply, client::WatchEventReply>) {
         constexpr std::size_t kFieldsBytes = 64;
-        bytes.reserve(watched.id.size() + reply.event.pairs.size() + kFieldsBytes);
+        bytes.reserve(watched.spec.id.size() + reply.event.pairs.size() + kFieldsBytes);
     }
-    client::append_reply(bytes, {watched.id, {}, last_change}, reply);
-    replies_.count_event(watched.route, watched.caller, watched.key.view(), bytes.size());
-    streams_.add(watched.route, SharedBytes::own(std::move(bytes)), mark);
+    client::append_reply(bytes, {watched.spec.id, {}, last_change}, reply);
+    replies_.count_event(watched.spec.route, watched.spec.caller, watched.spec.key.view(),
+                         bytes.size());
+    streams_.add(watched.spec.route, SharedBytes::own(std::move(bytes)), mark);
 }
 
 }  // namespace raftbus
