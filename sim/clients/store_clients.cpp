@@ -223,6 +223,14 @@ std::string StoreClients::some_key(const Area& area) {
     return some_prefix(area) + std::to_string(number);
 }
 
+// One GET of these keys may need both a look-up on the disk and a large value. Keys may repeat.
+Value::List StoreClients::some_keys(const Area& area) {
+    Value::List keys;
+    for (std::uint64_t left = 1 + random_.below(6); left > 0; --left)
+        keys.emplace_back(some_key(area));
+    return keys;
+}
+
 // Mostly a recent one.
 std::uint64_t StoreClients::some_revision(const Area& area) {
     const std::vector<Value>& events = area.model.events();
@@ -308,10 +316,11 @@ Value StoreClients::draw_nested(const Area& area) {
 }
 
 Value::Map StoreClients::draw_read(const Area& area, bool overlaps) {
-    const char* const op = std::array{"GET", "SCAN", "SCAN", "COUNT", "HISTORY"}[random_.below(5)];
+    const std::size_t kind = random_.below(6);
+    const bool several = kind == 0;
     Value::Map request{
-        {"op", op},
-        {"key", some_key(area)},
+        {"op", std::array{"GET", "GET", "SCAN", "SCAN", "COUNT", "HISTORY"}[kind]},
+        {several ? "keys" : "key", several ? Value(some_keys(area)) : Value(some_key(area))},
         {"prefix", some_prefix(area)},
         {"limit", 1 + random_.below(8)},
         {"reverse", random_.below(2) == 0},
@@ -323,7 +332,7 @@ Value::Map StoreClients::draw_read(const Area& area, bool overlaps) {
     if (!area.model.newest()) return request;
     if (random_.below(6) < (overlaps ? 1 : 4))
         request.emplace_back("at", some_revision(area));
-    else if (!versioned_ && random_.below(2) == 0)
+    else if (!versioned_ && !several && random_.below(2) == 0)
         request.emplace_back("with_ttl", true);
     for (const char* const bound : {"min_revision", "max_revision"})
         if (random_.below(4) == 0) request.emplace_back(bound, some_revision(area));
@@ -389,12 +398,14 @@ bool StoreClients::judge_read(const Area& area, const Value& request, const Valu
     const bool local = request[Field::consistency].text() == "local";
     if (asked ? at != asked : !local && at < area.model.newest()) return false;
     Value::Map expected = area.model.read(request, at);
-    if (request[Field::op].text() != "SCAN") return has_all_of(expected, reply);
+    const bool scans = request[Field::op].text() == "SCAN";
+    if (!scans && request[Field::keys].empty()) return has_all_of(expected, reply);
     // A page may end early.
     Value::List items = expected[0].second.list();
     const std::size_t page = reply[Field::items].list().size();
     if (reply[Field::more].is_true() && page > 0 && page < items.size()) items.resize(page);
-    return page <= request[Field::limit].number() && has_all_of(items, reply[Field::items]);
+    if (scans && page > request[Field::limit].number()) return false;
+    return has_all_of(items, reply[Field::items]);
 }
 
 // Newest first: all changes after `first`, and then what the key held at that revision.

@@ -97,6 +97,7 @@ private:
     Value::Map draw_read(const Area& area, bool overlaps = false);
     Value::Map draw_on_lease(const Area& area);
     std::string some_key(const Area& area);
+    Value::List some_keys(const Area& area);
     std::string some_prefix(const Area& area);
     std::uint64_t some_revision(const Area& area);
     // Each returns whether the reply is right.

@@ -141,6 +141,21 @@ Value::Map StoreModel::fields_of(const Held& held) const {
     return fields;
 }
 
+Value StoreModel::item_of(std::string_view key, const Held& held) const {
+    if (!versioned_) return Value::List{key, held.value, held.revision};
+    return Value::List{key,          held.value,   held.revision,
+                       held.created, held.version, std::uint64_t{0}};
+}
+
+Value::List StoreModel::items_of(const Keys& keys, const Value::List& wanted) const {
+    Value::List items;
+    for (const Value& key : wanted) {
+        const auto held = keys.find(key.text());
+        items.push_back(item_of(key.text(), held == keys.end() ? Held() : held->second));
+    }
+    return items;
+}
+
 Value::Map StoreModel::read(const Value& request, std::uint64_t revision) const {
     Keys then;
     for (const Value& event : events_) {
@@ -161,6 +176,8 @@ Value::Map StoreModel::quota() const {
 }
 
 Value::Map StoreModel::read_in(const Keys& keys, const Value& request) const {
+    if (const Value& wanted = request[Field::keys]; !wanted.empty())
+        return {{"items", items_of(keys, wanted.list())}};
     if (request[Field::op].text() == "GET") {
         const auto held = keys.find(request[Field::key].text());
         if (held == keys.end()) return {{"found", false}};
@@ -172,9 +189,7 @@ Value::Map StoreModel::read_in(const Keys& keys, const Value& request) const {
             held.revision >= request[Field::min_revision].number() &&
             (request[Field::max_revision].empty() ||
              held.revision <= request[Field::max_revision].number()))
-            items.push_back(versioned_ ? Value::List{key, held.value, held.revision, held.created,
-                                                     held.version, std::uint64_t{0}}
-                                       : Value::List{key, held.value, held.revision});
+            items.push_back(item_of(key, held));
     if (request[Field::op].text() == "COUNT") return {{"count", std::uint64_t{items.size()}}};
     const bool reverse = request[Field::reverse].is_true();
     if (const std::string_view sort = request[Field::sort].text(); !sort.empty()) {

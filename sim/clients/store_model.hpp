@@ -41,6 +41,8 @@ private:
     using Keys = std::map<std::string, Held, std::less<>>;
 
     Value::Map fields_of(const Held& held) const;
+    Value item_of(std::string_view key, const Held& held) const;
+    Value::List items_of(const Keys& keys, const Value::List& wanted) const;
     Value::Map read_in(const Keys& keys, const Value& request) const;
     Value::Map transact(const Value& request, std::uint64_t revision, const Keys& before);
     static bool compares(const Value& condition, const Keys& keys);
