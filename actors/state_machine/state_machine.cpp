@@ -50,7 +50,7 @@ void StateMachine::on_drained() {
     collector_.go_on(stays && !flusher_.postponed());
     if (machine_) machine_->end_burst(usable(), applier_.idle());
     if (!usable()) return;
-    report_lost_history();
+    history_writer_.report_loss();
     history_writer_.write_if_due();
     watches_.read_past();
     queries_.schedule_release();
@@ -476,18 +476,6 @@ void StateMachine::on_damage(const std::string& what) {
     report_health();
     reads_.refuse_all();
     retry_early_requests();
-}
-
-void StateMachine::report_lost_history() {
-    KvHistory& history = state_.history();
-    history_damage_ = history.take_damage();
-    if (!history_damage_) return;
-    context_.log(LogLevel::error,
-                 "this node has given up its history before revision " +
-                     std::to_string(history.first(state_.applied().index).value) +
-                     ", because a part of it is damaged (" + history_damage_->what() +
-                     "). The node continues to serve the current keys, and reports earlier "
-                     "revisions as compacted; check its disk");
 }
 
 void StateMachine::report_health() {

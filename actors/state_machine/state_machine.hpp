@@ -116,7 +116,9 @@ public:
     const WatchRegistry& watches() const { return watches_.registry(); }
     const std::optional<StateDamage>& damage() const { return damage_; }
     // Returns the damage for which the last burst has given up history, if any.
-    const std::optional<HistoryDamaged>& history_damage() const { return history_damage_; }
+    const std::optional<HistoryDamaged>& history_damage() const {
+        return history_writer_.last_loss();
+    }
     // Returns true if the state is intact and at one index, so that others may inspect it.
     bool readable() const { return at_one_index() && !damage_ && !applier_.deleting(); }
 
@@ -162,7 +164,6 @@ private:
     void adopt_installed_state(const SnapshotName& snapshot);
 
     void on_damage(const std::string& what);
-    void report_lost_history();
     void report_health();
 
     Context& context_;
@@ -193,11 +194,10 @@ private:
     // An InstallState waits here until the old state is no longer in use.
     std::variant<NoInstall, InstallState, Installing> install_;
     std::optional<StateDamage> damage_;  // While it is set, nothing is applied, read or flushed.
-    std::optional<HistoryDamaged> history_damage_;  // See history_damage().
-    EntryId log_end_;                  // The log's end at start; {0, 0} once it is applied.
-    std::vector<EarlyRequest> early_;  // The gateway's limits bound these requests.
-    Cause apply_cause_;                // The latest Apply, for the trace.
-    bool reads_first_ = false;         // Reads precede entries in the current turn.
+    EntryId log_end_;                    // The log's end at start; {0, 0} once it is applied.
+    std::vector<EarlyRequest> early_;    // The gateway's limits bound these requests.
+    Cause apply_cause_;                  // The latest Apply, for the trace.
+    bool reads_first_ = false;           // Reads precede entries in the current turn.
 };
 
 }  // namespace raftbus

@@ -53,6 +53,18 @@ JobOutcome HistoryWriter::end_write() {
     return {.damage = job->damage, .unblocks = Unblocks::applying};
 }
 
+void HistoryWriter::report_loss() {
+    KvHistory& history = state_.history();
+    loss_ = history.take_damage();
+    if (!loss_) return;
+    context_.log(LogLevel::error,
+                 "this node has given up its history before revision " +
+                     std::to_string(history.first(state_.applied().index).value) +
+                     ", because a part of it is damaged (" + loss_->what() +
+                     "). The node continues to serve the current keys, and reports earlier "
+                     "revisions as compacted; check its disk");
+}
+
 void HistoryWriter::warn_if_cut() {
     const HistoryCut cut = state_.history().cut();
     if (!shorter_than_configured(cut)) return;

@@ -6,6 +6,7 @@
 
 #include "actors/state_machine/jobs.hpp"
 #include "actors/state_machine/value_collector.hpp"
+#include "storage/kv/history/history_damage.hpp"
 #include "storage/kv/history/history_write.hpp"
 #include "storage/kv/state.hpp"
 
@@ -19,6 +20,9 @@ public:
 
     // Starts a write if one is due and none is running. The state must be usable.
     void write_if_due();
+    // Logs the damage for which history was given up since the last call, if any.
+    void report_loss();
+    const std::optional<HistoryDamaged>& last_loss() const { return loss_; }
 
 private:
     struct Job {
@@ -35,6 +39,7 @@ private:
     std::shared_ptr<Job> job_;
     HistoryCut warned_of_ = HistoryCut::none;  // The reason in the last warning.
     Moment warned_at_;
+    std::optional<HistoryDamaged> loss_;  // The last report_loss() has logged it.
 };
 
 }  // namespace raftbus
