@@ -160,7 +160,8 @@ void Server::on_flushed() {
         !std::exchange(warned_of_revisions_, true))
         on_complaint(
             "the revisions have more than 14 digits, which clients in Lua, such as APISIX, round; "
-            "for such clients, restore a backup into a new cluster with --keep-revisions");
+            "for such clients, stop all clients, take a backup, and restore it into a new cluster "
+            "with --keep-revisions, which makes revisions and fencing tokens fall");
 }
 
 void Server::on_reload(const Result<bool>& reloaded) {

@@ -367,7 +367,7 @@ void Replicator::on(const KeptOut& told, const Envelope&) {
     context_.log(LogLevel::error,
                  "this node's data directory is new, and " + to_text(told.by) +
                      " has a different directory on record, so this node stays inactive. Restore "
-                     "the original directory, or stop the node and run raftbus repair");
+                     "the original directory, or stop the node and run raftbus repair --force");
 }
 
 // ---- storage and state machine

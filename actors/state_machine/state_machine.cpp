@@ -486,7 +486,8 @@ void StateMachine::report_health() {
             damage_->what +
                 ". This node serves no data until it has received an intact state from the leader; "
                 "check its disk. If raftbus status shows no node with an intact state, keep all "
-                "directories and restore the last backup into a new cluster (raftbus restore)");
+                "directories and restore the last backup into a new cluster (raftbus restore), "
+                "which loses all later writes");
     else if (diverged)
         context_.report(LogLevel::error, {Incident::state_wrong}, verdicts_.explanation());
     else

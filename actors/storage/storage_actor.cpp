@@ -66,7 +66,8 @@ void StorageActor::on(const SaveDivergence& save, const Envelope&) {
     if (log_.store_divergence(save.diverged)) return;
     context_.log(LogLevel::error,
                  "the disk is full, so this node would forget at a restart that its state has "
-                 "diverged: repair the node before you start it again");
+                 "diverged: stop the node, free some space, and run raftbus repair --force before "
+                 "you start it again");
 }
 
 void StorageActor::on(const Append& append, const Envelope& envelope) {

@@ -132,7 +132,7 @@ std::string refusal_reason(const PeerRefusal& r, NodeId self, std::string_view c
                             "directory is new or belongs to another node",
                             self.value),
                 fmt::format(". Restore the original directory, or stop this node and run raftbus "
-                            "repair DIR --node {}, or start it with --join and a new --id",
+                            "repair DIR --node {} --force, or start it with --join and a new --id",
                             self.value));
     }
     return who;
@@ -192,7 +192,7 @@ std::string tell_refusing(RefusalCause cause, const Preamble& sender, NodeId sel
                                       "record, so it was emptied or replaced",
                                       sender.from.value, id_text(sender.disk)),
                           fmt::format(". Restore the original directory, or rebuild the node: "
-                                      "raftbus repair DIR --node {}",
+                                      "raftbus repair DIR --node {} --force",
                                       sender.from.value));
     }
     return {};

@@ -90,7 +90,8 @@ void check_machine(Session& session, const StateCopy& copy) {
             fmt::format("the backup has its machine only as of revision {}, because "
                         "neither a history nor an archive records a machine",
                         copy.head().revision),
-            fmt::format("restore with --at {}, and without --archive", copy.head().revision));
+            fmt::format("restore with --at {}, and without --archive, which loses all later writes",
+                        copy.head().revision));
     const StoredMachine stored = stored_machine(copy);
     if (stored.extended && ClusterFacts::settled(*session.client).version() < kKnowsMachineActions)
         refuse_machine("the cluster's version is too old for the journal of the backup's machine",

@@ -109,7 +109,8 @@ void tell_plan(const Output& output, const Inspection& found, const SoleSurvivor
 void refuse_damaged(const Inspection& found) {
     if (!found.keys_intact())
         throw Failure(Exit::refused, "cannot recover the cluster from damaged data",
-                      "choose another surviving node, or restore a backup into a new cluster");
+                      "choose another surviving node, or restore a backup into a new cluster, "
+                      "which loses all later writes");
 }
 
 Exit run_recover(Session& session) {

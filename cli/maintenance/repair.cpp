@@ -107,8 +107,8 @@ private:
                             node_.value),
                 !found_.sound() && found_.keys_intact()
                     ? "start the node: it gives up the damaged part of its history"
-                    : "restore a backup into a new cluster; `raftbus check` shows what can still "
-                      "be read");
+                    : "restore a backup into a new cluster, which loses all later writes; `raftbus "
+                      "check` shows what can still be read");
         learner_ = self[Field::kind].text() == "learner" && !self[Field::promote].is_true();
         confirm_majority();
     }

@@ -252,7 +252,7 @@ void StateCopy::apply_archive(const std::string& directory, std::optional<std::u
     if ((!at && !until) || end->by_stop)
         warnings_.push_back(fmt::format(
             "the archive ends with revision {} of {}; if the cluster continued without that node, "
-            "restore from the archive of another one",
+            "restore from the archive of another one, into an empty cluster",
             revision_, auth::date_text(end->time)));
     if (view_->approximate())
         warnings_.push_back(

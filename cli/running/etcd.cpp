@@ -57,7 +57,7 @@ Exit run_etcd(Session& session) {
         const Exit exit = session.runner.run({"recover", "--yes", "--", data});
         if (exit != Exit::done)
             throw Failure(exit, "--force-new-cluster has failed",
-                          "see the error above, and try raftbus recover " + data);
+                          "the error above has the cause and the next step");
     };
     return run_member(drop_in::translate(flags, environment, recover));
 }

@@ -138,7 +138,7 @@ private:
 
     void state(const NodeLook& node) {
         constexpr std::string_view kRepair =
-            "Stop the node, and rebuild it from its peers: `raftbus repair DIRECTORY`.";
+            "Stop the node, and rebuild it from its peers: `raftbus repair DIRECTORY --force`.";
         if (node.health().diverged)
             add_from_status(
                 "diverged", node,

@@ -96,7 +96,7 @@ std::string damaged(const std::string& directory, const std::string& cause) {
     return "the state in " + directory + " is damaged: " + cause +
            "; stop the node, run `raftbus check` on its data directory, and let " +
            "`raftbus repair` rebuild it from its peers; if it has none, restore a backup with "
-           "`raftbus restore`";
+           "`raftbus restore`, which loses all later writes";
 }
 
 }  // namespace raftbus::kv

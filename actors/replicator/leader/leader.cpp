@@ -486,7 +486,7 @@ void Leader::lacks_acknowledged(NodeId node, PeerProgress& peer) {
                                       std::to_string(peer.match().value) +
                                       ": its data directory is an older copy, or its disk has lost "
                                       "writes. The leader resends the entries; to be safe, stop "
-                                      "that node and run raftbus repair on its directory");
+                                      "that node and run raftbus repair --force on its directory");
     reset_progress(node, peer);
 }
 

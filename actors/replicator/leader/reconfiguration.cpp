@@ -54,7 +54,7 @@ std::optional<Configuration> Reconfiguration::on(const ChangeMembers& ask, const
         return refused(Refusal::invalid,
                        std::to_string(now.removed.size()) +
                            " nodes were removed from this cluster, and it can keep no more ids: "
-                           "restore a backup into a new cluster");
+                           "stop the clients, take a backup, and restore it into a new cluster");
     if (ask.wanted.kind == ChangeKind::incarnate && log_.last().index.value >= kIndexEnd / 2)
         return refused(Refusal::invalid,
                        "no revisions are left for another incarnation: export the keys, and import "

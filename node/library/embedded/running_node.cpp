@@ -65,7 +65,7 @@ Node::Health health_of(const std::set<cli::NodeTrouble>& troubles) {
         case cli::NodeTrouble::data_lost:
             return {"DATA_LOST",
                     "the cluster knows this node with another data directory; stop the node, and "
-                    "restore that directory or run raftbus repair"};
+                    "restore that directory or run raftbus repair --force"};
         case cli::NodeTrouble::diverged:
             break;
     }
