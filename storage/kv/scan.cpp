@@ -153,7 +153,6 @@ private:
         std::array<std::string_view, ExpectedKeys::kKeysMax> keys;
         std::ranges::transform(deferred, keys.begin(), &Deferred::key);
         bounds_.large->expect({keys.data(), deferred.size()});
-        // The bytes of a long key are apart from its entry, so these misses overlap too.
         std::array<const ValueRef*, ExpectedKeys::kKeysMax> refs{};
         for (std::size_t i = 0; i < deferred.size(); ++i) refs[i] = bounds_.large->find(keys[i]);
         for (std::size_t i = 0; i < deferred.size(); ++i) {

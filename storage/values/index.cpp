@@ -1,15 +1,28 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "storage/values/index.hpp"
 
+#include <cstddef>
+#include <new>
+#include <type_traits>
+
 #include "messages/check.hpp"
 
 namespace raftbus {
 namespace {
 
 // Of a reference in memory, besides its key: the entry, its two slots, the allocator's header.
-constexpr std::uint64_t kReferenceOverhead = sizeof(ValueIndex::Entry) + 40;
+constexpr std::uint64_t kReferenceOverhead = sizeof(ValueIndex::Entry) + 48;
 
 }  // namespace
+
+ValueIndex::OwnedEntry ValueIndex::make_entry(std::string_view key) {
+    static_assert(std::is_trivially_destructible_v<Entry>);
+    static_assert(offsetof(Entry, key) + sizeof(Entry::Key) == sizeof(Entry));
+    char* const memory = static_cast<char*>(::operator new(sizeof(Entry) + key.size()));
+    key.copy(memory + sizeof(Entry), key.size());
+    return OwnedEntry(new (memory)
+                          Entry{.ref = {}, .key = {static_cast<std::uint32_t>(key.size())}});
+}
 
 const ValueRef* ValueIndex::look_up(std::string_view key) const {
     const Entry* entry = entries_.find(key);
@@ -29,7 +42,7 @@ std::optional<ValueRef> ValueIndex::put(std::string_view key, const ValueRef& re
     Entry& entry = entries_.find_or(key, [&] {
         ++size_;
         memory_bytes_ += key.size() + kReferenceOverhead;
-        return std::make_unique<Entry>(key);
+        return make_entry(key);
     });
     File& file = files_[ref.place.file];
     if (!file.pin) file.pin = pin;
@@ -39,7 +52,7 @@ std::optional<ValueRef> ValueIndex::put(std::string_view key, const ValueRef& re
     const auto replaced = entry.ref.size > 0 ? std::optional(entry.ref) : std::nullopt;
     if (replaced) release(entry);
     entry.ref = ref;
-    entry.slot = file.values.size();
+    entry.slot = static_cast<std::uint32_t>(file.values.size());
     file.values.push_back(&entry);
     return replaced;
 }

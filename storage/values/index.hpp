@@ -6,9 +6,8 @@
 // index or the last flush names. Must not know: the values, when anything is flushed or collected.
 #pragma once
 
-#include <absl/container/fixed_array.h>
-
 #include <map>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string_view>
@@ -23,16 +22,18 @@ namespace raftbus {
 
 class ValueIndex {
 public:
+    // The bytes of the key follow the entry in the same allocation, so it must not be copied.
     struct Entry {
         struct Key {
-            absl::FixedArray<char, 24> bytes;  // short ones are inside
-            std::string_view view() const { return {bytes.data(), bytes.size()}; }
+            std::uint32_t size = 0;
+            std::string_view view() const {
+                return {reinterpret_cast<const char*>(this + 1), size};
+            }
         };
-        explicit Entry(std::string_view name) : key{{name.begin(), name.end()}} {}
 
-        const Key key;
         ValueRef ref;
-        std::size_t slot = 0;  // in its file's values
+        std::uint32_t slot = 0;  // The position in its file's values. A file has less than 4 GiB.
+        Key key;
     };
     struct File {
         FilePin pin;
@@ -80,12 +81,18 @@ public:
     std::uint64_t memory_bytes() const { return memory_bytes_; }  // roughly
 
 private:
+    struct FreeEntry {
+        void operator()(Entry* entry) const { ::operator delete(entry); }
+    };
+    using OwnedEntry = std::unique_ptr<Entry, FreeEntry>;
+
+    static OwnedEntry make_entry(std::string_view key);
     const ValueRef* look_up(std::string_view key) const;
     std::optional<ValueRef> put(std::string_view key, const ValueRef& ref, const FilePin& pin);
     void remove(std::string_view key);
     void release(const Entry& entry);
 
-    KeyHash<std::unique_ptr<Entry>> entries_;
+    KeyHash<OwnedEntry> entries_;
     std::map<FileNumber, File> files_;
     Changes changes_;
     std::uint64_t size_ = 0;
