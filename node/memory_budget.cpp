@@ -79,7 +79,8 @@ void MemoryBudget::apply(NodeSettings& settings, const Options& options,
     set_default("flush-bytes", flush_bytes, between(flush_bytes / 2, flush_bytes));
     table("value-cache-bytes", settings.state.values.cache_bytes, 2 * kGiB);
     settings.state.values.cache_grows = !options.given(node_config::Name("value-cache-bytes").text);
-    table("value-index-bytes", settings.state.values.index_bytes_max, kGiB);
+    // The index takes its memory from the caches, and only as it grows.
+    set_default("value-index-bytes", settings.state.values.index_bytes_max, bytes_ / 4);
     table("recording-bytes", settings.recording_bytes, 4 * kGiB);
     // The block cache keeps the rest for scans.
     settings.state.record_cache_bytes = state_bytes() - std::max(state_bytes() / 8, 16 * kMiB);

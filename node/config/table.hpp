@@ -336,7 +336,7 @@ inline constexpr Row kRows[] = {
     {.name = "value-index-bytes",
      .kind = Size{RAFTBUS_AT(state.values.index_bytes_max)},
      .help = "memory for the index of large values; when the index is full, large values are "
-             "stored like small ones (default {}; less with a small --memory)"},
+             "stored like small ones (default: a quarter of --memory)"},
     {.name = "collect-rate",
      .kind = Size{RAFTBUS_AT(state.values.collect_rate), 1},
      .help = "bytes per second that garbage collection may copy, in addition to twice the clients' "

@@ -34,7 +34,7 @@ TEST(MemoryBudgetTest, GivesEachConsumerItsDocumentedShareOfOneGibibyte) {
               44 * kMiB);
     EXPECT_EQ(settings.state.flush_bytes, 24 * kMiB);
     EXPECT_EQ(settings.state.values.cache_bytes, 16 * kMiB);
-    EXPECT_EQ(settings.state.values.index_bytes_max, 64 * kMiB);
+    EXPECT_EQ(settings.state.values.index_bytes_max, 256 * kMiB);
     EXPECT_EQ(settings.recording_bytes, 12 * kMiB);
     EXPECT_EQ(settings.gateway.bytes_max, 32 * kMiB);
     EXPECT_EQ(settings.gateway.unread_bytes_max, 16 * kMiB);
@@ -45,6 +45,10 @@ TEST(MemoryBudgetTest, BuffersStopGrowingAtFourGibibytes) {
     EXPECT_EQ(settings_with({"--memory", "2.5GiB"}).gateway.bytes_max, 144 * kMiB);
     for (const char* budget : {"4GiB", "1024GiB"})
         EXPECT_EQ(settings_with({"--memory", budget}).gateway.bytes_max, 256 * kMiB);
+}
+
+TEST(MemoryBudgetTest, TheIndexOfLargeValuesKeepsGrowing) {
+    EXPECT_EQ(settings_with({"--memory", "16GiB"}).state.values.index_bytes_max, 4 * kGiB);
 }
 
 TEST(MemoryBudgetTest, TheSmallestBudgetShrinksTablesButStillAcceptsTheLargestRequest) {
