@@ -416,7 +416,7 @@ ChangePlaces KvLayers::places_of(std::string_view key, std::string_view value, s
     ChangePlaces places;
     if (const ValueRef* large = values_.index().find(key))
         places.before = {*large, values_.index().files().at(large->place.file).pin};
-    if (values_.takes(key, value))
+    if (values_.in_log(value))
         places.value = {values_.reference_to(value, crc), values_.file_of_batch(),
                         values_.share(value)};
     places.may_refer = parts_.version >= kKnowsHistoryReferences;

@@ -71,21 +71,17 @@ void LargeValues::applying(const Batch* batch) {
         batch_ = *batch;
 }
 
-// True if the index has room for the key, and the place of the batch is known.
-bool LargeValues::locate(std::string_view key) {
-    if (index_.memory_bytes() >= options_.index_bytes_max && !index_.find(key)) return false;
-    if (segment_) return true;
+void LargeValues::locate_batch() {
     const auto body = files_->body_of({batch_->header.first, batch_->header.term});
     CHECK(body, "what is applied is in this node's log");
     body_ = *body;
     segment_ = files_->pin(body_.file);
     CHECK(segment_, "the log keeps what is not flushed");
     cache_.add(body_, batch_->body);
-    return true;
 }
 
 ValueRef LargeValues::reference_to(std::string_view value, std::uint32_t crc) const {
-    CHECK(segment_, "takes() comes first");
+    CHECK(segment_, "in_log() comes first");
     const auto within = static_cast<std::uint64_t>(value.data() - batch_->body.data());
     CHECK(within <= batch_->body.size() - value.size(), "the value is a part of the body");
     const ValuePlace place{body_.file, static_cast<std::uint32_t>(body_.offset + within)};

@@ -67,8 +67,15 @@ public:
     // This batch is applied from now on; null: none, or none whose values may stay in the log.
     void applying(const Batch* batch);
     // True if the value is a part of that batch's body, and can stay in the log.
+    bool in_log(std::string_view value) {
+        if (!batch_ || value.size() < options_.threshold || !in_body(value)) return false;
+        if (!segment_) locate_batch();
+        return true;
+    }
+    // True if, in addition, the index has room for the key.
     bool takes(std::string_view key, std::string_view value) {
-        return batch_ && value.size() >= options_.threshold && in_body(value) && locate(key);
+        return in_log(value) &&
+               (index_.memory_bytes() < options_.index_bytes_max || index_.find(key) != nullptr);
     }
     // Returns the place, the size and the checksum of such a value.
     ValueRef reference_to(std::string_view value, std::uint32_t crc) const;
@@ -145,7 +152,7 @@ private:
         };
         return address(value.data()) - address(batch_->body.data()) < batch_->body.size();
     }
-    bool locate(std::string_view key);
+    void locate_batch();
     std::optional<SharedBytes> cached(const ValueRef& ref) const;
     // Bytes of large values that were written in about the last two seconds.
     std::uint64_t recent() const { return written_[0] + written_[1] + written_[2]; }
