@@ -165,14 +165,24 @@ void LargeValues::flushed() {
     frozen_.clear();
 }
 
+// Returns the further bytes of large values that may wait for a flush. A flush of large values is a
+// small file, but the base merges every few files into all its keys. With flushes of a fixed size,
+// the cost of a write would thus grow with the number of keys. A light load gets little slack, so
+// that a restart has little to apply again.
+std::uint64_t LargeValues::flush_slack() const {
+    constexpr std::uint64_t kCheaplyMergedKeys = 32'768, kBytesPerKey = 512, kTimesRecent = 8;
+    const std::uint64_t keys = index_.size() - std::min(index_.size(), kCheaplyMergedKeys);
+    return std::min(keys * kBytesPerKey, kTimesRecent * recent());
+}
+
 // The segment that is being written stays in any case.
 void LargeValues::weigh_flush() {
     const FileNumber newest = files_->newest_segment();
     std::uint64_t freed = 0;
     for (const auto& [number, file] : index_.changes().emptied)
         freed += number == newest ? 0 : file->bytes;
-    wants_flush_ =
-        wants_flush_ || freed > std::min(recent(), kEmptiedFilesMax * options_.file_bytes);
+    const std::uint64_t tolerated = std::min(recent(), kEmptiedFilesMax * options_.file_bytes);
+    wants_flush_ = wants_flush_ || freed > tolerated + flush_slack();
 }
 
 // ---- garbage

@@ -113,8 +113,11 @@ public:
 
     // ---- flushes
 
-    // Of values that were set since the last one began, and of the notes for the next.
-    std::uint64_t unflushed_bytes() const { return unflushed_ + index_.changes().notes.bytes(); }
+    // Returns the bytes that count towards the next flush: its notes, and the values that were set
+    // since the last one began. A large index under heavy load exempts some of those values.
+    std::uint64_t unflushed_bytes() const {
+        return unflushed_ - std::min(unflushed_, flush_slack()) + index_.changes().notes.bytes();
+    }
     // The next one has these bytes of keys and small values to write.
     void table_holds(std::uint64_t bytes) { table_bytes_ = bytes; }
     // One would free room on the disk that is worth it.
@@ -157,6 +160,7 @@ private:
     // Bytes of large values that were written in about the last two seconds.
     std::uint64_t recent() const { return written_[0] + written_[1] + written_[2]; }
     std::uint64_t garbage_level() const;
+    std::uint64_t flush_slack() const;
     void weigh_flush();
 
     const std::shared_ptr<ValueFiles> files_;
