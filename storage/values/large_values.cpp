@@ -99,7 +99,9 @@ std::optional<ValueRef> LargeValues::set(std::string_view key, std::string_view 
     written_[0] += value.size();
     const std::optional<ValueRef> replaced = index_.set(key, ref, segment_);
     const bool was_cached = replaced && live_.take(replaced->place);
-    if ((was_cached || keeps_writes_) && live_.admits(value.size()))
+    // A bulk load must not evict the values that are in use.
+    const bool kept = keeps_writes_ && (replaced || live_.has_room_for(value.size()));
+    if ((was_cached || kept) && live_.admits(value.size()))
         live_.add(ref.place, SharedBytes::copy(value));
     return replaced;
 }

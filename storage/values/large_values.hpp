@@ -58,7 +58,8 @@ public:
     const CacheMeter& cache_meter() const { return cache_meter_; }
 
     // The cache of live values may use up to this much memory. It keeps the values that were read,
-    // and those that replace them. With `keeps_writes`, it keeps every new value.
+    // and those that replace them. With `keeps_writes`, it keeps every new value, except
+    // that a new key evicts nothing.
     void lend_to_cache(std::uint64_t bytes, bool keeps_writes);
     std::uint64_t borrowed_bytes() const { return live_.bytes(); }
 
