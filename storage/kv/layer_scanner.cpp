@@ -191,10 +191,21 @@ void read_ahead(KvBase& base, KeyInterval& range, bool reverse, std::uint64_t ke
 }  // namespace
 
 std::optional<ScanAnswer> LayerScanner::scan(const KvTable& newest, const KvTable* frozen,
-                                             const ScanQuery& asked, bool in_parts, Work& work) {
+                                             const ScanQuery& query, bool in_parts, Work& work) {
+    return scan_within(newest, frozen, query, {kPassedAtOnce, in_parts, &values_.index()}, work);
+}
+
+std::optional<ScanAnswer> LayerScanner::scan_records(const KvTable& newest, const KvTable* frozen,
+                                                     const ScanQuery& query, Work& work) {
+    return scan_within(newest, frozen, query, {.passed_max = kPassedAtOnce, .in_parts = true},
+                       work);
+}
+
+std::optional<ScanAnswer> LayerScanner::scan_within(const KvTable& newest, const KvTable* frozen,
+                                                    const ScanQuery& asked,
+                                                    const ScanBounds& bounds, Work& work) {
     const ScanQuery query = behind(gaps_, asked);
     if (empty_range(query)) return ScanAnswer{.with_version = query.with_version};
-    const ScanBounds bounds{kPassedAtOnce, in_parts, &values_.index()};
     const Work before = work;
     auto [result, cold] = step(newest, frozen, query, bounds, !lookups_.in_pass(), work);
     if (cold && read_ahead_ && read_ahead_->start <= *result.lost_at &&
@@ -203,7 +214,7 @@ std::optional<ScanAnswer> LayerScanner::scan(const KvTable& newest, const KvTabl
         cold = false;
         result = step(newest, frozen, query, bounds, /*waits=*/true, work = before).step;
     }
-    if (result.answer && !query.keys_only)
+    if (result.answer && bounds.large && !query.keys_only)
         for (Item& item : result.answer->items)
             if (const ValueRef* large =
                     item.value.empty() ? values_.index().find(item.key.view()) : nullptr)
@@ -215,7 +226,7 @@ std::optional<ScanAnswer> LayerScanner::scan(const KvTable& newest, const KvTabl
         for (const KvTable* table : {frozen, &newest})
             if (table) wanted_->hidden.push_back(table->erased_ranges());
         // A caller that reads in parts comes back for more.
-        const bool small = query.limit < kKeysAheadMax && (!in_parts || query.limit == 1);
+        const bool small = query.limit < kKeysAheadMax && (!bounds.in_parts || query.limit == 1);
         if (cold) wanted_->keys_ahead = small ? query.limit + 1 : kKeysAheadMax;
     }
     return std::move(result.answer);

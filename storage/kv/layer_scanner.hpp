@@ -29,6 +29,10 @@ public:
     // describes. ScanBounds explains `in_parts`.
     std::optional<ScanAnswer> scan(const KvTable& newest, const KvTable* frozen,
                                    const ScanQuery& query, bool in_parts, Work& work);
+    // Scans in parts, without asking the index of large values. The item of such a value is empty,
+    // and only its key is valid.
+    std::optional<ScanAnswer> scan_records(const KvTable& newest, const KvTable* frozen,
+                                           const ScanQuery& query, Work& work);
     // These three methods implement KvSkipping.
     std::function<void()> begin_skip_tombstones();
     bool reads_ahead() const { return running_ && running_->keys_ahead > 0; }
@@ -56,6 +60,9 @@ private:
         ScanStep step;
         bool cold = false;  // The step has stopped instead of waiting for the disk.
     };
+    std::optional<ScanAnswer> scan_within(const KvTable& newest, const KvTable* frozen,
+                                          const ScanQuery& asked, const ScanBounds& bounds,
+                                          Work& work);
     Step step(const KvTable& newest, const KvTable* frozen, const ScanQuery& query,
               const ScanBounds& bounds, bool waits, Work& work);
 

@@ -348,6 +348,17 @@ std::optional<KvFound> KvLayers::find(std::string_view key) {
     return KvFound{{}, large->revision, large->expires_at, large->size, large->origin};
 }
 
+// An item has neither the expiry time nor the reference to a large value.
+std::optional<KvFound> KvLayers::find_scanned(const Item& item) {
+    const std::string_view key = item.key.view();
+    if (parts_.expiries.may_expire(key) || (item.value.empty() && values_.index().find(key)))
+        return find(key);
+    return KvFound{.value = item.value.view(),
+                   .revision = item.revision,
+                   .expires_at = {},
+                   .origin = item.origin};
+}
+
 bool KvLayers::fetch(std::string_view key) {
     const ValueRef* large = values_.index().find(key);
     if (!large || (fetched_ && fetched_->first == *large)) return true;

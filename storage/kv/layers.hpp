@@ -104,6 +104,10 @@ private:
                            std::uint32_t crc) override;
     void erase(std::string_view key, std::optional<std::string_view> range_start) override;
     std::optional<ScanAnswer> read(const ScanQuery& query, Work& work) override;
+    std::optional<ScanAnswer> read_records(const ScanQuery& query, Work& work) override {
+        return scanner_.scan_records(table_, frozen_table(), query, work);
+    }
+    std::optional<KvFound> find_scanned(const Item& item) override;
     std::optional<ScanAnswer> scan_in_layers(const ScanQuery& query, bool in_parts, Work& work);
     const KvTable* frozen_table() const { return frozen_ ? &frozen_->table : nullptr; }
     void end_batch(const BatchHeader& header);

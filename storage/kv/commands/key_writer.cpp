@@ -52,16 +52,20 @@ void KeyWriter::set(std::string_view key, std::string_view value, std::uint32_t 
 
 void KeyWriter::erase(std::string_view key, KeyEvent event) {
     parts.deletions.add(key, key, revision_);
+    if (looks_up(key)) before_ = target.find(key);
     remove(key, event, std::nullopt);
 }
 
+void KeyWriter::erase_in_range(const Item& item, std::optional<std::string_view> range_start) {
+    if (looks_up(item.key.view())) before_ = target.find_scanned(item);
+    remove(item.key.view(), KeyEvent::erase, range_start);
+}
+
+// If the key is looked up, before_ must hold its record.
 void KeyWriter::remove(std::string_view key, KeyEvent event,
                        std::optional<std::string_view> range_start) {
     Change change{event, key, {}, revision_, traceparent_};
-    if (looks_up(key)) {
-        before_ = target.find(key);
-        replace(change, std::nullopt, 0);
-    }
+    if (looks_up(key)) replace(change, std::nullopt, 0);
     tell(change);
     drop(key, range_start);
 }

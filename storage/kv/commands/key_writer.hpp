@@ -36,6 +36,11 @@ public:
     // Reads as far as the query allows, or the work reaches. In the latter case the answer says
     // `more`: ask for the rest. Nullopt: not done yet; ask again in a later turn.
     virtual std::optional<ScanAnswer> read(const ScanQuery& query, Work& work) = 0;
+    // Reads like read(), but leaves large values alone. The items are meant for find_scanned().
+    virtual std::optional<ScanAnswer> read_records(const ScanQuery& query, Work& work) = 0;
+    // Returns what find() would, mostly without a look-up. The key must not have changed since
+    // read_records() has returned the item, with its value and origin.
+    virtual std::optional<KvFound> find_scanned(const Item& item) = 0;
     // These keys will be asked for next. Only makes them faster to find.
     virtual void expect(std::span<const std::string_view> keys) = 0;
 
@@ -96,10 +101,8 @@ public:
     // The key is there.
     void erase(std::string_view key, KeyEvent event);
     // Erases a key of a range, all of which the caller adds to the deletions at once.
-    // CommandTarget::erase() explains `range_start`.
-    void erase_in_range(std::string_view key, std::optional<std::string_view> range_start) {
-        remove(key, KeyEvent::erase, range_start);
-    }
+    // CommandTarget::erase() explains `range_start`, and find_scanned() explains `item`.
+    void erase_in_range(const Item& item, std::optional<std::string_view> range_start);
     // These two methods split that erasure: take() changes the state, and report() records and
     // reports the change. take() returns null if the key is absent.
     std::unique_ptr<TakenKey> take(std::string_view key);
@@ -165,13 +168,19 @@ public:
         rest_.keys_only = !values;
         if (values) rest_.bytes_max = kPartValueBytes;
     }
+    // The items will be those of CommandTarget::read_records().
+    void read_records() {
+        read_details(/*values=*/true);
+        records_ = true;
+    }
     bool done() const { return done_; }
     // The next keys, at most `most` of them. Nullopt: ask again in a later turn.
     std::optional<ScanAnswer> next(CommandTarget& target, Work& work,
                                    std::uint64_t most = kPartKeys) {
         if (!work.left()) return std::nullopt;
         rest_.limit = std::min(most, kPartKeys);
-        std::optional<ScanAnswer> part = target.read(rest_, work);
+        std::optional<ScanAnswer> part =
+            records_ ? target.read_records(rest_, work) : target.read(rest_, work);
         if (!part) return part;
         done_ = !part->more;
         if (!done_) move_past(rest_, part->items.at(part->items.size() - 1).key.view());
@@ -180,6 +189,7 @@ public:
 
 private:
     ScanQuery rest_;
+    bool records_ = false;
     bool done_ = false;
 };
 

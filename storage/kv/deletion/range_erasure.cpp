@@ -21,7 +21,9 @@ RangeErasure::RangeErasure(const KeyInterval& range, std::uint64_t limit, KeyWri
     : range_(range),
       limit_(limit ? limit : UINT64_MAX),
       walk_(range),
-      notes_(keys.parts.outcome_notes, keys.revision(), step) {}
+      notes_(keys.parts.outcome_notes, keys.revision(), step) {
+    walk_.read_records();
+}
 
 bool RangeErasure::go_on(KeyWriter& keys, Work& work) {
     for (;;) {
@@ -76,7 +78,7 @@ bool RangeErasure::erase_doomed(KeyWriter& keys, Work& work) {
         }
         work.spend(Work::kCommand);
         const bool large = erased_ >= keys.parts.deletion_limits.detach_after_keys;
-        keys.erase_in_range(key,
+        keys.erase_in_range(doomed_.back(),
                             large ? std::optional<std::string_view>(range_.start) : std::nullopt);
         notes_.add(key);
         passed_ = key;

@@ -36,6 +36,10 @@ public:
     void set(std::string_view key, WallTime at) {
         if (at || !entries_.empty()) replace(key, at);
     }
+    // Returns false if the key has no expiry time.
+    bool may_expire(std::string_view key) const {
+        return !entries_.empty() && by_key_.find(key) != nullptr;
+    }
     // Does nothing if there is no such entry.
     void remove(WallTime at, std::string_view key);
     // The first entry whose time is `clock` or earlier; null if nothing is due. Valid until the
