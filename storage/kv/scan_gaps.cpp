@@ -43,13 +43,21 @@ KvGaps::Map::iterator KvGaps::erase(Map::const_iterator gap) {
 // Merges it with the gaps that it overlaps or touches.
 void KvGaps::add(std::string_view begin, const End& end) {
     if (end && *end <= begin) return;
-    std::string first(begin);
-    End last = end;
     auto at = gaps_.upper_bound(begin);
     if (at != gaps_.begin()) {
         const auto before = std::prev(at);
-        if (!before->second || *before->second >= begin) at = before;
+        End& known = before->second;
+        // A large deletion extends one gap for each of its keys.
+        if (known && end && *known >= begin && *known < *end &&
+            (at == gaps_.end() || *end < at->first) && bytes_ < limits_.bytes_max) {
+            bytes_ = bytes_ - known->size() + end->size();
+            known = end;
+            return;
+        }
+        if (!known || *known >= begin) at = before;
     }
+    std::string first(begin);
+    End last = end;
     while (at != gaps_.end() && (!last || at->first <= *last)) {
         if (at->first < first) first = at->first;
         if (last && (!at->second || *at->second > *last)) last = at->second;
