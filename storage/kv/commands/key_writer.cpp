@@ -132,7 +132,9 @@ void KeyWriter::record(const Change& change, const ChangeRecord::Leased& leased,
         parts.history.add_to_gap(record, places);
     else
         parts.history.add(record, places);
-    recorded_bytes_ += change.value.size() + (before_ ? before_->size() : 0);
+    recorded_bytes_ += change.value.size() + (before_ ? before_->value.size() : 0);
+    // A long deletion reads no large value, and its steps are short in any case.
+    if (before_ && !late_) recorded_bytes_ += before_->unread;
 }
 
 void KeyWriter::tell(const Change& change) {

@@ -40,6 +40,7 @@ void LongDeletion::set_outcome(Transacted outcome, std::size_t count_end) {
 
 std::optional<Transacted> LongDeletion::go_on(ChangeSink* changes, Work& work) {
     keys_.tell_to(changes);
+    if (pauses_left_ > 0) --pauses_left_;
     if (!erasure_->go_on(keys_, work)) return std::nullopt;
     KvParts& parts = keys_.parts;
     parts.history.close_gap();

@@ -56,14 +56,19 @@ public:
     bool take(std::string_view key) { return erasure_->take(key, keys_); }
 
     // Counts the memory of a later command.
-    void overtaken_by(std::uint64_t bytes) { overtaking_bytes_ += bytes; }
-    // Returns true if later commands have passed, and three quarters of their memory are left.
-    bool may_pause() const { return overtaking_bytes_ > 0 && bytes() < bytes_max() / 4; }
+    void overtaken_by(std::uint64_t bytes) {
+        overtaking_bytes_ += bytes;
+        pauses_left_ = kPausesPerCommand;
+    }
+    // Returns true if later commands have just passed, and three quarters of their memory are left.
+    bool may_pause() const { return pauses_left_ > 0 && bytes() < bytes_max() / 4; }
     // A batch calls wait() when it cannot continue before the deletion is complete.
     void wait() { awaited_ = true; }
     bool awaited() const { return awaited_; }
 
 private:
+    static constexpr std::uint32_t kPausesPerCommand = 16;
+
     bool has_own_number(const Command& command) const {
         return seq_ && command.seq == seq_ && command.session == session_;
     }
@@ -80,6 +85,7 @@ private:
     std::size_t count_end_ = 0;
     Leases::Deadline cleared_leases_;  // The leases up to this one have no key left to take.
     std::uint64_t overtaking_bytes_ = 0;
+    std::uint32_t pauses_left_ = 0;  // A pause may precede this many further steps.
     bool awaited_ = false;
 };
 
