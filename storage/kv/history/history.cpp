@@ -36,6 +36,7 @@ void KvHistory::add(const ChangeRecord& record, const ChangePlaces& places) {
 
 void KvHistory::add_to_gap(const ChangeRecord& record, const ChangePlaces& places) {
     enforce_size();
+    if (record.revision <= first_.value) return;  // Nobody can read a revision that was dropped.
     note_creation_or_deletion(record);
     largest_.revision = LogIndex(record.revision);
     largest_.bytes += log_.append_to_gap(record, places);
