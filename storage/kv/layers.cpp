@@ -431,6 +431,8 @@ ChangePlaces KvLayers::places_of(std::string_view key, std::string_view value, s
         places.value = {values_.reference_to(value, crc), values_.file_of_batch(),
                         values_.share(value)};
     places.may_refer = parts_.version >= kKnowsHistoryReferences;
+    places.vacates_file = places.may_refer && places.before.pin && parts_.deletion &&
+                          parts_.deletion->vacates(places.before.ref.place.file, values_.index());
     return places;
 }
 

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "storage/values/index.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <new>
 #include <type_traits>
 
 #include "messages/check.hpp"
+#include "storage/kv/key_interval.hpp"
 
 namespace raftbus {
 namespace {
@@ -79,6 +81,20 @@ void ValueIndex::release(const Entry& entry) {
     CHECK(file.live == 0, "only values count as live");
     changes_.emptied.emplace(found->first, file.pin);
     files_.erase(found);
+}
+
+// The stride is a prime, so that clients that write in turns do not bias the sample.
+std::uint64_t ValueIndex::bytes_of(const KeyInterval& keys, FileNumber file) const {
+    constexpr std::uint64_t kSamples = 64, kStride = 2'654'435'761;
+    const File& held = files_.at(file);
+    std::uint64_t sampled = 0, inside = 0;
+    for (std::uint64_t i = 0; i < std::min<std::uint64_t>(kSamples, held.values.size()); ++i) {
+        const Entry* entry = held.values[i * kStride % held.values.size()];
+        if (!entry) continue;
+        sampled += entry->ref.size;
+        if (keys.contains(entry->key.view())) inside += entry->ref.size;
+    }
+    return sampled == 0 ? 0 : held.live * inside / sampled;
 }
 
 void ValueIndex::load(std::string_view name, std::string_view content, const ValueFiles* files) {

@@ -20,6 +20,8 @@
 
 namespace raftbus {
 
+struct KeyInterval;
+
 class ValueIndex {
 public:
     // The bytes of the key follow the entry in the same allocation, so it must not be copied.
@@ -73,6 +75,9 @@ public:
 
     const Changes& changes() const { return changes_; }
     Changes take_changes() { return std::exchange(changes_, {}); }
+
+    // Estimates from a sample how many live bytes of that file belong to these keys.
+    std::uint64_t bytes_of(const KeyInterval& keys, FileNumber file) const;
 
     // Those with live values.
     const std::map<FileNumber, File>& files() const { return files_; }

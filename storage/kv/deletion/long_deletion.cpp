@@ -2,6 +2,7 @@
 #include "storage/kv/deletion/long_deletion.hpp"
 
 #include "messages/raft/versions.hpp"
+#include "storage/values/index.hpp"
 
 namespace raftbus {
 
@@ -54,6 +55,13 @@ std::optional<Transacted> LongDeletion::go_on(ChangeSink* changes, Work& work) {
 bool LongDeletion::is_retry(const Command& command) const {
     return has_own_number(command) && command.kind == CommandKind::transaction &&
            may_detach_deletions(read_transaction(command.value).value(), keys_.parts.version);
+}
+
+bool LongDeletion::vacates(FileNumber file, const ValueIndex& index) {
+    const auto [answer, fresh] = vacates_.try_emplace(file);
+    if (fresh)
+        answer->second = index.bytes_of(range(), file) >= index.files().at(file).pin->bytes / 4 * 3;
+    return answer->second;
 }
 
 bool LongDeletion::make_way_for(const Command& command, Work& work) {

@@ -11,10 +11,14 @@
 // Owns: the deletion, and the bound on what may overtake it. Must not know: actors, reads.
 #pragma once
 
+#include <map>
+
 #include "storage/kv/deletion/conflicts.hpp"
 #include "storage/kv/deletion/range_erasure.hpp"
 
 namespace raftbus {
+
+class ValueIndex;
 
 // Returns true if the transaction's unlimited range deletions may be detached in that cluster
 // version. Its reply is then not part of the digest, whether or not a node detaches them.
@@ -43,6 +47,8 @@ public:
     // Returns true if the command repeats the deletion's command. Its outcome follows with that
     // one.
     bool is_retry(const Command& command) const;
+    // Returns true if the deleted values fill most of that value file. The first answer stays.
+    bool vacates(FileNumber file, const ValueIndex& index);
 
     // ---- overtaking. False means that the caller asks again in a later turn.
 
@@ -83,7 +89,8 @@ private:
     KeyWriter keys_;
     std::optional<Transacted> outcome_;
     std::size_t count_end_ = 0;
-    Leases::Deadline cleared_leases_;  // The leases up to this one have no key left to take.
+    Leases::Deadline cleared_leases_;     // The leases up to this one have no key left to take.
+    std::map<FileNumber, bool> vacates_;  // The answers of vacates().
     std::uint64_t overtaking_bytes_ = 0;
     std::uint32_t pauses_left_ = 0;  // A pause may precede this many further steps.
     bool awaited_ = false;

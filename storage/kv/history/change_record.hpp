@@ -25,7 +25,8 @@ struct HistoryValue {
 // The two values of a change, as far as they are in value files.
 struct ChangePlaces {
     HistoryValue before, value;
-    bool may_refer = false;  // The cluster version allows a stored segment to refer to `value`.
+    bool may_refer = false;     // The cluster version allows a stored segment to refer to `value`.
+    bool vacates_file = false;  // A long deletion removes most values of the file of `before`.
 };
 
 // The views and pointers lead into the page from which the record was read.

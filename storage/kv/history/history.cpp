@@ -93,7 +93,8 @@ void KvHistory::enforce_size() {
     while (log_.segments() > kSegmentsMax) cut_at(log_.drop_oldest(), HistoryCut::segments);
     while ((limits_.bytes || !enabled_) && log_.bytes() > limits_.bytes) {
         const bool held = !holds_.empty() && log_.oldest_ends_at() > holds_.oldest_or({});
-        if (held && log_.bytes() - limits_.bytes <= kHeldBytes + largest_.bytes) return;
+        const std::uint64_t excess_max = kHeldBytes + largest_.bytes + log_.files().vacated_bytes();
+        if (held && log_.bytes() - limits_.bytes <= excess_max) return;
         cut_at(log_.drop_oldest(), HistoryCut::bytes);
     }
 }

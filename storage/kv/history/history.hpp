@@ -28,8 +28,8 @@ class KvHistory {
 public:
     // This bounds the memory of the segments' headers, and RocksDB's list of files.
     static constexpr std::size_t kSegmentsMax = 8'192;
-    // While a reader holds a revision, the history may exceed its limit of bytes by this much, and
-    // by the size of its largest revision.
+    // While a reader holds a revision, the history may exceed its limit of bytes by this much, by
+    // the size of its largest revision, and by the value files that long deletions have vacated.
     static constexpr std::uint64_t kHeldBytes = 64 << 20;
     // The names of the record that a flush writes, and of the pages of cluster version 8.
     static constexpr char kSpace = '~', kOldSpace = 'p';

@@ -51,20 +51,23 @@ std::uint64_t HistoryPage::append(const ChangeRecord& record, const ChangePlaces
     std::uint64_t omitted = 0;
     for (const PageValue& value : values) omitted += value.ref.size;
     const std::uint64_t size_before = records.size() + omitted;
-    const auto append_value = [&](std::string_view small, const HistoryValue& large, bool keeps) {
+    const auto append_value = [&](std::string_view small, const HistoryValue& large,
+                                  FileClaim claim) {
         if (large.ref.size == 0) return append_sized(records, small);
         append_varint(records, large.ref.size);
-        values.push_back({large, records.size() + omitted, keeps});
+        values.push_back({large, records.size() + omitted, claim});
         omitted += large.ref.size;
     };
 
     append_record_head(records, record);
     if (record.before) {
         CHECK(!record.before->unread || record.before->unread == places.before.ref.size);
-        append_value(record.before->value, places.before, false);
+        append_value(record.before->value, places.before,
+                     places.vacates_file ? FileClaim::vacated : FileClaim::none);
     }
     if (record.value) {
-        append_value(*record.value, places.value, places.may_refer);
+        append_value(*record.value, places.value,
+                     places.may_refer ? FileClaim::written : FileClaim::none);
         append_sized(records, record.traceparent);
     }
 

@@ -18,10 +18,17 @@
 
 namespace raftbus {
 
+// Why the history may begin to keep the file of a value.
+enum class FileClaim : std::uint8_t {
+    none,
+    written,  // The change has written the value.
+    vacated,  // A long deletion removes most values of the file.
+};
+
 // A value that a page omits.
 struct PageValue : HistoryValue {
-    std::uint64_t offset = 0;  // The value would begin at this offset of the records.
-    bool keeps_file = false;   // The history may keep the value's file for it. It is not stored.
+    std::uint64_t offset = 0;           // The value would begin at this offset of the records.
+    FileClaim claim = FileClaim::none;  // It is not stored.
 };
 
 struct HistoryPage {

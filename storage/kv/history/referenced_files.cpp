@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "messages/check.hpp"
+
 namespace raftbus {
 namespace {
 
@@ -17,6 +19,7 @@ FilePin pin_for_history(const ValueFiles& files, FileNumber file) {
 
 void ReferencedFiles::add(NewSegment& segment, std::uint64_t first_page) {
     admit_files_of_new_values(segment);
+    admit_vacated_files(segment);
     SegmentInfo& info = segment.info;
     for (const SharedPage& page : segment.pages) {
         for (const PageValue& value : page->values) {
@@ -35,7 +38,7 @@ void ReferencedFiles::admit_files_of_new_values(const NewSegment& segment) {
     std::map<FileNumber, std::uint64_t> written;
     for (const SharedPage& page : segment.pages)
         for (const PageValue& value : page->values)
-            if (value.keeps_file) written[value.ref.place.file] += value.ref.size;
+            if (value.claim == FileClaim::written) written[value.ref.place.file] += value.ref.size;
     std::uint64_t referenced = referenced_bytes_;
     for (const auto& [number, bytes] : written) {
         if (!keeps(number)) {
@@ -47,6 +50,23 @@ void ReferencedFiles::admit_files_of_new_values(const NewSegment& segment) {
         }
         files_.at(number).written_in = segment.info.end_page;
         referenced += bytes;
+    }
+}
+
+// The pages have pinned these files since the index released their values.
+void ReferencedFiles::admit_vacated_files(const NewSegment& segment) {
+    for (const SharedPage& page : segment.pages) {
+        for (const PageValue& value : page->values) {
+            if (value.claim != FileClaim::vacated) continue;
+            CHECK(value.pin, "a page in memory pins its values");
+            File& file = files_[value.ref.place.file];
+            if (!file.pin) {
+                file = {.pin = value.pin, .vacated = true};
+                bytes_ += file.pin->bytes;
+                vacated_bytes_ += file.pin->bytes;
+            }
+            file.written_in = segment.info.end_page;
+        }
     }
 }
 
@@ -76,6 +96,7 @@ void ReferencedFiles::drop(const SegmentInfo& segment) {
         const File& file = entry.second;
         if (file.last_segment > segment.end_page) return false;
         bytes_ -= file.pin->bytes;
+        if (file.vacated) vacated_bytes_ -= file.pin->bytes;
         dropped_.push_back(file);
         return true;
     });

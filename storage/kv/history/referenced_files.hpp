@@ -3,7 +3,8 @@
 //
 // One reference keeps a whole file. A segment therefore copies a value instead if the files would
 // be much larger than the values, or if the change that wrote the value has left the history. In
-// the second case the copy replaces the file, so the value is still stored once.
+// the second case the copy replaces the file, so the value is still stored once. A long
+// deletion that removes most values of a file keeps the file, because a copy would free little.
 //
 // Owns: that choice, and the pins. Must not know: how a reference is stored.
 #pragma once
@@ -38,6 +39,8 @@ public:
 
     // Returns the size of the files that the history keeps.
     std::uint64_t bytes() const { return bytes_; }
+    // Returns the part of that size which it has taken over from long deletions since the start.
+    std::uint64_t vacated_bytes() const { return vacated_bytes_; }
     bool keeps(FileNumber file) const { return files_.contains(file); }
     // Returns, by the number of a segment, the size of the files that no later segment needs.
     std::map<std::uint64_t, std::uint64_t> bytes_by_last_segment() const;
@@ -48,14 +51,16 @@ private:
     struct File {
         FilePin pin;
         std::uint64_t last_segment = 0;  // The newest segment that refers to the file.
-        std::uint64_t written_in = 0;    // The newest one with a new value in it.
+        std::uint64_t written_in = 0;    // The newest one with a claim on the file.
+        bool vacated = false;            // The file counts towards vacated_bytes().
     };
+    void admit_vacated_files(const NewSegment& segment);
     void admit_files_of_new_values(const NewSegment& segment);
 
     const ValueFiles* source_;
     std::uint64_t slack_bytes_ = 0;
     std::map<FileNumber, File> files_;
-    std::uint64_t bytes_ = 0, referenced_bytes_ = 0;
+    std::uint64_t bytes_ = 0, referenced_bytes_ = 0, vacated_bytes_ = 0;
     std::deque<File> dropped_;  // These are in the order of `last_segment`.
 };
 
