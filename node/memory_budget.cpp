@@ -86,6 +86,8 @@ void MemoryBudget::apply(NodeSettings& settings, const Options& options,
     settings.state.record_cache_bytes = state_bytes() - std::max(state_bytes() / 8, 16 * kMiB);
     std::uint64_t& tail_bytes = settings.raft.tail_bytes_max;
     tail_bytes = between(tail_bytes / 2, tail_bytes);
+    // Nothing is flushed during a long deletion, whose duration grows with the data.
+    settings.state.deletions.overtaking_bytes_max += (bytes_ - std::min(bytes_, kGiB)) / 8;
     OutcomeNoteLimits& notes = settings.state.outcome_notes;
     for (std::uint64_t* bound : {&notes.bytes_max, &notes.appended_bytes_max})
         *bound = between(*bound / 4, *bound);

@@ -108,6 +108,9 @@ inline constexpr std::uint32_t kKnowsWholePages = 14;
 inline constexpr std::uint32_t kKnowsAlarms = 14;
 // From this version on, a state with key versions tracks the last entry that changed a key.
 inline constexpr std::uint32_t kKnowsLastChange = 14;
+// From this version on, the digest does not wait for the end of a long deletion
+// (storage/kv/deletion/deleted_counts.hpp).
+inline constexpr std::uint32_t kKnowsCappedDeletions = 14;
 
 // "1", or "1..2".
 inline std::string to_text(const Versions& versions) {

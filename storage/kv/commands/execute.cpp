@@ -132,7 +132,7 @@ private:
     bool depends_on_deletion(const BatchHeader& header) const {
         const WallTime clock = std::max(parts_.progress.clock, header.time);
         return header.kind == BatchKind::config || !parts_.deletion->has_room() ||
-               DeletedCounts::is_due(parts_.deletion->began(), clock);
+               parts_.deletion->owes_count_at(clock);
     }
 
     bool execute_all(const BatchHeader& header, std::vector<CommandOutcome>* outcomes, Work& work) {

@@ -347,7 +347,9 @@ private:
             count_end_ = reply_->erased_all(revision_, 0);
         } else {
             reply_->erased_all(revision_, erasure_->erased());
-            keys_.parts.deleted_counts.add(keys_.parts.progress.clock, erasure_->erased());
+            keys_.parts.deleted_counts.add(
+                keys_.parts.progress.clock,
+                std::min(erasure_->erased(), DeletedCounts::keys_max(keys_.parts.version)));
         }
         erasure_.reset();
         return true;

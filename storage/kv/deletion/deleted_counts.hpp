@@ -7,6 +7,7 @@
 #include <map>
 #include <optional>
 
+#include "messages/raft/versions.hpp"
 #include "messages/types.hpp"
 #include "storage/kv/numbers.hpp"
 
@@ -14,6 +15,11 @@ namespace raftbus {
 
 class DeletedCounts {
 public:
+    // A deletion counts with at most this many keys, so that its count is known soon after its
+    // beginning, however long it runs.
+    static std::uint64_t keys_max(std::uint32_t version) {
+        return version >= kKnowsCappedDeletions ? 10'000 : UINT64_MAX;
+    }
     // Counts keys of the deletion that began at `clock`. It may be called again with further keys.
     void add(WallTime clock, std::uint64_t keys) { by_minute_[minute_of(clock)] += keys; }
     // Returns true if the count of a deletion that began at `began` is needed at `clock`.

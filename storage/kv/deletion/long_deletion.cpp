@@ -42,10 +42,15 @@ void LongDeletion::set_outcome(Transacted outcome, std::size_t count_end) {
 std::optional<Transacted> LongDeletion::go_on(ChangeSink* changes, Work& work) {
     keys_.tell_to(changes);
     if (pauses_left_ > 0) --pauses_left_;
-    if (!erasure_->go_on(keys_, work)) return std::nullopt;
+    const bool done = erasure_->go_on(keys_, work);
     KvParts& parts = keys_.parts;
+    const std::uint64_t counted_max = DeletedCounts::keys_max(parts.version);
+    if (!counted_ && (done || erasure_->erased() >= counted_max)) {
+        parts.deleted_counts.add(began_, std::min(erasure_->erased(), counted_max));
+        counted_ = true;
+    }
+    if (!done) return std::nullopt;
     parts.history.close_gap();
-    parts.deleted_counts.add(began_, erasure_->erased());
     if (!outcome_) return Transacted();
     Transacted outcome = with_deleted_count(*outcome_, count_end_, erasure_->erased());
     if (seq_) parts.sessions.amend(session_, seq_, outcome);

@@ -42,7 +42,10 @@ public:
     std::optional<Transacted> go_on(ChangeSink* changes, Work& work);
 
     std::uint64_t revision() const { return keys_.revision(); }
-    WallTime began() const { return began_; }
+    // Returns true if a batch of that time needs a count that the deletion does not have yet.
+    bool owes_count_at(WallTime clock) const {
+        return !counted_ && DeletedCounts::is_due(began_, clock);
+    }
     const KeyInterval& range() const { return erasure_->range(); }
     // Returns true if the command repeats the deletion's command. Its outcome follows with that
     // one.
@@ -93,6 +96,7 @@ private:
     std::map<FileNumber, bool> vacates_;  // The answers of vacates().
     std::uint64_t overtaking_bytes_ = 0;
     std::uint32_t pauses_left_ = 0;  // A pause may precede this many further steps.
+    bool counted_ = false;           // DeletedCounts has the count.
     bool awaited_ = false;
 };
 
