@@ -28,6 +28,9 @@ public:
         rocksdb::ReadOptions options = iterator_options();
         options.iterate_upper_bound = &end_slice_;
         options.max_skippable_internal_keys = hidden_max;
+        // The last reader of merged files would otherwise unlink them, also on the main thread.
+        // RocksDB 7.8 allows this option only for a writable database.
+        options.background_purge_on_iterator_cleanup = true;
         options.fill_cache = query.limit < kBulkScanKeys;
         if (reverse_) {
             start_ = kv::kUserPrefix + std::string(query.start.view());

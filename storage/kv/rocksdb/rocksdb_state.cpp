@@ -80,6 +80,7 @@ rocksdb::Options make_options(const KvRocksdbOptions& ours, const StateMemory& m
     options.level0_file_num_compaction_trigger = 8;
     options.max_bytes_for_level_base = 512 << 20;
     options.bytes_per_sync = kDirtyBytes;
+    options.strict_bytes_per_sync = true;  // RocksDB would otherwise only start the writeback.
     options.info_log_level = rocksdb::WARN_LEVEL;
     options.stats_dump_period_sec = 0;
     options.stats_persist_period_sec = 0;
@@ -451,6 +452,7 @@ private:
             const std::string file = directory_ + "/" + std::string(state_directory::kFlushFile);
             rocksdb::EnvOptions files;
             files.bytes_per_sync = kDirtyBytes;
+            files.strict_bytes_per_sync = true;
             rocksdb::SstFileWriter writer(files, options, nullptr,
                                           /*invalidate_page_cache=*/false);
             rocksdb::Status status = writer.Open(file);
