@@ -6,52 +6,21 @@
 #include <rocksdb/sst_file_manager.h>
 #include <rocksdb/utilities/table_properties_collectors.h>
 
-#include <algorithm>
 #include <atomic>
 #include <filesystem>
 
-#include "storage/kv/records.hpp"
 #include "storage/kv/rocksdb/file_format.hpp"
+#include "storage/kv/rocksdb/merged_files.hpp"
 
 namespace raftbus {
 namespace {
 
 constexpr std::uint64_t kShortOfRoom = 256 << 20;
-constexpr std::uint64_t kWorthMerging = 1 << 20;
 constexpr int kAttempts = 3;
 constexpr std::uint64_t kSmallFileBytes = 64 << 10;
 constexpr std::size_t kSmallFilesMax = 12;  // above the number at which RocksDB merges by itself
 // A backup waits for a merge of this many bytes; and of the larger amount if many keys are deleted.
 constexpr std::uint64_t kCheapMergeBytes = 64 << 20, kAffordableMergeBytes = 1 << 30;
-
-// The history's files precede this key. They hold no deletions, and must stay separate so that each
-// can be removed.
-const rocksdb::Slice kFirstMergedKey(&kv::kUserPrefix, 1);
-
-struct MergedFiles {
-    std::uint64_t count = 0, bytes = 0;
-    std::uint64_t written = 0, deleted = 0;  // These count entries.
-
-    explicit MergedFiles(rocksdb::DB& db) {
-        std::vector<rocksdb::LiveFileMetaData> files;
-        db.GetLiveFilesMetaData(&files);
-        for (const rocksdb::LiveFileMetaData& file : files) {
-            if (kFirstMergedKey.compare(file.largestkey) > 0) continue;
-            ++count;
-            bytes += file.size;
-            written += file.num_entries - file.num_deletions;
-            deleted += file.num_deletions;
-        }
-    }
-
-    bool many_deleted() const {
-        return bytes >= kWorthMerging && written > 0 && 4 * deleted >= written;
-    }
-    std::uint64_t live_bytes() const {
-        return written == 0 ? bytes
-                            : (bytes / written + 1) * (written - std::min(written, deleted));
-    }
-};
 
 }  // namespace
 
@@ -89,7 +58,7 @@ void RoomMerge::run_if_due(rocksdb::DB& db, const FindRoom& find_room) const {
         if (files.many_deleted()) merge_all(db, files.live_bytes(), find_room);
         merge_newest(db, find_room);
     } else if (files.many_deleted()) {
-        rocksdb::experimental::SuggestCompactRange(&db, &kFirstMergedKey, nullptr)
+        rocksdb::experimental::SuggestCompactRange(&db, &MergedFiles::kFirstKey, nullptr)
             .PermitUncheckedError();
     }
 }
@@ -136,7 +105,7 @@ void RoomMerge::merge_all(rocksdb::DB& db, std::uint64_t live_bytes,
         room_->found = find_room(live_bytes + live_bytes / 4);
         db.ContinueBackgroundWork().PermitUncheckedError();
         if (!room_->found) return;
-        const rocksdb::Status merged = db.CompactRange(all, &kFirstMergedKey, nullptr);
+        const rocksdb::Status merged = db.CompactRange(all, &MergedFiles::kFirstKey, nullptr);
         room_->found = false;
         if (!merged.IsNoSpace()) return;
     }
