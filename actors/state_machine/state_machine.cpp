@@ -103,7 +103,8 @@ void StateMachine::apply_queued() {
 void StateMachine::report_applied() {
     CHECK(!applier_.mid_batch(), "a half-done batch is shown to nobody");
     OutcomesReady ready = applier_.take_outcomes();
-    context_.tell(ActorName::replicator, progress(state_.values().overloaded()), apply_cause_);
+    const bool overloaded = state_.values().overloaded() || state_.merges_behind();
+    context_.tell(ActorName::replicator, progress(overloaded), apply_cause_);
     gateway_.send_changes();
     queries_.applied();
     watches_.send_applied();

@@ -148,6 +148,13 @@ public:
         return witness_.ask(
             "base.keys", [&] { return real_->keys(references); }, references);
     }
+    BaseDemands demands() override {
+        const auto [index_bytes, merges_behind] = witness_.ask("base.demands", [&] {
+            const BaseDemands real = real_->demands();
+            return std::pair(real.index_bytes, real.merges_behind);
+        });
+        return {index_bytes, merges_behind};
+    }
     void each_note(char space, const UseNote& use) override;
     bool write(const KvTable& table, const KvProgress& progress) override {
         return witness_.ask(

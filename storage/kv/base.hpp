@@ -22,6 +22,12 @@ class KvTable;
 class ValueFiles;
 struct KvLayersOptions;
 
+// What the files of the durable layer ask of the node.
+struct BaseDemands {
+    std::uint64_t index_bytes = 0;  // Look-ups need this much cache for indexes and filters.
+    bool merges_behind = false;     // Writers should slow down.
+};
+
 // The durable layer. Errors: throws StateDamaged if something cannot be read as it was written,
 // otherwise DiskFailed.
 class KvBase : public SegmentStore {
@@ -62,6 +68,9 @@ public:
     // members are called; nobody changes the table meanwhile. False: the disk has no room, and
     // nothing has changed.
     virtual bool write(const KvTable& table, const KvProgress& progress) = 0;
+
+    // May read from the disk, and may run wherever write() may.
+    virtual BaseDemands demands() { return {}; }
 
     // See KvSnapshots. `attachments` may be null.
     virtual std::shared_ptr<Snapshot> snapshot(std::shared_ptr<Attachments> attachments,

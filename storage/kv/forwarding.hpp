@@ -51,6 +51,7 @@ public:
     std::uint64_t unflushed_bytes() const override { return state_->unflushed_bytes(); }
     bool wants_flush() const override { return state_->wants_flush(); }
     bool flush_frees_space() const override { return state_->flush_frees_space(); }
+    bool merges_behind() const override { return state_->merges_behind(); }
     std::function<void()> begin_flush_some(Work&) override { return state_->begin_flush(); }
     MachineState& machine() override { return state_->machine(); }
     bool end_flush() override { return state_->end_flush(); }

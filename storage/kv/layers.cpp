@@ -65,6 +65,7 @@ KvLayers::Loaded KvLayers::loaded(KvBase& base, const KvLayersOptions& options,
                                     progress.applied.index == progress.configuration.index);
     loaded.key_sample =
         KeyCounter::stored_in(base, loaded.parts.progress.applied.index, options.sampled_keys_max);
+    loaded.demands = base.demands();
     return loaded;
 }
 
@@ -72,6 +73,7 @@ void KvLayers::take(Loaded loaded) {
     loaded.parts.detaches = parts_.detaches;
     parts_ = std::move(loaded.parts);
     damage_ = std::move(loaded.damage);
+    demands_ = loaded.demands;
     references_flushed_ = loaded.references.size() + parts_.leases.notes();
     retired_.push_back(std::make_shared<ValueIndex>(values_.replace(std::move(loaded.references))));
     flushed_ = parts_.progress.applied;
@@ -88,11 +90,10 @@ void KvLayers::take(Loaded loaded) {
 // Every miss needs the base's filters and indexes, so they take precedence over records. Each cache
 // can claim half of the rest, and may use more while the other one does not need it.
 void KvLayers::resize_caches() {
-    constexpr std::uint64_t kFilterAndIndexBytesPerKey = 3;
     const std::uint64_t all = options_.record_cache_bytes;
     if (all == 0) return flushed_tables_.clear();
-    const std::uint64_t taken = parts_.memory_bytes() + values_.index().memory_bytes() +
-                                base_keys_ * kFilterAndIndexBytesPerKey;
+    const std::uint64_t taken =
+        parts_.memory_bytes() + values_.index().memory_bytes() + demands_.index_bytes;
     const std::uint64_t shared = all - std::min(all, taken);
     constexpr std::uint64_t kGrowthOneIn = 16;
     const std::uint64_t for_records =
@@ -233,7 +234,9 @@ std::function<void()> KvLayers::begin_flush_some(Work& work) {
             add_records(frozen->table);
         Expiries::note(std::exchange(frozen->expiries, {}), frozen->table);
         frozen->written = base->write(frozen->table, frozen->progress);
-        if (frozen->written) frozen->table.drop_notes();
+        if (!frozen->written) return;
+        frozen->table.drop_notes();
+        frozen->demands = base->demands();
     };
 }
 
@@ -270,6 +273,7 @@ bool KvLayers::end_flush() {
     lookups_.base_written(frozen_->table);
     flushed_ = frozen_->progress.applied;
     references_flushed_ = frozen_->references;
+    demands_ = frozen_->demands;
     const std::shared_ptr<const KvTable> table(frozen_, &frozen_->table);
     retired_.push_back(std::exchange(frozen_, nullptr));
     values_.flushed();

@@ -74,6 +74,7 @@ public:
     std::uint64_t unflushed_bytes() const override;
     bool wants_flush() const override;
     bool flush_frees_space() const override;
+    bool merges_behind() const override { return demands_.merges_behind; }
     // The job keeps the base and the frozen table alive, not this object.
     std::function<void()> begin_flush_some(Work& work) override;
     bool end_flush() override;
@@ -120,6 +121,7 @@ private:
         KvParts parts;
         ValueIndex references;
         KeySample key_sample;
+        BaseDemands demands;
         std::string damage;
     };
     static Loaded loaded(KvBase& base, const KvLayersOptions& options, const ValueFiles* files);
@@ -133,6 +135,7 @@ private:
         KvProgress progress;
         std::uint64_t references = 0;  // The number of large values and of lease records.
         bool written = false;          // The job sets this flag if the disk had enough space.
+        BaseDemands demands;           // The job sets them after it has written the table.
     };
 
     const KvLayersOptions options_;
@@ -140,6 +143,7 @@ private:
     KeyLookups lookups_{base_};
     RecordCache records_;
     std::uint64_t base_keys_ = 0;  // The number of keys when the last flush ended.
+    BaseDemands demands_;          // These are of the same time.
     EntryId flushed_;
 
     std::string damage_;  // of the notes in the base

@@ -135,6 +135,8 @@ public:
     virtual bool wants_flush() const = 0;
     // Returns true if a flush would let the base free a considerable part of its space.
     virtual bool flush_frees_space() const = 0;
+    // Returns true if flushes have come faster than the base could merge them, as of the last one.
+    virtual bool merges_behind() const = 0;
     // Freezes the changes, and returns the job that makes them durable together with applied().
     // Reads and batches may proceed while the job runs. An empty function means that `work` ran
     // out: call again in a later turn. Entries that are applied meanwhile go into the next flush.

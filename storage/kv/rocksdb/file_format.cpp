@@ -65,6 +65,7 @@ rocksdb::BlockBasedTableOptions state_tables() {
     table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(kFilterBitsPerKey));
     table.index_type = rocksdb::BlockBasedTableOptions::kTwoLevelIndexSearch;
     table.partition_filters = true;
+    table.index_block_restart_interval = 4;  // The keys in between omit their common prefix.
     return table;
 }
 

@@ -23,6 +23,7 @@
 #include "storage/kv/rocksdb/erased_key_writer.hpp"
 #include "storage/kv/rocksdb/failures.hpp"
 #include "storage/kv/rocksdb/file_format.hpp"
+#include "storage/kv/rocksdb/merged_files.hpp"
 #include "storage/kv/rocksdb/room_merge.hpp"
 #include "storage/kv/rocksdb/segment_files.hpp"
 #include "storage/kv/rocksdb/snapshot_files.hpp"
@@ -79,6 +80,9 @@ rocksdb::Options make_options(const KvRocksdbOptions& ours, const StateMemory& m
     // Merging many flushes at once rewrites large values less often.
     options.level0_file_num_compaction_trigger = 8;
     options.max_bytes_for_level_base = 512 << 20;
+    // One of these jobs is reserved for memtables. RocksDB starts the second merge only when it is
+    // behind, and then also merges within level 0 while the next level is busy.
+    options.max_background_jobs = 3;
     options.bytes_per_sync = kDirtyBytes;
     options.strict_bytes_per_sync = true;  // RocksDB would otherwise only start the writeback.
     options.info_log_level = rocksdb::WARN_LEVEL;
@@ -209,6 +213,13 @@ public:
         std::error_code ignored;  // the mark only matters until the log was restarted
         if (std::exchange(installed_, false)) std::filesystem::remove(mark(directory_), ignored);
         return true;
+    }
+
+    // RocksDB's own write stalls do not apply to ingested files.
+    BaseDemands demands() override {
+        const MergedFiles files(*db_);
+        return {files.index_bytes,
+                std::cmp_greater_equal(files.in_level_0, options_.level0_slowdown_writes_trigger)};
     }
 
     std::optional<std::string> read_block(std::uint64_t segment, std::uint64_t block) override {
