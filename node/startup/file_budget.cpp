@@ -9,9 +9,10 @@
 
 namespace raftbus::cli {
 
+// Under a low limit, the tables need a larger part of it. RocksDB takes the result as an int.
 std::uint64_t tables_open_max(std::uint64_t files_max) {
-    constexpr std::uint64_t kPart = 6, kLeast = 20, kMost = 256;
-    return std::clamp(files_max / kPart, kLeast, kMost);
+    const auto least = std::clamp<std::uint64_t>(files_max / 6, 20, 256);
+    return std::clamp<std::uint64_t>(files_max / 16, least, 1 << 20);
 }
 
 std::uint64_t other_connections_max() {

@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "node/config/table.hpp"
+#include "node/startup/file_budget.hpp"
 #include "toolkit/failure.hpp"
 
 namespace raftbus::cli {
@@ -49,6 +50,12 @@ TEST(MemoryBudgetTest, BuffersStopGrowingAtFourGibibytes) {
 
 TEST(MemoryBudgetTest, TheIndexOfLargeValuesKeepsGrowing) {
     EXPECT_EQ(settings_with({"--memory", "16GiB"}).state.values.index_bytes_max, 4 * kGiB);
+}
+
+TEST(FileBudgetTest, TheOpenTablesGrowWithTheLimitOnOpenFiles) {
+    EXPECT_EQ(tables_open_max(64), 20U);
+    EXPECT_EQ(tables_open_max(2'048), 256U);
+    EXPECT_EQ(tables_open_max(65'536), 4'096U);
 }
 
 TEST(MemoryBudgetTest, TheSmallestBudgetShrinksTablesButStillAcceptsTheLargestRequest) {
