@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "actors/context.hpp"
-#include "storage/kv/metadata/parts.hpp"
 #include "storage/kv/state.hpp"
 
 namespace raftbus {
@@ -17,19 +16,8 @@ public:
     // The context and the state must outlive this object.
     GatewayUpdates(Context& context, const KvView& state) : context_(context), state_(state) {}
 
-    void send_changes() {
-        send_keyring_if_changed();
-        if (state_.parts().settings == settings_sent_) return;
-        settings_sent_ = state_.parts().settings;
-        context_.tell(ActorName::gateway, SettingsChanged{settings_sent_});
-    }
-    void send_keyring_if_changed() {
-        const auth::Keyring& keyring = state_.keyring();
-        if (keyring.changed() <= keyring_sent_) return;
-        keyring_sent_ = keyring.changed();
-        context_.tell(ActorName::gateway,
-                      KeyringChanged{state_.applied().index, SharedBytes::own(keyring.encode())});
-    }
+    void send_changes();
+    void send_keyring_if_changed();
 
 private:
     Context& context_;
