@@ -61,7 +61,8 @@ bool is_raising_version(const Value& status) {
 bool ends_the_wait(const std::vector<Answer>& answers, Awaited awaited) {
     std::size_t responding = 0, ready = 0;
     for (const Answer& answer : answers) {
-        if (answer.unauthorized || (answer.reply && answer.reply->error() == "UNAUTHORIZED"))
+        if (answer.unauthorized ||
+            (answer.reply && answer.reply->error() == ErrorCode::unauthorized))
             return true;
         if (!answer.reply) continue;
         ++responding;
@@ -80,7 +81,7 @@ void wait_for_cluster(Client& client, const Options& options, const Output& outp
     for (bool first = true; std::chrono::steady_clock::now() < deadline; first = false) {
         const std::vector<std::string> endpoints =
             awaited == Awaited::all_nodes ? checked_endpoints(client, options) : client.endpoints();
-        if (ends_the_wait(client.ask_each(endpoints, {{"op", "STATUS"}}, 1s), awaited)) return;
+        if (ends_the_wait(client.ask_each(endpoints, client::Status{}, 1s), awaited)) return;
         if (first && output.err_terminal)
             output.note("waiting up to " + in_words(limit) + " for the cluster to become ready");
         std::this_thread::sleep_for(100ms);

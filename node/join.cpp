@@ -42,7 +42,7 @@ public:
         identity.members.push_back(self_);
         save(identity);
         // If the node was added by hand, as a voter or a learner, that is kept.
-        const Value reply = awaited_ ? ask({{"op", "MEMBERS"}}, Effect::reads) : add();
+        const Value reply = awaited_ ? ask(client::Members{}, Effect::reads) : add();
         identity.members.clear();
         for (const Value& member : reply[Field::members].list())
             identity.members.push_back(member_from(member));
@@ -62,7 +62,7 @@ private:
                       std::move(next));
     }
 
-    Value ask(Value::Map request, Effect effect) {
+    Value ask(NativeRequest request, Effect effect) {
         try {
             return client_.call(std::move(request), effect).body;
         } catch (const Failure& failure) {
@@ -78,8 +78,8 @@ private:
     }
 
     std::string cluster() {
-        const Value status = ask({{"op", "STATUS"}}, Effect::reads);
-        if (status[Field::error].text() == "UNAUTHORIZED")
+        const Value status = ask(client::Status{}, Effect::reads);
+        if (client::error_in(status) == ErrorCode::unauthorized)
             fail(Exit::unauthorized, std::string(status[Field::message].text()), "");
         const std::string cluster(cluster_name(status));
         formed_ = status[Field::cluster].text() != cluster;
@@ -103,7 +103,7 @@ private:
     }
 
     std::vector<Member> members() {
-        const Value reply = ask({{"op", "MEMBERS"}}, Effect::reads);
+        const Value reply = ask(client::Members{}, Effect::reads);
         std::vector<Member> members;
         for (const Value& item : reply[Field::members].list()) {
             Member member = member_from(item);
@@ -134,11 +134,10 @@ private:
     }
 
     Value add() {
-        const Value reply = ask({{"op", "ADD"},
-                                 {"node", std::uint64_t(settings_.id.value)},
-                                 {"peer", self_.peer},
-                                 {"client", self_.client},
-                                 {"learner", settings_.learner}},
+        const Value reply = ask(client::Add{.node = settings_.id,
+                                            .peer = self_.peer,
+                                            .client = self_.client,
+                                            .learner = settings_.learner},
                                 Effect::writes);
         if (reply[Field::ok].is_true()) return reply;
         const std::string message(reply[Field::message].text());

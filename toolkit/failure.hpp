@@ -10,6 +10,7 @@
 #include <string>
 #include <utility>
 
+#include "messages/protocol/errors.hpp"
 #include "messages/result.hpp"
 
 namespace raftbus::cli {
@@ -32,6 +33,8 @@ enum class Exit : int {
     terminated = 143,    // SIGTERM
 };
 
+using client::ErrorCode;
+
 class Failure : public std::runtime_error {
 public:
     // `next` says what the user can do about it; may be empty. Neither text ends with a full stop.
@@ -49,7 +52,7 @@ public:
 
     Exit exit;
     std::string next;
-    std::string error;  // the cluster's error code, such as TOO_LARGE; empty for any other failure
+    std::optional<ErrorCode> error;  // It is set if the cluster has refused a request.
 };
 
 // Returns the value, or throws the error as Failure{refused}. The error for a newer format has its

@@ -8,19 +8,18 @@
 
 #include "cli/auth/actions.hpp"
 #include "messages/protocol/field.hpp"
+#include "messages/protocol/key_change_encoding.hpp"
 
 namespace raftbus::cli::keys {
 namespace {
 
 // Returns the reply. A user or a role that exists is no failure, so a restore can be repeated.
-Value change_account(Session& session, auth::AccountAction action, Value::Map fields) {
-    fields.emplace_back("op", "CHANGE-KEY");
-    fields.emplace_back("action", to_string(action));
-    const Reply reply = session.client->call(std::move(fields), Effect::writes);
+Value change_account(Session& session, const auth::AccountChange& change) {
+    const Reply reply = session.client->call(change, Effect::writes);
     const std::string_view reason = reply.body[Field::reason].text();
     const bool exists = reason == to_string(Incident::Reason::user_exists) ||
                         reason == to_string(Incident::Reason::role_exists);
-    const bool may_fail = action == auth::AccountAction::enable;
+    const bool may_fail = change.action == auth::AccountAction::enable;
     return exists || may_fail ? reply.body : succeeded(reply).body;
 }
 
@@ -29,36 +28,36 @@ Value change_account(Session& session, auth::AccountAction action, Value::Map fi
 void restore_accounts(const auth::Accounts& backup, Session& session) {
     using enum auth::AccountAction;
     if (backup.users.empty() && backup.roles.empty()) return;
-    if (session.client->call({{"op", "KEYS"}}, Effect::reads).body[Field::login_required].is_true())
+    if (session.client->call(client::Keys{}, Effect::reads).body[Field::login_required].is_true())
         return session.output.note(
             "the backup's users with passwords are not restored, because this cluster has its own");
     for (const auth::NamedRole& role : backup.roles) {
-        change_account(session, add_role, {{"role", role.name}});
+        change_account(session, {.action = add_role, .role = role.name});
         // etcd's old releases stored an empty key where later ones store a zero byte.
         for (const auth::Permission& one : role.permissions)
             if (const std::string key = one.key.empty() ? std::string(1, '\0') : one.key;
                 one.contains(key))
-                change_account(session, permit,
-                               {{"role", role.name},
-                                {"key", Blob{key}},
-                                {"end", Blob{one.range_end}},
-                                {"access", to_string(one.access)}});
+                change_account(session, {.action = permit,
+                                         .role = role.name,
+                                         .permission = {key, one.range_end, one.access}});
     }
     for (const auth::Account& user : backup.users) {
         const Value added = change_account(
-            session, add_user, {{"name", user.name}, {"password_hash", user.password_hash}});
+            session, {.action = add_user, .user = user.name, .password_hash = user.password_hash});
         if (!added[Field::ok].is_true())
-            change_account(session, set_password,
-                           {{"name", user.name}, {"password_hash", user.password_hash}});
+            change_account(
+                session,
+                {.action = set_password, .user = user.name, .password_hash = user.password_hash});
         for (const std::string& role : user.roles)
             if (role == auth::kRoot || backup.role(role) != nullptr)
-                change_account(session, grant_role, {{"name", user.name}, {"role", role}});
+                change_account(session, {.action = grant_role, .user = user.name, .role = role});
     }
     session.output.note(fmt::format(
         "restored {} users with passwords; repeat every change of them made since the backup",
         backup.users.size()));
     if (!backup.required) return;
-    if (const Value enabled = change_account(session, enable, {}); !enabled[Field::ok].is_true())
+    if (const Value enabled = change_account(session, {.action = enable});
+        !enabled[Field::ok].is_true())
         session.output.note(fmt::format("warning: this cluster does not require the passwords: {}",
                                         enabled[Field::message].text()));
 }

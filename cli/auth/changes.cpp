@@ -7,6 +7,7 @@
 
 #include "cli/auth/actions.hpp"
 #include "messages/protocol/field.hpp"
+#include "messages/protocol/key_change_encoding.hpp"
 #include "os/clock.hpp"
 #include "os/curve.hpp"
 #include "toolkit/client/survey.hpp"
@@ -24,15 +25,13 @@ std::uint64_t milliseconds_in(const Options& options, std::string_view name) {
         .count();
 }
 
-Value::Map request_for(std::string_view action, std::string_view name) {
-    return {{"op", "CHANGE-KEY"}, {"action", action}, {"name", name}};
-}
+using auth::Action;
+using auth::KeyChange;
 
 // The change that the command line names, with its times.
-Value::Map request_from(const Options& options) {
-    Value::Map request = request_for(options.words[0], options.words[1]);
-    if (options.words[0] == "rotate")
-        request.emplace_back("grace_ms", milliseconds_in(options, "grace"));
+KeyChange request_from(Action action, const Options& options) {
+    KeyChange request{.action = action, .name = options.words[1]};
+    if (action == Action::rotate) request.grace_ms = milliseconds_in(options, "grace");
     if (!options.given("expires")) return request;
     const bool never = options.text("expires") == "never";
     const std::uint64_t life_ms = never ? 0 : milliseconds_in(options, "expires");
@@ -42,43 +41,48 @@ Value::Map request_from(const Options& options) {
     if (!never && life_ms == 0)
         refuse("--expires", options.text("expires"), "must be more than zero",
                "use a value such as 90d or never");
-    request.emplace_back("expires_ms", life_ms);
+    request.life_ms = life_ms;
     return request;
 }
 
-// The same, with a grant: what is not given stays as it is in `now`. Prefixes are replaced
+std::vector<std::string> given_prefixes(const Options& options, const std::string& option) {
+    const auto given = options.lists.find(option);
+    if (given == options.lists.end()) return {};
+    for (const std::string& prefix : given->second)
+        if (prefix.ends_with('*'))
+            refuse("--" + option, prefix, "is a prefix, not a pattern",
+                   "omit the *; '' matches every key");
+    return given->second;
+}
+
+// The change with a grant: what is not given stays as it is in `now`. Prefixes are replaced
 // together.
-Value::Map grant_from(const Options& options, const Value& now) {
-    Value::Map request = request_from(options);
+KeyChange grant_from(Action action, const Options& options, const Value& now) {
+    KeyChange request = request_from(action, options);
     const std::string role = options.text("role", now.empty() ? "app" : now[Field::role].text());
-    request.emplace_back("role", role);
-    for (const std::string field : {"read", "write"}) {
-        Value::List prefixes =
-            options.lists.empty() && role != "admin" ? now[field].list() : Value::List();
-        if (const auto given = options.lists.find(field); given != options.lists.end())
-            for (const std::string& prefix : given->second) {
-                if (prefix.ends_with('*'))
-                    refuse("--" + field, prefix, "is a prefix, not a pattern",
-                           "omit the *; '' matches every key");
-                prefixes.emplace_back(Blob{prefix});
-            }
-        request.emplace_back(field, std::move(prefixes));
+    auth::Grant& grant = request.grant;
+    // The entry of a node has no role, and the cluster refuses to grant it anything.
+    grant.role = auth::role_from(role).value_or(auth::Role::watcher);
+    grant.read = given_prefixes(options, "read");
+    grant.write = given_prefixes(options, "write");
+    if (options.lists.empty() && grant.role != auth::Role::admin) {
+        for (const Value& prefix : now[Field::read].list()) grant.read.emplace_back(prefix.text());
+        for (const Value& prefix : now[Field::write].list())
+            grant.write.emplace_back(prefix.text());
     }
-    request.emplace_back("rate", options.number("rate").value_or(now[Field::rate].number()));
-    request.emplace_back(
-        "bytes_per_second",
-        options.bytes("bytes-per-second").value_or(now[Field::bytes_per_second].number()));
+    grant.rate = options.number("rate").value_or(now[Field::rate].number());
+    grant.bytes_per_second =
+        options.bytes("bytes-per-second").value_or(now[Field::bytes_per_second].number());
     return request;
 }
 
-void send(Session& session, const Value::Map& request) {
-    const Value asked(request);
+void send(Session& session, const KeyChange& request) {
     try {
         const Reply reply = session.client->call(request, Effect::writes);
-        session.output.note(fmt::format(
-            "{} {}: effective from revision {}", asked[Field::action].text(),
-            asked[Field::name].text().empty() ? "all other users" : asked[Field::name].text(),
-            succeeded(reply).body[Field::revision].number()));
+        session.output.note(fmt::format("{} {}: effective from revision {}",
+                                        to_string(request.action),
+                                        request.name.empty() ? "all other users" : request.name,
+                                        succeeded(reply).body[Field::revision].number()));
     } catch (Failure& failure) {
         if (failure.exit == Exit::unknown)
             failure.next = "check with raftbus keys show whether the change was applied";
@@ -89,9 +93,9 @@ void send(Session& session, const Value::Map& request) {
 // Sends a change that brings a new pair into force, and keeps the file that holds it: at `path`, or
 // else on stdout. The file is written first: a key that is in force must not be lost.
 template <class Keys>
-void send_with(Session& session, Value::Map request, const Keys& keys, const std::string& path,
+void send_with(Session& session, KeyChange request, const Keys& keys, const std::string& path,
                Existing existing) {
-    request.emplace_back("public_key", keys.own.public_key);
+    request.key = keys.own.public_key;
     if (path.empty()) {
         protect_stdout();
         if (!(session.output.out << file_text(keys) << std::flush))
@@ -113,7 +117,7 @@ void send_with(Session& session, Value::Map request, const Keys& keys, const std
     file.keep();
 }
 
-void send_client_key(Session& session, Value::Map request, Existing existing) {
+void send_client_key(Session& session, KeyChange request, Existing existing) {
     const Options& options = session.options;
     if (!options.given("public"))
         return send_with(session, request,
@@ -122,7 +126,7 @@ void send_client_key(Session& session, Value::Map request, Existing existing) {
     if (options.given("out"))
         refuse("--out", options.text("out"),
                "cannot be used with --public, which generates no secret key");
-    request.emplace_back("public_key", options.text("public"));
+    request.key = options.text("public");
     send(session, request);
     session.output.out << "server " << session.client->key().server << '\n';
 }
@@ -168,12 +172,12 @@ void add(Session& session) {
     if (options.lists.empty() && !options.given("role"))
         throw Failure(Exit::refused, options.words[1] + " would have no permissions",
                       "give --read PREFIX, --write PREFIX ('' matches every key) or --role");
-    send_client_key(session, grant_from(options, {}), Existing::refused);
+    send_client_key(session, grant_from(Action::add, options, {}), Existing::refused);
 }
 
 void grant(Session& session) {
-    send(session,
-         grant_from(session.options, entry_of(ask_keyring(session), session.options.words[1])));
+    send(session, grant_from(Action::grant, session.options,
+                             entry_of(ask_keyring(session), session.options.words[1])));
     if (!session.options.lists.empty())
         session.output.note(
             "these prefixes replace all of the user's previous read and write prefixes");
@@ -185,24 +189,24 @@ void rotate(Session& session) {
     const auto old = read_client_key(session.options.text("out"));
     const bool its_own = old && (old->own.public_key == now[Field::public_key].text() ||
                                  old->own.public_key == now[Field::previous].text());
-    send_client_key(session, request_from(session.options),
+    send_client_key(session, request_from(Action::rotate, session.options),
                     its_own ? Existing::replaced : Existing::refused);
 }
 
 void revoke(Session& session) {
     const std::string& name = session.options.words[1];
-    const Value members = session.client->ask({{"op", "MEMBERS"}});
+    const Value members = session.client->ask(client::Members{});
     for (const Value& member : members[Field::members].list())
         if (member[Field::node].number() == auth::node_named(name).value)
             throw Failure(Exit::refused, name + " is a cluster member, and would be disconnected",
                           "run raftbus members remove first, or replace its credential with "
                           "raftbus keys rotate");
-    send(session, request_for("revoke", name));
+    send(session, {.action = Action::revoke, .name = name});
 }
 
 void resume(Session& session) {
     for (const std::string& name : std::span(session.options.words).subspan(1))
-        send(session, request_for("resume", name));
+        send(session, {.action = Action::resume, .name = name});
 }
 
 // ---- nodes
@@ -211,8 +215,8 @@ void add_node(Session& session) {
     auth::NodeKeyFile file = fresh_node_file(session);
     file.node = auth::node_named(session.options.words[1]);
     file.own = make_key_pair();
-    send_with(session, request_from(session.options), file, session.options.text("out"),
-              Existing::refused);
+    send_with(session, request_from(Action::add, session.options), file,
+              session.options.text("out"), Existing::refused);
 }
 
 void rotate_node(Session& session) {
@@ -235,7 +239,8 @@ void rotate_node(Session& session) {
     for (auto& [other, keys] : file.founding.nodes.nodes)
         if (other == node)
             keys = {file.own.public_key, keys.current, WallTime(wall_now().value + grace_us)};
-    send_with(session, request_from(options), file, options.text("out", options.text("node-file")),
+    send_with(session, request_from(Action::rotate, options), file,
+              options.text("out", options.text("node-file")),
               options.given("out") ? Existing::refused : Existing::replaced);
     session.output.note(
         "the node loads its new credential automatically once the file is at its --keys path");
@@ -267,13 +272,13 @@ void revoke_as_in(const auth::Keyring& backup, Session& session) {
                 Exit::unauthorized,
                 "this credential was revoked or rotated in the cluster that the backup came from",
                 "form the new cluster with new key files: raftbus keys init DIR");
-        send(session, request_for("revoke", name[Field::name].text()));
+        send(session, {.action = Action::revoke, .name = std::string(name[Field::name].text())});
     }
 }
 
 void suspend_others(Session& session) {
     if (!session.client->key()) return;
-    send(session, request_for("suspend", ""));
+    send(session, {.action = Action::suspend});
     session.output.note(
         "the copies may predate a revocation: repeat every rotation and grant made since then, and "
         "reactivate the users that are still valid with raftbus keys resume NAME…");

@@ -79,7 +79,7 @@ Value::Map summary_of_account(const Value& account, const Value& roles) {
 }  // namespace
 
 Value ask_keyring(Session& session) {
-    return session.client->ask({{"op", "KEYS"}});
+    return session.client->ask(client::Keys{});
 }
 
 const Value& entry_of(const Value& keyring, const std::string& name) {

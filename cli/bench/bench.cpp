@@ -301,14 +301,12 @@ void delete_load_keys(Client& client, const bench::RequestShape& shape) {
     BulkWriter writer(client, kPrepareInFlight);
     std::string start = shape.prefix + "0";
     for (bool more = true; more;) {
-        const Reply page = client.call({{"op", "SCAN"},
-                                        {"start", Blob{start}},
-                                        {"end", Blob{shape.prefix + ":"}},
-                                        {"keys_only", true}},
-                                       Effect::reads);
+        const Reply page = client.call(
+            client::Scan{.keys = client::Range{start, shape.prefix + ":"}, .keys_only = true},
+            Effect::reads);
         for (const Value& item : succeeded(page).body[Field::items].list()) {
             if (bench::is_key_of(shape, item[0].text()))
-                writer.write({{"op", "DELETE"}, {"key", item[0]}});
+                writer.write(client::Delete{item[0].text()});
             start = std::string(item[0].text()) + '\0';
         }
         more = page.body[Field::more].is_true();

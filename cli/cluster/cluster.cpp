@@ -325,7 +325,7 @@ Exit run_status(Session& session) {
 }
 
 Exit run_heartbeat(Session& session) {
-    const Value body = session.client->ask({{"op", "HEARTBEAT"}});
+    const Value body = session.client->ask(client::Heartbeat{});
     const std::chrono::microseconds round_trip(body[Field::round_trip_us].number());
     print_record(session.output,
                  {{"leader", body[Field::leader]},
@@ -338,18 +338,17 @@ Exit run_heartbeat(Session& session) {
 }
 
 Exit run_elect(Session& session) {
-    Value::Map request{{"op", "ELECT"}};
+    const bool new_term = session.options.on("new-term");
+    client::Elect request{.new_term = new_term};
     if (!session.options.words.empty()) {
         const std::uint64_t node = node_from(session.options.words[0]);
-        if (node == 0)
+        if (node == 0 || !std::in_range<NodeId::rep>(node))
             refuse("elect", session.options.words[0], "is not a node ID",
                    "use an ID such as 2 or n2");
-        request.emplace_back("node", node);
+        request.node = NodeId(node);
     }
-    const bool new_term = session.options.on("new-term");
-    if (new_term) request.emplace_back("new_term", true);
-    const Value before = new_term ? session.client->ask({{"op", "STATUS"}}) : Value();
-    const Value body = session.client->ask(std::move(request), Effect::writes);
+    const Value before = new_term ? session.client->ask(client::Status{}) : Value();
+    const Value body = session.client->ask(request, Effect::writes);
     if (new_term && body[Field::term].number() <= before[Field::term].number())
         throw Failure(
             Exit::refused,
@@ -364,7 +363,7 @@ Exit run_elect(Session& session) {
 }
 
 Exit run_snapshot(Session& session) {
-    const Value body = session.client->ask({{"op", "SNAPSHOT"}}, Effect::writes);
+    const Value body = session.client->ask(client::Snapshot{}, Effect::writes);
     print_record(session.output, {{"index", body[Field::index]}},
                  fmt::format("flushed the state up to index {}, and compacted the log before it",
                              body[Field::index].number()));

@@ -85,7 +85,7 @@ std::string note_on_entries(const Window& window, const Value::List& entries, co
 
 Exit run_one(Session& session) {
     const Output& output = session.output;
-    const Reply status = session.client->call({{"op", "STATUS"}}, Effect::reads);
+    const Reply status = session.client->call(client::Status{}, Effect::reads);
     const std::uint64_t node = succeeded(status).body[Field::node].number();
     const Window window(session, (output.format == Format::table ? kBoxLines : 1) + 1);
     const NodeLogReader reader(*session.client, status.endpoint);

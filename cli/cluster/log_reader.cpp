@@ -70,7 +70,7 @@ bool can_be_refused(const Value& entry) {
 Value::List NodeLogReader::entries(std::uint64_t from, std::uint64_t limit) const {
     Value::List entries;
     while (entries.size() < limit) {
-        const Value::Map request{{"op", "LOG"}, {"from", from}, {"limit", limit - entries.size()}};
+        const client::Log request{.from = LogIndex(from), .limit = limit - entries.size()};
         const Answer answer = client_.ask_each({endpoint_}, request, client_.timeout()).front();
         if (!answer.reply)
             throw Failure(Exit::unreachable, fmt::format("{}: {}", endpoint_, answer.reason),
@@ -160,7 +160,7 @@ LogRefusals NodeLogReader::refusals(const Value::List& entries) const {
         while (index >= next && can_be_refused(entry)) {
             // An older node ignores `only`, and returns records of other kinds.
             const std::uint64_t from = std::max(next, index - std::min(index, kEarlierEntries));
-            const Value::Map request{{"op", "AUDIT"}, {"from", from}, {"only", "refused"}};
+            const client::Audit request{.from = LogIndex(from), .refused = true};
             const Answer answer = client_.ask_each({endpoint_}, request, client_.timeout()).front();
             if (!answer.reply || !answer.reply->ok()) return refusals;
             for (const Value& record : answer.reply->body[Field::records].list()) {

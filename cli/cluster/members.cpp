@@ -26,7 +26,7 @@ struct Known {
 struct Step {
     std::string op;  // "ADD"
     std::uint64_t node = 0;
-    Value::Map request;
+    NativeRequest request;
     std::vector<std::uint64_t> voters;
 
     std::size_t quorum() const { return voters.size() / 2 + 1; }
@@ -38,24 +38,29 @@ struct Step {
     }
 };
 
-std::uint64_t member_from(std::string_view word) {
+NodeId member_from(std::string_view word) {
     const std::uint64_t node = node_from(word);
-    if (node == 0) refuse("members", word, "is not a node ID", "use an ID such as 4 or n4");
-    return node;
+    if (node == 0 || !std::in_range<NodeId::rep>(node))
+        refuse("members", word, "is not a node ID", "use an ID such as 4 or n4");
+    return NodeId(node);
 }
 
 std::string endpoint_from(const std::string& where, const std::string& word) {
     return reachable_of({word, where}, "use an address such as tcp://10.0.0.4:7239");
 }
 
+struct NewAddresses {
+    std::string peer, client;
+};
+
 // The new addresses given to `members update`: one or both.
-Value::Map addresses_from(const Options& options) {
-    Value::Map addresses;
-    for (const std::string_view name : {"peer", "client"})
-        if (const Setting* setting = options.find(name))
-            addresses.emplace_back(std::string(name),
-                                   endpoint_from(setting->where, setting->value));
-    if (addresses.empty())
+NewAddresses addresses_from(const Options& options) {
+    const auto given = [&options](std::string_view name) {
+        const Setting* setting = options.find(name);
+        return setting ? endpoint_from(setting->where, setting->value) : std::string();
+    };
+    NewAddresses addresses{given("peer"), given("client")};
+    if (addresses.peer.empty() && addresses.client.empty())
         throw Failure(Exit::refused, "members update needs a new address",
                       "give a new peer address, client address or both: --peer tcp://10.0.0.5:7239 "
                       "--client tcp://10.0.0.5:7238");
@@ -104,15 +109,16 @@ const Known* find(const std::vector<Known>& members, std::uint64_t node) {
 }
 
 // Returns the step, and changes `members` to what they are after it.
-Step step(std::vector<Known>& members, const std::string& op, std::uint64_t node,
-          Value::Map more = {}) {
-    Step step{op, node, {{"op", op}, {"node", node}}, {}};
-    step.request.insert(step.request.end(), more.begin(), more.end());
-    if (op == "REMOVE") std::erase_if(members, [&](const Known& m) { return m.node == node; });
-    if (op == "ADD") members.push_back({node, false, {}});
+template <class T>
+Step step(std::vector<Known>& members, const T& change) {
+    const std::uint64_t node = change.node.value;
+    Step step{.op = std::string(client::kInfo<T>.name), .node = node, .request = change};
+    if (std::is_same_v<T, client::Remove>)
+        std::erase_if(members, [&](const Known& m) { return m.node == node; });
+    if (std::is_same_v<T, client::Add>) members.push_back({node, false, {}});
     for (Known& member : members) {
-        if (op == "PROMOTE" && member.node == node) member.voter = true;
-        if (op == "DEMOTE" && member.node == node) member.voter = false;
+        if (std::is_same_v<T, client::Promote> && member.node == node) member.voter = true;
+        if (std::is_same_v<T, client::Demote> && member.node == node) member.voter = false;
         if (member.voter) step.voters.push_back(member.node);
     }
     std::ranges::sort(step.voters);
@@ -122,7 +128,7 @@ Step step(std::vector<Known>& members, const std::string& op, std::uint64_t node
 bool answers(Session& session, const std::string& client) {
     if (client.empty()) return false;
     const auto answers =
-        session.client->ask_each({client}, {{"op", "STATUS"}}, session.client->timeout());
+        session.client->ask_each({client}, client::Status{}, session.client->timeout());
     return answers.front().reply && answers.front().reply->ok();
 }
 
@@ -147,8 +153,8 @@ std::vector<Step> plan_replace(Session& session, std::vector<Known> members, std
                       "start it first: a node must be running before it can replace another");
     std::vector<Step> steps;
     const bool votes = joined->voter;
-    if (!votes) steps.push_back(step(members, "PROMOTE", fresh));
-    if (find(members, old) != nullptr) steps.push_back(step(members, "REMOVE", old));
+    if (!votes) steps.push_back(step(members, client::Promote{NodeId(fresh)}));
+    if (find(members, old) != nullptr) steps.push_back(step(members, client::Remove{NodeId(old)}));
     return steps;
 }
 
@@ -166,28 +172,32 @@ std::vector<Step> plan(Session& session, std::vector<Known> members) {
                    "arguments");
     if (words[0] == "update") {
         takes(2, "NODE, and --peer, --client or both");
-        return {step(members, "UPDATE", member_from(words[1]), addresses_from(session.options))};
+        const NewAddresses moved = addresses_from(session.options);
+        return {step(members, client::Update{.node = member_from(words[1]),
+                                             .peer = moved.peer,
+                                             .client = moved.client})};
     }
     if (words[0] == "add") {
         takes(4, "NODE PEER CLIENT");
-        return {step(members, "ADD", member_from(words[1]),
-                     {{"peer", endpoint_from("members add", words[2])},
-                      {"client", endpoint_from("members add", words[3])},
-                      {"learner", session.options.on("learner")}})};
+        return {step(members, client::Add{.node = member_from(words[1]),
+                                          .peer = endpoint_from("members add", words[2]),
+                                          .client = endpoint_from("members add", words[3]),
+                                          .learner = session.options.on("learner")})};
     }
     if (words[0] == "demote") {
         takes(2, "NODE");
-        return {step(members, "DEMOTE", member_from(words[1]),
-                     {{"learner", session.options.on("learner")}})};
+        return {step(members, client::Demote{.node = member_from(words[1]),
+                                             .learner = session.options.on("learner")})};
     }
     if (words[0] == "remove" || words[0] == "promote") {
         takes(2, "NODE");
-        return {step(members, words[0] == "remove" ? "REMOVE" : "PROMOTE", member_from(words[1]))};
+        if (words[0] == "remove") return {step(members, client::Remove{member_from(words[1])})};
+        return {step(members, client::Promote{member_from(words[1])})};
     }
     if (words[0] == "replace") {
         takes(3, "OLD NEW");
-        return plan_replace(session, std::move(members), member_from(words[1]),
-                            member_from(words[2]));
+        return plan_replace(session, std::move(members), member_from(words[1]).value,
+                            member_from(words[2]).value);
     }
     refuse("members", words[0], "is not add, remove, promote, demote, replace or update",
            "see raftbus members --help");
@@ -209,7 +219,7 @@ void print_plan(const Output& output, const std::vector<Step>& steps) {
 }
 
 void note_promotion(const Session& session, const Step& step) {
-    if (step.op != "DEMOTE" || session.options.on("learner")) return;
+    if (step.op != client::kInfo<client::Demote>.name || session.options.on("learner")) return;
     session.output.note(
         fmt::format("n{0} votes again as soon as it has caught up, usually at once\n"
                     "to keep it a learner: raftbus members demote {0} --learner",
@@ -217,7 +227,7 @@ void note_promotion(const Session& session, const Step& step) {
 }
 
 Exit run_members(Session& session) {
-    const Value now = session.client->ask({{"op", "MEMBERS"}});
+    const Value now = session.client->ask(client::Members{});
     if (session.options.words.empty()) {
         print_members(session.output, now);
         return Exit::done;

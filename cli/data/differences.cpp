@@ -11,8 +11,8 @@ const OptionSpec kOnlyPrefix{
 std::vector<KeyDifference> differences(Session& session, std::uint64_t from,
                                        std::optional<std::uint64_t> to) {
     const KeyRange range = KeyRange::from(session.options.text("prefix"), session.options);
-    ScanItems old(*session.client, range, {{"at", from}});
-    ScanItems recent(*session.client, range, to ? Value::Map{{"at", *to}} : Value::Map());
+    ScanItems old(*session.client, range, {.keys = {}, .as_of = LogIndex(from)});
+    ScanItems recent(*session.client, range, {.keys = {}, .as_of = LogIndex(to.value_or(0))});
     std::vector<KeyDifference> all;
     while (old.item() || recent.item()) {
         const Value *before = old.item(), *after = recent.item();

@@ -25,7 +25,7 @@ WatchTarget watch_of(std::span<const KeyDifference> changes, std::uint64_t revis
     return {.key = std::string(first.begin(), common_end),
             .prefix = true,
             .from = revision,
-            .options = {{"prev", true}},
+            .previous = true,
             .progress_ms = kSilenceMs};
 }
 
@@ -59,8 +59,7 @@ std::vector<bool> final_changes(Client& client, std::span<const KeyDifference> c
     std::vector<bool> flags(changes.size());
     if (changes.size() < kWatchedKeysMin) return flags;
     if (ClusterFacts::of(client).version() < kVersionWithExpiring) return flags;
-    const std::uint64_t last =
-        client.ask({{"op", "GET"}, {"key", Blob{changes.front().key}}})[Field::at].number();
+    const std::uint64_t last = client.ask(client::Get{changes.front().key})[Field::at].number();
     try {
         WatchFeed feed(client, watch_of(changes, revision), [](std::string_view) {});
         if (mark_final(feed, changes, last, flags)) return flags;

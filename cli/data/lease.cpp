@@ -13,7 +13,7 @@ namespace {
 
 Exit grant_lease(Session& session, const std::string& ttl) {
     const Value reply =
-        write(session, {{"op", "LEASE"}, {"ttl_ms", ttl_from({ttl, "lease grant"})}});
+        write(session, client::GrantLease{.ttl_ms = ttl_from({ttl, "lease grant"})});
     print_record(session.output, {{"lease", reply[Field::lease]}, {"ttl_ms", reply[Field::ttl_ms]}},
                  std::to_string(reply[Field::lease].number()));
     return Exit::done;
@@ -21,7 +21,7 @@ Exit grant_lease(Session& session, const std::string& ttl) {
 
 // Returns its time to live, in milliseconds. A renewal may be repeated like a read.
 std::uint64_t renew_lease(Session& session, std::uint64_t lease) {
-    return session.client->ask({{"op", "RENEW"}, {"lease", lease}})[Field::ttl_ms].number();
+    return session.client->ask(client::RenewOne{lease})[Field::ttl_ms].number();
 }
 
 // Ends only by a Failure: the lease is gone, or the user has interrupted.
@@ -46,7 +46,7 @@ Exit keep_lease(Session& session, std::uint64_t lease) {
 }
 
 Exit revoke_lease(Session& session, std::uint64_t lease) {
-    const Value reply = write(session, {{"op", "REVOKE"}, {"lease", lease}});
+    const Value reply = write(session, client::Revoke{lease});
     print_record(
         session.output,
         {{"ok", true}, {"revision", reply[Field::revision]}, {"deleted", reply[Field::deleted]}},
@@ -60,7 +60,7 @@ Exit list_leases(Session& session) {
     for (bool more = true; more;) {
         const std::uint64_t after = records.rows.empty() ? 0 : records.rows.back()[0].number();
         const Value reply = session.client->ask(
-            {{"op", "LEASES"}, {"after", after}, {"limit", 10'000}, {"all_ids", true}});
+            client::ListLeases{.after = after, .limit = 10'000, .all_ids = true});
         records.add_rows(reply[Field::leases]);
         more = reply[Field::more].is_true();
     }

@@ -88,8 +88,7 @@ private:
     // Returns " by HOLDER", or an empty text if the lock has just been released.
     std::string holder() {
         constexpr std::size_t kHolderColumns = 200;
-        const Reply held =
-            session_.client->call({{"op", "GET"}, {"key", Blob{lock_.key()}}}, Effect::reads);
+        const Reply held = session_.client->call(client::Get{lock_.key()}, Effect::reads);
         if (!held.body[Field::found].is_true()) return {};
         return " by " + shortened(escaped(held.body[Field::value].text()), kHolderColumns);
     }

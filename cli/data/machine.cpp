@@ -10,11 +10,10 @@
 namespace raftbus::cli {
 namespace {
 
-Value::Map machine_request(const char* op, const Options& options) {
+std::string machine_input(const Options& options) {
     const std::vector<std::string>& words = options.words;
-    const std::string bytes =
-        words.size() == 1 ? value_from(options, words[0]) : fmt::to_string(fmt::join(words, " "));
-    return {{"op", op}, {"value", Blob{bytes}}};
+    return words.size() == 1 ? value_from(options, words[0])
+                             : fmt::to_string(fmt::join(words, " "));
 }
 
 Exit print_machine_reply(const Session& session, const Value& reply) {
@@ -34,7 +33,8 @@ Exit print_machine_reply(const Session& session, const Value& reply) {
 }
 
 Exit run_apply(Session& session) try {
-    return print_machine_reply(session, write(session, machine_request("APPLY", session.options)));
+    return print_machine_reply(
+        session, write(session, client::ApplyToMachine{machine_input(session.options)}));
 } catch (Failure& failure) {
     if (failure.exit == Exit::unknown)
         failure.next = "learn the outcome with a query before you send the command again";
@@ -42,9 +42,9 @@ Exit run_apply(Session& session) try {
 }
 
 Exit run_query(Session& session) {
-    Value::Map request = machine_request("QUERY", session.options);
-    add_view(request, session.options);
-    return print_machine_reply(session, session.client->ask(std::move(request)));
+    const std::string question = machine_input(session.options);
+    const client::QueryMachine request{question, consistency_from(session.options)};
+    return print_machine_reply(session, session.client->ask(request));
 }
 
 }  // namespace

@@ -15,14 +15,11 @@ namespace {
 Value read_changes(Session& session, const std::string& key, Records& records) {
     const std::uint64_t limit = session.options.number("limit").value_or(100);
     for (;;) {
-        Value::Map request{
-            {"op", "HISTORY"}, {"key", Blob{key}}, {"limit", limit - records.rows.size()}};
-        add_view(request, session.options);
-        if (!records.rows.empty()) {
-            std::erase_if(request, [](const auto& field) { return field.first == "at"; });
-            request.emplace_back("at", records.rows.back()[0].number() - 1);
-        }
-        Value reply = session.client->ask(std::move(request));
+        client::History request{.get = get_from(session.options, key),
+                                .limit = limit - records.rows.size()};
+        if (!records.rows.empty())
+            request.get.as_of = LogIndex(records.rows.back()[0].number() - 1);
+        Value reply = session.client->ask(request);
         records.add_rows(reply[Field::events]);
         if (!reply[Field::more].is_true() || reply[Field::events].list().empty() ||
             records.rows.size() >= limit)

@@ -64,11 +64,9 @@ void print_value(const Session& session, const std::string& key, const Value& re
 
 Exit run_get(Session& session) {
     const std::string& key = session.options.words[0];
-    Value::Map request{{"op", "GET"}, {"key", Blob{key}}};
-    add_view(request, session.options);
-    if (session.output.format == Format::json && !session.options.given("at"))
-        request.emplace_back("with_ttl", true);
-    const Value reply = session.client->ask(std::move(request));
+    client::Get request = get_from(session.options, key);
+    request.with_ttl = session.output.format == Format::json && !request.as_of;
+    const Value reply = session.client->ask(request);
     if (!reply[Field::found].is_true()) return not_found(session, key);
     // The headline of a trace has only the beginning of a long value.
     if (!session.options.on("trace") || reply[Field::value].text().size() > kTracedValueColumns)
@@ -86,9 +84,10 @@ std::string ttl_text(const Value& reply) {
 
 Exit run_ttl(Session& session) {
     const std::string& key = session.options.words[0];
-    Value::Map request{{"op", "GET"}, {"key", Blob{key}}, {"with_ttl", true}};
-    add_view(request, session.options);
-    client::add_needed_version(request);
+    client::Get get = get_from(session.options, key);
+    get.with_ttl = true;
+    NativeRequest request = get;
+    request.add(Field::needs_version, client::kTtlFieldsVersion);
     const Value reply = session.client->ask(std::move(request));
     if (!reply[Field::found].is_true()) return not_found(session, key);
     print_record(session.output, with_ttl_of(reply, {{"key", Blob{key}}, {"found", true}}),
@@ -101,15 +100,13 @@ KeyRange range_in(const Options& options) {
                           options);
 }
 
-// What scan and count have in common.
-Value::Map fields_of_range(const Options& options) {
-    Value::Map fields;
-    add_view(fields, options);
-    if (const auto least = options.number("min-revision"))
-        fields.emplace_back("min_revision", *least);
-    if (const auto most = options.number("max-revision"))
-        fields.emplace_back("max_revision", *most);
-    return fields;
+// What scan and count have in common. The caller sets the keys.
+client::Scan scan_from(const Options& options) {
+    return {.keys = {},
+            .consistency = consistency_from(options),
+            .as_of = LogIndex(positive_option(options, "at")),
+            .min_revision = options.number("min-revision").value_or(0),
+            .max_revision = options.number("max-revision").value_or(UINT64_MAX)};
 }
 
 void print_items(const Output& output, const Value::List& items, bool keys_only) {
@@ -142,15 +139,15 @@ void hint_if_pattern(const Session& session) {
                                     in_quotes(prefix.substr(0, wildcard))));
 }
 
-Exit run_sorted_scan(Session& session, Value::Map request, std::uint64_t limit) {
-    const std::string sort = session.options.text("sort");
-    request.insert(request.end(), {{"op", "SCAN"},
-                                   {"sort", sort},
-                                   {"limit", limit},
-                                   {"with_version", sort != "revision"},
-                                   {"needs_version", std::uint64_t{kKnowsKeyVersions}}});
-    if (!session.options.on("keys-only")) request.emplace_back("keys_only", true);
-    range_in(session.options).add_to(request, *session.client);
+Exit run_sorted_scan(Session& session, client::Scan scan, std::uint64_t limit) {
+    const KeyRange range = range_in(session.options);
+    scan.keys = range.span(*session.client);
+    scan.limit = limit;
+    scan.keys_only = true;
+    scan.sort = choice_named<SortBy>(session.options.text("sort"), kSortByNames);
+    scan.with_version = scan.sort != SortBy::revision;
+    NativeRequest request = scan;
+    request.add(Field::needs_version, kKnowsKeyVersions);
     const Value page = session.client->ask(std::move(request));
     print_items(session.output, page[Field::items].list(), true);
     if (page[Field::more].is_true())
@@ -162,11 +159,11 @@ Exit run_sorted_scan(Session& session, Value::Map request, std::uint64_t limit) 
 Exit run_scan(Session& session) {
     const Options& options = session.options;
     const std::uint64_t limit = options.number("limit").value_or(kScanLimit);
-    Value::Map fields = fields_of_range(options);
-    if (options.on("keys-only")) fields.emplace_back("keys_only", true);
-    if (options.on("reverse")) fields.emplace_back("reverse", true);
-    if (options.given("sort")) return run_sorted_scan(session, std::move(fields), limit);
-    ScanItems scan(*session.client, range_in(options), std::move(fields), limit);
+    client::Scan request = scan_from(options);
+    request.keys_only = options.on("keys-only");
+    request.reverse = options.on("reverse");
+    if (options.given("sort")) return run_sorted_scan(session, request, limit);
+    ScanItems scan(*session.client, range_in(options), request, limit);
     Value::List items;
     for (; scan.item(); scan.next()) items.push_back(*scan.item());
     print_items(session.output, items, options.on("keys-only"));
@@ -179,10 +176,10 @@ Exit run_scan(Session& session) {
 }
 
 Exit run_count(Session& session) {
-    Value::Map request = fields_of_range(session.options);
-    request.emplace_back("op", "COUNT");
-    range_in(session.options).add_to(request, *session.client);
-    const Value reply = session.client->ask(std::move(request));
+    client::Count request{scan_from(session.options)};
+    const KeyRange range = range_in(session.options);
+    request.scan.keys = range.span(*session.client);
+    const Value reply = session.client->ask(request);
     if (reply[Field::count].number() == 0) hint_if_pattern(session);
     print_record(session.output, {{"count", reply[Field::count]}, {"at", reply[Field::at]}},
                  std::to_string(reply[Field::count].number()));
@@ -191,9 +188,8 @@ Exit run_count(Session& session) {
 
 Exit run_exists(Session& session) {
     const Blob key{session.options.words[0]};
-    Value::Map request{{"op", "GET"}, {"key", key}};
-    add_view(request, session.options);
-    const bool found = session.client->ask(std::move(request))[Field::found].is_true();
+    const bool found =
+        session.client->ask(get_from(session.options, key.bytes))[Field::found].is_true();
     print_record(session.output, {{"key", key}, {"found", found}}, found ? "1" : "0");
     return found ? Exit::done : Exit::answered_no;
 }

@@ -27,13 +27,26 @@ const OptionSpec kNoRetry{.name = "no-retry",
                           .help = "send the request once, without a session, and do not retry"};
 const OptionSpec kLiteral{.name = "literal", .help = "treat - and a leading @ in a value as text"};
 
-void add_view(Value::Map& request, const Options& options) {
-    if (const Setting* level = options.find("consistency"))
-        request.emplace_back("consistency", level->value);
-    if (const auto at = options.number("at")) request.emplace_back("at", *at);
+client::Consistency consistency_from(const Options& options) {
+    return choice_named<client::Consistency>(options.text("consistency"), client::kConsistencyNames)
+        .value_or(client::Consistency::linearizable);
 }
 
-Value write(Session& session, Value::Map request) {
+client::Get get_from(const Options& options, std::string_view key) {
+    return {.key = key,
+            .consistency = consistency_from(options),
+            .as_of = LogIndex(positive_option(options, "at"))};
+}
+
+std::uint64_t positive_option(const Options& options, std::string_view name) {
+    const std::optional<std::uint64_t> number = options.number(name);
+    if (number == 0U)
+        refuse(*options.find(name), "must be at least 1",
+               "use a higher number, or omit the option");
+    return number.value_or(0);
+}
+
+Value write(Session& session, NativeRequest request) {
     const Effect effect = session.options.on("no-retry") ? Effect::writes : Effect::writes_once;
     return session.client->ask(std::move(request), effect);
 }
@@ -81,31 +94,28 @@ KeyRange KeyRange::from(const std::optional<std::string>& prefix, const Options&
             options.given("end") ? std::optional(options.text("end")) : std::nullopt};
 }
 
-void KeyRange::add_to(Value::Map& request, Client& client) const {
-    request.emplace_back(prefix ? "prefix" : "start", Blob{start});
-    if (prefix) return;
-    if (!end && !open_end) open_end = ClusterFacts::of(client).open_end();
-    request.push_back(end ? Value::Map::value_type("end", Blob{*end}) : *open_end);
+client::KeySpan KeyRange::span(Client& client) const {
+    if (prefix) return client::Prefix{start};
+    if (end) return client::Range{start, end};
+    if (!open_end) open_end = OpenEnd{ClusterFacts::of(client).open_end()};
+    return client::Range{start, open_end->bound};
 }
 
 const Value* ScanItems::item() {
     constexpr std::uint64_t kPageItems = 10'000;
     if (at_ < page_[Field::items].list().size()) return &page_[Field::items][at_];
     if (!more_ || left_ == 0) return nullptr;
-    Value::Map request = fields_;
-    request.insert(request.begin(), {{"op", "SCAN"}, {"limit", std::min(left_, kPageItems)}});
-    range_.add_to(request, client_);
-    page_ = client_.ask(std::move(request));
+    request_.keys = range_.span(client_);
+    request_.limit = std::min(left_, kPageItems);
+    page_ = client_.ask(request_);
     at_ = 0;
     const Value::List& items = page_[Field::items].list();
     more_ = page_[Field::more].is_true() && !items.empty();
     if (items.empty()) return nullptr;
     left_ -= std::min<std::uint64_t>(left_, items.size());
-    const Value asked(fields_);
-    if (asked[Field::at].empty() && page_[Field::at].number() > 0)
-        fields_.emplace_back("at", page_[Field::at]);
+    if (!request_.as_of) request_.as_of = LogIndex(page_[Field::at].number());
     range_.prefix = false;
-    if (asked[Field::reverse].is_true())
+    if (request_.reverse)
         range_.end = items.back()[0].text();
     else
         range_.start = std::string(items.back()[0].text()) + '\0';

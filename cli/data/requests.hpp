@@ -3,15 +3,19 @@
 #pragma once
 
 #include "cli/verb.hpp"
+#include "toolkit/client/client.hpp"
 
 namespace raftbus::cli {
 
 extern const OptionSpec kConsistency, kAt, kStart, kEnd, kNoRetry, kLiteral;
 
-// Adds what --consistency and --at say.
-void add_view(Value::Map& request, const Options& options);
+client::Consistency consistency_from(const Options& options);
+// Returns a GET with what --consistency and --at say.
+client::Get get_from(const Options& options, std::string_view key);
+// Returns 0 if the option is not given. Throws Failure unless it is a number from 1.
+std::uint64_t positive_option(const Options& options, std::string_view name);
 // Sends a write, and retries it unless --no-retry is given. Throws Failure unless it succeeds.
-Value write(Session& session, Value::Map request);
+Value write(Session& session, NativeRequest request);
 // "-" reads stdin, "@file" reads a file, and "@@text" is the value "@text", unless --literal is
 // given.
 std::string value_from(const Options& options, const std::string& word);
@@ -31,17 +35,22 @@ struct KeyRange {
     // Throws Failure if there are both.
     static KeyRange from(const std::optional<std::string>& prefix, const Options& options);
     // For a range without an end, asks `client` once how its cluster expresses that.
-    void add_to(Value::Map& request, Client& client) const;
+    // The result points into this object.
+    client::KeySpan span(Client& client) const;
 
-    mutable std::optional<Value::Map::value_type> open_end = {};
+    struct OpenEnd {
+        std::optional<std::string> bound;  // See ClusterFacts::open_end().
+    };
+    mutable std::optional<OpenEnd> open_end = {};
 };
 
 // The items of a scan, all of one revision, in as many requests as the nodes' limits require.
 class ScanItems {
 public:
-    // `fields`: all of the request but op, range and limit.
-    ScanItems(Client& client, KeyRange range, Value::Map fields, std::uint64_t limit = UINT64_MAX)
-        : client_(client), range_(std::move(range)), fields_(std::move(fields)), left_(limit) {}
+    // Each page is read with `request`, whose keys and limit are replaced.
+    ScanItems(Client& client, KeyRange range, const client::Scan& request = {.keys = {}},
+              std::uint64_t limit = UINT64_MAX)
+        : client_(client), range_(std::move(range)), request_(request), left_(limit) {}
 
     // [key, value, revision]; null at the end. Valid until next(). Throws Failure.
     const Value* item();
@@ -52,7 +61,7 @@ public:
 private:
     Client& client_;
     KeyRange range_;  // what is left
-    Value::Map fields_;
+    client::Scan request_;
     std::uint64_t left_;
     Value page_;
     std::size_t at_ = 0;

@@ -56,7 +56,7 @@ Exit run_txn(Session& session) {
         throw Failure(Exit::refused, "cannot read a transaction from stdin inside the shell",
                       "put the transaction in a file: txn FILE");
     const Value::Map request = read_transaction(Input::of_file(session.options.word(0, "-")));
-    const Value reply = write(session, request);
+    const Value reply = write(session, NativeRequest(request));
     const bool held = reply[Field::succeeded].is_true();
     const Value& results = reply[Field::results];
     if (session.output.format == Format::json) {

@@ -48,12 +48,12 @@ private:
     // there are more than two, the key cannot be reverted anyway.
     Value::List events_of(const std::string& key) {
         constexpr std::uint64_t kFew = 4;
-        const auto ask = [&](Value::Map fields) {
-            fields.insert(fields.begin(), {{"op", "HISTORY"}, {"key", Blob{key}}});
-            return client_.ask(std::move(fields));
+        const auto ask = [&](std::uint64_t at, std::uint64_t limit) {
+            return client_.ask(
+                client::History{.get = {.key = key, .as_of = LogIndex(at)}, .limit = limit});
         };
         Value::List events;
-        for (Value page = ask({{"limit", kFew}}); !page[Field::events].list().empty();) {
+        for (Value page = ask(/*at=*/0, kFew); !page[Field::events].list().empty();) {
             for (const Value& event : page[Field::events].list())
                 if (event[Field::revision].number() >= revision_) events.push_back(event);
             const std::uint64_t oldest =
@@ -63,12 +63,12 @@ private:
                 std::erase_if(events, [&](const Value& event) {
                     return event[Field::revision].number() == revision_;
                 });
-                page = ask({{"at", revision_}, {"limit", std::uint64_t{client::kTxnPartsMax + 2}}});
+                page = ask(revision_, client::kTxnPartsMax + 2);
                 for (const Value& event : page[Field::events].list())
                     if (event[Field::revision].number() == revision_) events.push_back(event);
                 break;
             }
-            page = ask({{"at", events.size() > 2 ? revision_ : oldest - 1}, {"limit", kFew}});
+            page = ask(events.size() > 2 ? revision_ : oldest - 1, kFew);
         }
         std::ranges::reverse(events);
         return events;
@@ -111,7 +111,7 @@ private:
         if (lease == 0) return false;
         const auto [known, fresh] = alive_.try_emplace(lease);
         if (fresh) {
-            const Reply reply = client_.call({{"op", "LEASES"}, {"lease", lease}}, Effect::reads);
+            const Reply reply = client_.call(client::ListLeases{.lease = lease}, Effect::reads);
             known->second = !succeeded(reply).body[Field::leases].list().empty();
         }
         return known->second;
@@ -122,22 +122,36 @@ private:
     std::map<std::uint64_t, bool> alive_;  // by lease
 };
 
-// Returns a transaction of as many reverts as fit, and takes them off the front.
-Value::Map take_transaction(std::span<const Revert>& left) {
-    Value::List conditions, steps;
-    for (std::size_t bytes = 0; !left.empty() && steps.size() < client::kTxnPartsMax / 2;
-         left = left.subspan(1)) {
-        const auto& [one, ttl_ms, lease] = left.front();
-        bytes += 2 * one.key.size() + one.before[1].text().size();
-        if (bytes > kMessageBytesMax / 2 && !steps.empty()) break;
-        conditions.push_back(
-            Value::Map{{"key", Blob{one.key}}, {"revision", one.after[2].number()}});
-        Value::Map step{{"op", one.before.empty() ? "DELETE" : "SET"}, {"key", Blob{one.key}}};
-        if (!one.before.empty()) step.emplace_back("value", one.before[1]);
-        if (lease || ttl_ms) step.emplace_back(lease ? "lease" : "ttl_ms", lease ? lease : ttl_ms);
-        steps.push_back(std::move(step));
+NativeRequest transaction_of(std::span<const Revert> reverts) {
+    NativeRequest request;
+    client::TxnWriter txn(request.fields());
+    ListWriter conditions = txn.conditions();
+    for (const auto& [one, ttl_ms, lease] : reverts)
+        conditions.add(client::TxnCondition{.key = one.key, .revision = one.after[2].number()});
+    ListWriter steps = txn.then();
+    for (const auto& [one, ttl_ms, lease] : reverts) {
+        if (one.before.empty()) {
+            steps.add(client::Delete{one.key});
+            continue;
+        }
+        client::Set set{.key = one.key, .value = one.before[1].text(), .lease = lease};
+        if (ttl_ms && !lease) set.ttl_ms = ttl_ms;
+        steps.add(set);
     }
-    return {{"op", "TXN"}, {"if", std::move(conditions)}, {"then", std::move(steps)}};
+    return request;
+}
+
+// Returns a transaction of as many reverts as fit, and takes them off the front.
+NativeRequest take_transaction(std::span<const Revert>& left) {
+    std::size_t count = 0;
+    for (std::size_t bytes = 0; count < std::min(left.size(), client::kTxnPartsMax / 2); ++count) {
+        const auto& [one, ttl_ms, lease] = left[count];
+        bytes += 2 * one.key.size() + one.before[1].text().size();
+        if (bytes > kMessageBytesMax / 2 && count > 0) break;
+    }
+    NativeRequest request = transaction_of(left.first(count));
+    left = left.subspan(count);
+    return request;
 }
 
 // Returns the revision of the last transaction.
@@ -179,6 +193,9 @@ void warn_of_expiring_keys(const Output& output, const UndoPlan& plan) {
 
 Exit run_undo(Session& session) {
     const std::uint64_t revision = positive_from("revision", session.options.words[0]);
+    if (revision == 1)
+        refuse("revision", session.options.words[0], "has no earlier revision to return to",
+               "raftbus history KEY lists the revisions of a key");
     const UndoPlan plan(session, revision);
     if (plan.reverts.empty() && plan.reverted > 0)
         throw Failure(Exit::answered_no,

@@ -22,17 +22,24 @@ const OptionSpec kIfValue{
     .name = "if-value", .value = "VALUE", .help = "write only if the key has this value"};
 const OptionSpec kPrevious{.name = "prev", .help = "also print the key's previous value"};
 
-void add_conditions(Value::Map& request, const Options& options) {
+// Owns the value that a client::Condition points to.
+struct GivenCondition {
+    std::optional<std::uint64_t> revision;
+    std::optional<std::string> value;
+
+    client::Condition view() const { return {revision, value}; }
+};
+
+GivenCondition condition_from(const Options& options) {
     const auto revision = options.number("if-revision");
     if (revision && options.on("if-absent")) {
         throw Failure(Exit::refused, "--if-revision and --if-absent cannot be used together",
                       "--if-absent means --if-revision 0");
     }
-    if (revision) request.emplace_back("if_revision", *revision);
-    if (options.on("if-absent")) request.emplace_back("if_revision", std::uint64_t(0));
-    if (const Setting* value = options.find("if-value")) {
-        request.emplace_back("if_value", Blob{value_from(options, value->value)});
-    }
+    GivenCondition condition{options.on("if-absent") ? 0 : revision};
+    if (const Setting* value = options.find("if-value"))
+        condition.value = value_from(options, value->value);
+    return condition;
 }
 
 // Prints the reply's fields: as text, the revision and `more`, then the previous value if there is
@@ -48,27 +55,24 @@ void print_written(const Session& session, const Value& reply, const std::string
     print_record(session.output, record, line);
 }
 
-// For one key.
-Value::Map write_request(const char* op, const Options& options) {
-    Value::Map request{{"op", op}, {"key", Blob{options.words[0]}}};
-    add_conditions(request, options);
-    if (options.on("prev")) request.emplace_back("prev", true);
-    return request;
-}
-
 Exit run_set(Session& session) {
     const Options& options = session.options;
     if (options.on("keep-ttl") &&
         (options.given("ttl") || options.given("lease") || options.on("sequence")))
         throw Failure(Exit::refused, "--keep-ttl cannot be used with --ttl, --lease or --sequence",
                       "--keep-ttl keeps the time to live or lease that an existing key has");
-    Value::Map request = write_request("SET", options);
-    request.emplace_back("value", Blob{value_from(options, options.words[1])});
-    if (const Setting* ttl = options.find("ttl")) request.emplace_back("ttl_ms", ttl_from(*ttl));
-    if (const auto lease = options.number("lease")) request.emplace_back("lease", *lease);
-    if (options.on("sequence")) request.emplace_back("sequence", true);
-    if (options.on("keep-ttl")) request.emplace_back("keep_ttl", true);
-    client::add_needed_version(request);
+    const GivenCondition condition = condition_from(options);
+    const std::string value = value_from(options, options.words[1]);
+    client::Set set{.key = options.words[0],
+                    .value = value,
+                    .condition = condition.view(),
+                    .lease = positive_option(options, "lease"),
+                    .previous = options.on("prev"),
+                    .sequence = options.on("sequence"),
+                    .keep_ttl = options.on("keep-ttl")};
+    if (const Setting* ttl = options.find("ttl")) set.ttl_ms = ttl_from(*ttl);
+    NativeRequest request = set;
+    if (set.keep_ttl) request.add(Field::needs_version, client::kTtlFieldsVersion);
     const Value reply = write(session, std::move(request));
     print_written(session, reply,
                   options.on("sequence") ? " key " + escaped(reply[Field::key].text()) : "");
@@ -82,17 +86,14 @@ Exit delete_range(Session& session) {
         options.given("prefix") ? std::optional(options.text("prefix")) : std::nullopt, options);
     if (range.start.empty() && options.text("end").empty() && !options.on("all"))
         throw Failure(Exit::refused, "this would delete every key", "add --all to confirm");
-    Value::Map request{{"op", "DELETE"}};
-    range.add_to(request, *session.client);
-    add_conditions(request, options);
-    if (options.on("prev")) request.emplace_back("prev", true);
+    if (condition_from(options).view() != client::Condition() || options.on("prev"))
+        throw Failure(Exit::refused, "a delete of a range takes no condition and no --prev",
+                      "use raftbus txn: a TXN can test and SCAN the range first");
+    const client::DeleteRange request{.keys = range.span(*session.client),
+                                      .limit = positive_option(options, "batch")};
     std::uint64_t deleted = 0, all = 0;
-    if (const auto batch = options.number("batch")) {
-        Value::Map count{{"op", "COUNT"}};
-        range.add_to(count, *session.client);
-        all = session.client->ask(std::move(count))[Field::count].number();
-        request.emplace_back("limit", *batch);
-    }
+    if (request.limit > 0)
+        all = session.client->ask(client::Count{{.keys = request.keys}})[Field::count].number();
     Value reply;
     for (Progress progress(session.output); reply.empty() || reply[Field::more].is_true();) {
         reply = write(session, request);
@@ -114,7 +115,10 @@ Exit run_delete(Session& session) {
         throw Failure(Exit::refused, "delete needs either a KEY or a range of keys",
                       "for example: raftbus delete colour, or raftbus delete --prefix user/");
     if (ranged) return delete_range(session);
-    const Value reply = write(session, write_request("DELETE", options));
+    const GivenCondition condition = condition_from(options);
+    const Value reply = write(session, client::Delete{.key = options.words[0],
+                                                      .condition = condition.view(),
+                                                      .previous = options.on("prev")});
     const bool found = reply[Field::found].is_true();
     if (found || session.output.format == Format::json) print_written(session, reply);
     if (found) return Exit::done;
@@ -128,9 +132,9 @@ Exit run_increment(Session& session) {
     const auto [end, error] = std::from_chars(word.data(), word.data() + word.size(), by);
     if (error != std::errc() || end != word.data() + word.size())
         refuse("increment by", word, "is not a 64-bit integer", "use a number such as 5 or -1");
-    Value::Map request = write_request("INCREMENT", session.options);
-    request.emplace_back("by", by);
-    const Value reply = write(session, std::move(request));
+    const GivenCondition condition = condition_from(session.options);
+    const Value reply =
+        write(session, client::Increment{session.options.words[0], by, condition.view()});
     if (!session.options.on("trace"))
         print_record(
             session.output,
@@ -140,15 +144,16 @@ Exit run_increment(Session& session) {
 }
 
 Exit run_append(Session& session) {
-    Value::Map request = write_request("APPEND", session.options);
-    request.emplace_back("value", Blob{value_from(session.options, session.options.words[1])});
-    const Value reply = write(session, std::move(request));
+    const GivenCondition condition = condition_from(session.options);
+    const std::string value = value_from(session.options, session.options.words[1]);
+    const Value reply =
+        write(session, client::Append{session.options.words[0], value, condition.view()});
     print_written(session, reply, fmt::format(" size {}", reply[Field::size].number()));
     return Exit::done;
 }
 
 Exit run_no_op(Session& session) {
-    print_written(session, write(session, {{"op", "NO-OP"}}));
+    print_written(session, write(session, client::NoOp{}));
     return Exit::done;
 }
 

@@ -20,8 +20,8 @@ std::optional<std::string> current_node(Session& session) {
     const std::string level = session.options.text("consistency");
     if (level == "local") return std::nullopt;
     try {
-        return succeeded(session.client->call({{"op", "SCAN"}, {"start", ""}, {"end", ""}},
-                                              Effect::reads))
+        return succeeded(
+                   session.client->call(client::Scan{.keys = client::Range{"", ""}}, Effect::reads))
             .endpoint;
     } catch (const Failure& failure) {
         if (!level.empty() || (failure.exit != Exit::not_executed && failure.exit != Exit::unknown))
@@ -33,16 +33,14 @@ std::optional<std::string> current_node(Session& session) {
 
 std::string furthest_node(Client& client) {
     std::optional<Reply> best;
-    for (Answer& answer :
-         client.ask_each(client.endpoints(), {{"op", "STATUS"}}, client.timeout())) {
+    for (Answer& answer : client.ask_each(client.endpoints(), client::Status{}, client.timeout())) {
         if (!answer.reply || !answer.reply->ok()) continue;
         const Value& status = answer.reply->body;
         if (const NodeHealth health(status); health.damaged || health.diverged) continue;
         if (!best || status[Field::applied].number() > best->body[Field::applied].number())
             best = std::move(answer.reply);
     }
-    return best ? best->endpoint
-                : succeeded(client.call({{"op", "STATUS"}}, Effect::reads)).endpoint;
+    return best ? best->endpoint : succeeded(client.call(client::Status{}, Effect::reads)).endpoint;
 }
 
 // Without a quorum a node cannot confirm that a key is still valid, and would let the request wait.
@@ -53,9 +51,9 @@ void expect_key_served(Client& node) {
         "without a quorum, run the command on the node's host, with --endpoints "
         "set to the socket of the node's --plain-client";
     try {
-        const Reply reply = node.call(
-            {{"op", "BACKUP"}, {"backup", kIndexEnd - 1}, {"consistency", "local"}}, Effect::reads);
-        if (reply.error() != "BAD_REQUEST") succeeded(reply);
+        const Reply reply =
+            node.call(client::Backup{.backup = kIndexEnd - 1, .local = true}, Effect::reads);
+        if (reply.error() != ErrorCode::bad_request) succeeded(reply);
     } catch (const Failure& failure) {
         if (failure.exit != Exit::not_executed && failure.exit != Exit::unknown) throw;
         throw Failure(failure.exit, failure.what(), next);
@@ -88,13 +86,12 @@ void fetch_backup(Session& session, const std::function<void(const BackupHead&)>
     const std::optional<std::string> current = current_node(session);
     const std::string endpoint = current ? *current : furthest_node(cluster);
     Client node({endpoint}, cluster.timeout(), cluster.key());
-    const Value status = node.ask({{"op", "STATUS"}});
+    const Value status = node.ask(client::Status{});
     if (!current) expect_key_served(node);
-    Value::Map request{{"op", "BACKUP"}};
-    if (!current) request.emplace_back("consistency", "local");
+    client::Backup request{.local = !current};
     Client patient({endpoint}, std::max(cluster.timeout(), kBeginPatience), cluster.key());
     Value piece = patient.ask(request, Effect::writes);
-    request.emplace_back("backup", piece[Field::backup].number());
+    request.backup = piece[Field::backup].number();
     const BackupHead head = head_of(piece, status, !current);
     if (head.local) warn_of_local(session.output, head, status);
     begin(head);
@@ -105,10 +102,9 @@ void fetch_backup(Session& session, const std::function<void(const BackupHead&)>
         at += bytes.size();
         progress.bytes("reading", at, head.size);
         if (at >= head.size) return;
-        Value::Map more = request;
-        more.emplace_back("offset", at);
-        const Reply next = node.call(std::move(more), Effect::reads);
-        if (next.error() == "BAD_REQUEST")
+        request.offset = at;
+        const Reply next = node.call(request, Effect::reads);
+        if (next.error() == ErrorCode::bad_request)
             throw Failure(Exit::not_executed,
                           fmt::format("the node at {} no longer has the backup: it was restarted, "
                                       "or the backup was not read for too long",

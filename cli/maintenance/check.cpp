@@ -96,9 +96,10 @@ Exit check_health(Session& session) {
     std::size_t good = 0;
     bool refused = false;
     for (const Answer& answer : client.ask_each(checked_endpoints(client, session.options),
-                                                {{"op", "STATUS"}}, client.timeout())) {
+                                                client::Status{}, client.timeout())) {
         const std::string fault = health_fault(answer, wanted == "ready");
-        refused |= answer.unauthorized || (answer.reply && answer.reply->error() == "UNAUTHORIZED");
+        refused |= answer.unauthorized ||
+                   (answer.reply && answer.reply->error() == ErrorCode::unauthorized);
         nodes.push_back(Value::Map{{"client", answer.endpoint}, {"fault", text_or_null(fault)}});
         if (fault.empty())
             ++good;

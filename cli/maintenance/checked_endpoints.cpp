@@ -19,7 +19,7 @@ std::vector<std::string> checked_endpoints(const Client& client, const Options& 
         std::min<std::chrono::microseconds>(client.timeout(), std::chrono::seconds(1));
     Client probe(listed, patience, client.key(), client.context());
     const auto current = std::ranges::count_if(
-        probe.ask_each(listed, {{"op", "STATUS"}}, patience), [](const Answer& answer) {
+        probe.ask_each(listed, client::Status{}, patience), [](const Answer& answer) {
             return answer.reply && answer.reply->ok() && !NodeHealth(answer.reply->body).removed;
         });
     if (current == 0 || current == std::ssize(listed)) return listed;

@@ -21,7 +21,7 @@ namespace {
 // ---- quota
 
 Exit list_quotas(Session& session) {
-    const Value reply = session.client->ask({{"op", "QUOTAS"}});
+    const Value reply = session.client->ask(client::ListQuotas{});
     const auto limit = [](const Value& most) { return most.number() ? most : Value(); };
     const bool with_units = session.output.out_terminal && session.output.format != Format::json;
     const auto size = [&](const Value& bytes) {
@@ -53,9 +53,8 @@ Exit run_quota(Session& session) {
             Exit::refused,
             "quota expects list, set PREFIX with --keys or --bytes, or remove PREFIX",
             "for example: raftbus quota set app/ --bytes 1GiB; the prefix '' means all keys");
-    const Value reply = write(
-        session,
-        {{"op", "QUOTA"}, {"prefix", Blob{words[1]}}, {"keys_max", keys}, {"bytes_max", bytes}});
+    const Value reply =
+        write(session, client::SetQuota{.prefix = words[1], .keys_max = keys, .bytes_max = bytes});
     std::string line = fmt::format("OK revision {}", reply[Field::revision].number());
     if (limits)
         line += fmt::format(", holds {} keys and {}", reply[Field::keys].number(),
@@ -194,7 +193,8 @@ Exit run_config(Session& session) {
         for (const auto& [name, value] : changes) expect_within_range(name, value.number());
     Value reply;
     for (const auto& [name, value] : changes)
-        reply = write(session, {{"op", "CONFIG"}, {"name", name}, {"value", value}});
+        reply = write(session,
+                      client::Configure{name, sets ? std::optional(value.number()) : std::nullopt});
     print_record(session.output, {{"ok", true}, {"revision", reply[Field::revision]}},
                  fmt::format("OK revision {}", reply[Field::revision].number()));
     return Exit::done;

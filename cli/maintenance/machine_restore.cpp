@@ -53,13 +53,12 @@ StoredMachine stored_machine(const StateCopy& copy) {
 }
 
 void send_piece(Client& client, const MachinePiece& piece) {
-    Value::Map request{
-        {"op", "LOAD"}, {"offset", piece.offset}, {"value", Blob{std::string(piece.bytes)}}};
-    if (piece.image_bytes) request.emplace_back("image_bytes", *piece.image_bytes);
-    if (piece.time_us != 0) request.emplace_back("time_us", piece.time_us);
-    if (!piece.image_info.empty())
-        request.emplace_back("image_info", Blob{std::string(piece.image_info)});
-    const Value reply = client.ask(std::move(request), Effect::writes_once);
+    const client::LoadMachine request{.value = piece.bytes,
+                                      .offset = piece.offset,
+                                      .image_bytes = piece.image_bytes,
+                                      .time_us = piece.time_us,
+                                      .image_info = piece.image_info};
+    const Value reply = client.ask(request, Effect::writes_once);
     if (reply[Field::rejected].is_true())
         throw Failure(Exit::refused,
                       "the nodes cannot load the backup's machine: " +
@@ -77,7 +76,7 @@ std::uint64_t machine_version_in(const StateCopy& copy) {
 
 void check_machine(Session& session, const StateCopy& copy) {
     const std::string_view name = machine_of_cluster(copy.head().cluster_name);
-    const Value status = session.client->ask({{"op", "STATUS"}});
+    const Value status = session.client->ask(client::Status{});
     if (name != status[Field::machine].text())
         refuse_machine(
             fmt::format("the backup has {}, but the cluster has {}",

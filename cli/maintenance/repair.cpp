@@ -82,7 +82,7 @@ private:
     // ---- the cluster
 
     void ask_cluster() {
-        const Value status = client_.ask({{"op", "STATUS"}});
+        const Value status = client_.ask(client::Status{});
         cluster_ = cluster_name(status);
         node_ = node_to_repair();
         if (found_.identity && found_.identity->cluster != cluster_)
@@ -91,7 +91,7 @@ private:
                                       directory_, in_quotes(found_.identity->cluster),
                                       short_form(client_.preferred()), in_quotes(cluster_)),
                           "pass the --endpoints of the correct cluster");
-        members_ = client_.ask({{"op", "MEMBERS"}});
+        members_ = client_.ask(client::Members{});
         const Value& self = member(node_);
         if (self.empty())
             throw Failure(Exit::refused,
@@ -146,8 +146,7 @@ private:
     void refuse_if_it_runs(const std::string& client) {
         if (client.empty()) return;
         const Answer answer =
-            client_
-                .ask_each({client}, {{"op", "STATUS"}}, std::min<Duration>(1s, client_.timeout()))
+            client_.ask_each({client}, client::Status{}, std::min<Duration>(1s, client_.timeout()))
                 .front();
         if (!answer.reply || answer.reply->body[Field::node].number() != node_.value) return;
         throw Failure(
@@ -157,22 +156,19 @@ private:
     }
 
     void confirm_majority() {
-        const Reply reply = client_.call({{"op", "HEARTBEAT"}}, Effect::reads);
+        const Reply reply = client_.call(client::Heartbeat{}, Effect::reads);
         if (reply.ok()) return;
         throw Failure(
             Exit::not_executed,
             fmt::format("{}: no quorum of voters responds, and rebuilding a node requires a quorum",
-                        reply.error()),
+                        reply.error_name()),
             "start the other nodes; if the quorum is lost permanently, see `raftbus recover`");
     }
 
     // ---- the steps
 
     void demote() {
-        members_ = client_.ask({{"op", "DEMOTE"},
-                                {"node", std::uint64_t(node_.value)},
-                                {"learner", learner_},
-                                {"disk", disk_}},
+        members_ = client_.ask(client::Demote{.node = node_, .learner = learner_, .disk = disk_},
                                Effect::writes);
         session_.output.note(fmt::format("node {} is temporarily a learner", node_.value));
     }
@@ -182,15 +178,15 @@ private:
     // anything.
     void prove() {
         rejoin_at_ =
-            LogIndex(client_.ask({{"op", "NO-OP"}}, Effect::writes_once)[Field::revision].number());
-        const Value beat = client_.ask({{"op", "HEARTBEAT"}});
+            LogIndex(client_.ask(client::NoOp{}, Effect::writes_once)[Field::revision].number());
+        const Value beat = client_.ask(client::Heartbeat{});
         rejoin_term_ = Term(beat[Field::term].number()).next();
         // Begins that term now, so that the node's start does not disturb the leader.
         for (const Value& member : members_[Field::members].list()) {
             const std::uint64_t other = member[Field::node].number();
             if (member[Field::kind].text() != "voter" || other == beat[Field::leader].number())
                 continue;
-            if (client_.call({{"op", "ELECT"}, {"node", other}}, Effect::writes).ok()) return;
+            if (client_.call(client::Elect{NodeId(other)}, Effect::writes).ok()) return;
         }
     }
 

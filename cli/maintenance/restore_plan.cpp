@@ -73,13 +73,13 @@ private:
     }
 
     void expect_empty() {
-        const Value body = client_.ask({{"op", "SCAN"}, {"prefix", ""}, {"keys_only", true}});
+        const Value body = client_.ask(client::Scan{.keys = client::Prefix{}, .keys_only = true});
         const std::size_t keys = body[Field::items].list().size();
         if (keys == 0 || session_.options.on("force")) return;
         std::string text = fmt::format("{} key{}", keys, keys == 1 ? "" : "s");
         if (body[Field::more].is_true())
             text =
-                fmt::format("about {} keys", client_.ask({{"op", "STATUS"}})[Field::keys].number());
+                fmt::format("about {} keys", client_.ask(client::Status{})[Field::keys].number());
         throw Failure(
             Exit::refused, fmt::format("the cluster already holds {}", text),
             "restore into an empty cluster, or use --force to overwrite the keys that are "
@@ -87,7 +87,7 @@ private:
     }
 
     void expect_no_manual_alarm() {
-        const Value status = client_.ask({{"op", "STATUS"}});
+        const Value status = client_.ask(client::Status{});
         for (const Value& alarm : status[Field::alarms].list())
             if (alarm[Field::cause].text() == name_of_cause(AlarmCause::manual))
                 refuse_restore("a client has raised the alarm NOSPACE, so the store cannot grow",
@@ -145,7 +145,7 @@ private:
     }
 
     void check_quotas() {
-        const Value reply = client_.ask({{"op", "QUOTAS"}});
+        const Value reply = client_.ask(client::ListQuotas{});
         std::size_t quotas = plan_.quotas.size();
         for (const Value& quota : reply[Field::quotas].list()) {
             const std::string prefix(quota[Field::prefix].text());
@@ -180,7 +180,7 @@ private:
                 if (after > before) peak = std::max(peak, now);
             }
         };
-        ScanItems present(client_, KeyRange::of_prefix(prefix), {});
+        ScanItems present(client_, KeyRange::of_prefix(prefix));
         Usage keys{quota[Field::keys].number()}, bytes{quota[Field::bytes].number()};
         each_key(view_, prefix, [&](const StateView::Key& one) {
             while (present.item() && (*present.item())[0].text() < one.key) present.next();

@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 
 #include "cli/data/requests.hpp"
-#include "cli/migrate/notes.hpp"
 #include "toolkit/client/bulk.hpp"
 #include "toolkit/progress.hpp"
 
@@ -36,32 +35,28 @@ public:
     }
 
 private:
-    void write_now(Value::Map request) {
+    void write_now(NativeRequest request) {
         bulk_.write(std::move(request));
         bulk_.finish();
     }
     void write_settings(const StateView::Settings& settings) {
-        for (const auto& [name, value] : settings)
-            write_now({{"op", "CONFIG"}, {"name", name}, {"value", value}});
+        for (const auto& [name, value] : settings) write_now(client::Configure{name, value});
     }
     void write_quota(const std::string& prefix, StateView::QuotaLimits limits) {
-        write_now({{"op", "QUOTA"},
-                   {"prefix", Blob{prefix}},
-                   {"keys_max", limits.keys_max},
-                   {"bytes_max", limits.bytes_max}});
+        write_now(client::SetQuota{
+            .prefix = prefix, .keys_max = limits.keys_max, .bytes_max = limits.bytes_max});
     }
 
     void write_leases(bool hold) {
         for (const StateView::Lease& lease : plan_.leases) {
-            Value::Map request{
-                {"op", "LEASE"},
-                {"lease", lease.id},
-                {"ttl_ms", lease.ttl_ms},
-                {"left_ms",
-                 hold ? std::min(lease.ttl_ms + kLeaseHoldMs, kIndexEnd - 1) : lease.left_ms}};
+            client::GrantLease request{
+                .ttl_ms = lease.ttl_ms,
+                .lease = lease.id,
+                .left_ms =
+                    hold ? std::min(lease.ttl_ms + kLeaseHoldMs, kIndexEnd - 1) : lease.left_ms};
             if (const auto owner = plan_.owners.find(lease.owner); owner != plan_.owners.end())
-                request.emplace_back("owner", owner->second);
-            bulk_.write(std::move(request));
+                request.owner = owner->second;
+            bulk_.write(request);
         }
         bulk_.finish();
     }
@@ -69,11 +64,12 @@ private:
     void write_keys() {
         Progress progress(session_.output);
         restored_.expired = each_key(view_, "", [&](const StateView::Key& one) {
-            const bool leased = one.lease && plan_.with_leases;
-            Value::Map set =
-                set_step(std::string(one.key), std::string(one.value), leased ? 0 : one.ttl_ms);
-            if (leased) set.emplace_back("lease", one.lease);
-            bulk_.write(std::move(set));
+            client::Set set{.key = one.key, .value = one.value};
+            if (one.lease && plan_.with_leases)
+                set.lease = one.lease;
+            else if (one.ttl_ms != 0)
+                set.ttl_ms = one.ttl_ms;
+            bulk_.write(set);
             restored_.timed += one.ttl_ms > 0;
             progress.count("restoring", ++restored_.written, plan_.keys, "keys");
         });
@@ -82,7 +78,7 @@ private:
 
     // Keys with a time to live may have expired since they were written.
     void count_keys() {
-        ScanItems scan(*session_.client, KeyRange::of_prefix(""), {{"keys_only", true}});
+        ScanItems scan(*session_.client, KeyRange::of_prefix(""), {.keys = {}, .keys_only = true});
         for (; scan.item(); scan.next()) ++restored_.present;
         if (restored_.present + restored_.timed >= restored_.written) return;
         throw Failure(Exit::refused,

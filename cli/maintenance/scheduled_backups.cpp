@@ -13,9 +13,9 @@ void renew_scheduled_backups(Session& session) try {
     for (const NodeView& node : survey(client, std::chrono::seconds(1)))
         if (node.status) endpoints.push_back(node.client);
     // An older node ignores `schedule`. The unused id keeps it from starting a backup for nobody.
-    const Value::Map request{{"op", "BACKUP"}, {"schedule", true}, {"backup", kIndexEnd - 1}};
+    const client::Backup request{.backup = kIndexEnd - 1, .schedule = true};
     const auto is_denied = [](const Answer& answer) {
-        return answer.reply && answer.reply->error() == "UNAUTHORIZED";
+        return answer.reply && answer.reply->error() == ErrorCode::unauthorized;
     };
     if (std::ranges::any_of(client.ask_each(endpoints, request, client.timeout()), is_denied))
         session.output.note(

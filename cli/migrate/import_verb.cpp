@@ -67,9 +67,9 @@ Imported write_absent(const Session& session, Intake& intake, std::uint64_t wind
         const auto [key, first] = in_flight.insert(pair.key);
         imported.left_alone += !first;
         if (!first) return;
-        Value::Map set = set_step(std::move(pair.key), std::move(pair.value), *ttl_ms);
-        set.emplace_back("if_revision", std::uint64_t{0});
-        writer.write(std::move(set), [&, sent = key](const Value& reply) {
+        client::Set set{.key = pair.key, .value = pair.value, .condition = {.if_revision = 0}};
+        if (*ttl_ms != 0) set.ttl_ms = ttl_ms;
+        writer.write(set, [&, sent = key](const Value& reply) {
             ++(reply[Field::ok].is_true() ? imported.written : imported.left_alone);
             in_flight.erase(sent);
         });
@@ -87,7 +87,7 @@ void begin_notes(const Session& session, Lanes& lanes) {
                 "continuing an unfinished import of the same input; if its keys have been deleted "
                 "since, repeat the command with --from-start");
     } catch (const Failure& failure) {
-        const bool too_long = failure.error == "TOO_LARGE";
+        const bool too_long = failure.error == ErrorCode::too_large;
         if ((failure.exit != Exit::unauthorized && !too_long) || session.options.given("notes"))
             throw;
         session.output.note(

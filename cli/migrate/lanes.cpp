@@ -37,14 +37,15 @@ bool Lanes::keep_notes(const std::string& prefix, bool resume) {
     Notes notes(client_, fmt::format("{}import/{}-{}/", prefix, intake_.name(), lanes_.size()));
     Notes::Found found = notes.claim();
     notes_.emplace(std::move(notes));
-    Value::List forget;
+    KeyWrites forget;
     for (std::size_t number = 0; number < lanes_.size(); ++number) {
         const auto noted = number_from(found[std::to_string(number)]);
         if (noted && resume) lanes_[number].noted = *noted;
-        if (noted && !resume) forget.push_back(delete_step(notes_->key(std::to_string(number))));
+        if (noted && !resume)
+            forget.push_back({.key = notes_->key(std::to_string(number)), .value = std::nullopt});
     }
     if (!forget.empty())
-        expect_claim_held(client_.ask(notes_->guarded(std::move(forget)), Effect::writes_once));
+        expect_claim_held(client_.ask(notes_->guarded(forget), Effect::writes_once));
     return std::ranges::any_of(lanes_, [](const Lane& lane) { return lane.noted > 0; });
 }
 
@@ -61,25 +62,19 @@ void Lanes::write(Pair pair) {
     ++written_;
     lane.last = pairs_;
     lane.bytes += pair.key.size() + pair.value.size();
-    lane.steps.push_back(set_step(std::move(pair.key), std::move(pair.value), *ttl_ms));
+    lane.steps.push_back({std::move(pair.key), std::move(pair.value), *ttl_ms});
     if (lane.steps.size() == kStepsMax || lane.bytes >= kLaneBytes) send(number);
 }
 
 void Lanes::send(std::size_t number) {
     Lane& lane = lanes_[number];
     writer_.wait_until([&] { return !lane.in_flight; });
-    Value::List steps = std::exchange(lane.steps, {});
+    KeyWrites steps = std::exchange(lane.steps, {});
     lane.steps.reserve(kStepsMax + 1);
     lane.bytes = 0;
     lane.in_flight = true;
-    Value::Map request{{"op", "TXN"}};
-    if (notes_) {
-        steps.push_back(set_step(notes_->key(std::to_string(number)), std::to_string(lane.last)));
-        request = notes_->guarded(std::move(steps));
-    } else {
-        request.emplace_back("then", std::move(steps));
-    }
-    writer_.write(std::move(request), [&lane](const Value& reply) {
+    if (notes_) steps.push_back({notes_->key(std::to_string(number)), std::to_string(lane.last)});
+    writer_.write(notes_ ? notes_->guarded(steps) : txn_of(steps), [&lane](const Value& reply) {
         expect_claim_held(reply);
         lane.in_flight = false;
     });
@@ -90,10 +85,10 @@ void Lanes::finish() {
         if (!lanes_[number].steps.empty()) send(number);
     writer_.finish();
     if (!notes_) return;
-    Value::List steps{notes_->release()};
+    KeyWrites steps{notes_->release()};
     for (std::size_t number = 0; number < lanes_.size(); ++number)
-        steps.push_back(delete_step(notes_->key(std::to_string(number))));
-    writer_.write(notes_->guarded(std::move(steps)), expect_claim_held);
+        steps.push_back({.key = notes_->key(std::to_string(number)), .value = std::nullopt});
+    writer_.write(notes_->guarded(steps), expect_claim_held);
     writer_.finish();
 }
 

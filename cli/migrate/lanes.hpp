@@ -38,7 +38,7 @@ private:
     struct Lane {
         std::uint64_t noted = 0;  // an earlier import wrote this lane's pairs up to this number
         std::uint64_t last = 0;   // the number of the last pair in `steps`
-        Value::List steps;
+        KeyWrites steps;
         std::size_t bytes = 0;
         bool in_flight = false;
     };

@@ -28,7 +28,7 @@ constexpr std::uint64_t kMirrorProgressMs = 100;
 constexpr auto kSaveEvery = 10s;
 
 // Throws a refusal as a Failure that names the node: there are two clusters.
-Reply answer_of(Client& cluster, Value::Map request, Effect effect = Effect::reads) {
+Reply answer_of(Client& cluster, NativeRequest request, Effect effect = Effect::reads) {
     Reply reply = cluster.call(std::move(request), effect);
     try {
         succeeded(reply);
@@ -48,9 +48,8 @@ struct KeyPage {
 // Reads `keys` from `start` on, and only up to `end` if that is given.
 KeyPage page_of(Client& cluster, const KeyRange& keys, const std::string& start,
                 const std::optional<std::string>& end = {}) {
-    Value::Map request{{"op", "SCAN"}};
-    KeyRange{start, end ? end : keys.end, false, keys.open_end}.add_to(request, cluster);
-    const Reply reply = answer_of(cluster, std::move(request));
+    const KeyRange range{start, end ? end : keys.end, false, keys.open_end};
+    const Reply reply = answer_of(cluster, client::Scan{.keys = range.span(cluster)});
     KeyPage page;
     for (const Value& item : reply.body[Field::items].list())
         page.pairs.emplace_hint(page.pairs.end(), item[0].text(), item[1].text());
@@ -66,9 +65,8 @@ std::size_t change_bytes(const Value& change) {
 
 // The client asks the node that answered last. If it has to ask another one, that may lag behind.
 SourceState state_of(Client& cluster, const std::string& prefix) {
-    const Reply read =
-        answer_of(cluster, {{"op", "GET"}, {"key", Blob{prefix.empty() ? "." : prefix}}});
-    const Reply status = answer_of(cluster, {{"op", "STATUS"}});
+    const Reply read = answer_of(cluster, client::Get{prefix.empty() ? "." : prefix});
+    const Reply status = answer_of(cluster, client::Status{});
     if (status.endpoint != read.endpoint)
         throw Failure(Exit::not_executed, "a node has stopped answering", "try again");
     return {std::string(status.body[Field::cluster].text()),
@@ -122,8 +120,8 @@ void Mirror::begin() {
     if (source.cluster == target.cluster && source.incarnation == target.incarnation)
         throw Failure(Exit::refused, "the source and the target are the same cluster",
                       "SOURCE is read; --endpoints names the cluster that is written");
-    source_keys_.open_end = ClusterFacts::of(source_).open_end();
-    target_keys_.open_end = ClusterFacts::of(target_).open_end();
+    source_keys_.open_end = KeyRange::OpenEnd{ClusterFacts::of(source_).open_end()};
+    target_keys_.open_end = KeyRange::OpenEnd{ClusterFacts::of(target_).open_end()};
     // A mirror that is refused must not take the claim from one that runs.
     expect_safe(source);
     source_epoch_ = source.epoch;
@@ -156,7 +154,7 @@ void Mirror::begin() {
 // Throws unless following this source can only delete keys that were deleted there, or that the
 // user has asked to replace.
 void Mirror::expect_safe(const SourceState& source) {
-    const Reply note = answer_of(target_, {{"op", "GET"}, {"key", Blob{notes_.key(kPlaceNote)}}});
+    const Reply note = answer_of(target_, client::Get{notes_.key(kPlaceNote)});
     const std::optional<Place> place = place_in(note.body[Field::value].text());
     if (place && place->continues_in(source)) return;
     const bool replace = settings_.replace && !started_;
@@ -246,9 +244,11 @@ std::optional<std::string> Mirror::first_mirrored(Client& cluster) const {
 
 // Sends a transaction whose large branch is never carried out.
 std::size_t Mirror::probe_steps_max() {
-    const Value get = Value::Map{{"op", "GET"}, {"key", Blob{notes_.key(kPlaceNote)}}};
-    const Reply reply =
-        target_.call({{"op", "TXN"}, {"else", Value::List(kWideStepsMax + 2, get)}}, Effect::reads);
+    NativeRequest request;
+    ListWriter steps = client::TxnWriter(request.fields()).otherwise();
+    for (std::size_t i = 0; i < kWideStepsMax + 2; ++i)
+        steps.add(client::Get{notes_.key(kPlaceNote)});
+    const Reply reply = target_.call(std::move(request), Effect::reads);
     return reply.ok() ? kWideStepsMax : kStepsMax;
 }
 
@@ -264,7 +264,7 @@ bool Mirror::follow(Clock::time_point deadline) {
     }
     const bool full = batch_full();
     Place place = place_;
-    Value::List steps;
+    KeyWrites steps;
     ChangeRoute route = own_route();
     for (std::size_t left = batch_size(); left > 0; --left, waiting_.pop_front()) {
         const Value& change = waiting_.front();
@@ -275,10 +275,8 @@ bool Mirror::follow(Clock::time_point deadline) {
         std::string key(change[Field::key].text());
         if (!mirrored(key) || (place.copy_from && key >= *place.copy_from)) continue;
         route.add(change[Field::traceparent].text());
-        steps.push_back(
-            change[Field::event].text() == "set"
-                ? Value(set_step(std::move(key), std::string(change[Field::value].text())))
-                : delete_step(std::move(key)));
+        steps.push_back({.key = std::move(key)});
+        if (change[Field::event].text() == "set") steps.back().value = change[Field::value].text();
     }
     if (waiting_.empty()) {  // the feed also knows of revisions without changes
         place.from = feed_->position().from.value();
@@ -318,38 +316,37 @@ void Mirror::copy_page() {
     after.copy_from = present.rest ? present.rest : wanted.rest;
     if (present.rest)
         wanted.pairs.erase(wanted.pairs.lower_bound(*present.rest), wanted.pairs.end());
-    Value::List steps;
+    KeyWrites steps;
     std::size_t bytes = 0;
-    const auto add = [&](Value step) {
-        bytes += change_bytes(step);
+    const auto add = [&](KeyWrite step) {
+        bytes += step.bytes();
         if (steps.size() == steps_max_ || (bytes > kMirrorBytesMax && !steps.empty())) {
             write(std::exchange(steps, {}), place_);
-            bytes = change_bytes(step);
+            bytes = step.bytes();
         }
         steps.push_back(std::move(step));
     };
     for (const auto& [key, value] : present.pairs)
-        if (mirrored(key) && !wanted.pairs.contains(key)) add(delete_step(key));
+        if (mirrored(key) && !wanted.pairs.contains(key)) add({.key = key, .value = std::nullopt});
     for (auto& [key, value] : wanted.pairs) {
         if (!mirrored(key)) continue;
         const auto there = present.pairs.find(key);
-        if (there == present.pairs.end() || there->second != value)
-            add(set_step(key, std::move(value)));
+        if (there == present.pairs.end() || there->second != value) add({key, std::move(value)});
         ++copied_;
     }
     write(std::move(steps), after);
 }
 
-void Mirror::write(Value::List steps, const Place& place, const ChangeRoute& route) {
+void Mirror::write(KeyWrites steps, const Place& place, const ChangeRoute& route) {
     Value::Map note{{"prefix", Blob{settings_.prefix}},
                     {"cluster", place.cluster},
                     {"incarnation", place.incarnation},
                     {"from", place.from},
                     {"from_part", place.from_part}};
     if (place.copy_from) note.emplace_back("copy_from", Blob{*place.copy_from});
-    steps.push_back(set_step(notes_.key(kPlaceNote), to_json(note)));
-    Value::Map request = notes_.guarded(std::move(steps));
-    request.emplace_back("traceparent", route.traceparent());
+    steps.push_back({notes_.key(kPlaceNote), to_json(note)});
+    NativeRequest request = notes_.guarded(steps);
+    request.add(Field::traceparent, route.traceparent());
     const Reply reply = answer_of(target_, std::move(request), Effect::writes_once);
     if (!reply.body[Field::succeeded].is_true())
         throw Failure(Exit::not_executed,

@@ -91,10 +91,8 @@ private:
     bool batch_full() const;
     std::size_t batch_size() const;
     void copy_page();
-    void write(Value::List steps, const Place& place, const ChangeRoute& route);
-    void write(Value::List steps, const Place& place) {
-        write(std::move(steps), place, own_route());
-    }
+    void write(KeyWrites steps, const Place& place, const ChangeRoute& route);
+    void write(KeyWrites steps, const Place& place) { write(std::move(steps), place, own_route()); }
     ChangeRoute own_route() const { return ChangeRoute(source_stop_); }
     void keep_above(std::uint64_t revision);
     bool mirrored(std::string_view key) const { return !key.starts_with(settings_.notes); }

@@ -12,19 +12,19 @@ constexpr std::string_view kOwnerNote = "owner";
 
 }  // namespace
 
-// A list in braces would copy key and value.
-Value::Map set_step(std::string key, std::string value, std::uint64_t ttl_ms) {
-    Value::Map step;
-    step.reserve(4);
-    step.emplace_back("op", "SET");
-    step.emplace_back("key", Blob{std::move(key)});
-    step.emplace_back("value", Blob{std::move(value)});
-    if (ttl_ms != 0) step.emplace_back("ttl_ms", ttl_ms);
-    return step;
-}
-
-Value delete_step(std::string key) {
-    return Value::Map{{"op", "DELETE"}, {"key", Blob{std::move(key)}}};
+NativeRequest txn_of(const KeyWrites& steps, const std::optional<client::TxnCondition>& condition) {
+    NativeRequest request;
+    client::TxnWriter txn(request.fields());
+    if (condition) txn.conditions().add(*condition);
+    ListWriter then = txn.then();
+    for (const KeyWrite& step : steps) {
+        const auto ttl_ms = step.ttl_ms != 0 ? std::optional(step.ttl_ms) : std::nullopt;
+        if (step.value)
+            then.add(client::Set{.key = step.key, .value = *step.value, .ttl_ms = ttl_ms});
+        else
+            then.add(client::Delete{step.key});
+    }
+    return request;
 }
 
 Notes::Notes(Client& client, std::string prefix)
@@ -35,14 +35,17 @@ Notes::Found Notes::claim() {
 }
 
 std::optional<Notes::Found> Notes::claim_again() {
-    return claim_if({Value::Map{{"key", Blob{key(kOwnerNote)}}, {"value", owner_}}});
+    return claim_if(client::TxnCondition{.key = key(kOwnerNote), .value = owner_});
 }
 
-std::optional<Notes::Found> Notes::claim_if(Value::List conditions) {
-    const Value::List steps{Value::Map{{"op", "SCAN"}, {"prefix", Blob{prefix_}}},
-                            set_step(key(kOwnerNote), owner_)};
-    const Value reply = client_.ask({{"op", "TXN"}, {"if", std::move(conditions)}, {"then", steps}},
-                                    Effect::writes_once);
+std::optional<Notes::Found> Notes::claim_if(const std::optional<client::TxnCondition>& condition) {
+    NativeRequest request;
+    client::TxnWriter txn(request.fields());
+    if (condition) txn.conditions().add(*condition);
+    ListWriter steps = txn.then();
+    steps.add(client::Scan{.keys = client::Prefix{prefix_}});
+    steps.add(client::Set{.key = key(kOwnerNote), .value = owner_});
+    const Value reply = client_.ask(std::move(request), Effect::writes_once);
     if (!reply[Field::succeeded].is_true()) return std::nullopt;
     revision_ = reply[Field::revision].number();
     Found found;
@@ -51,15 +54,12 @@ std::optional<Notes::Found> Notes::claim_if(Value::List conditions) {
     return found;
 }
 
-Value::Map Notes::guarded(Value::List steps) const {
-    const Value claimed = Value::Map{{"key", Blob{key(kOwnerNote)}}, {"revision", revision_}};
-    Value::Map request{{"op", "TXN"}, {"if", Value::List{claimed}}};
-    request.emplace_back("then", std::move(steps));
-    return request;
+NativeRequest Notes::guarded(const KeyWrites& steps) const {
+    return txn_of(steps, client::TxnCondition{.key = key(kOwnerNote), .revision = revision_});
 }
 
-Value Notes::release() const {
-    return delete_step(key(kOwnerNote));
+KeyWrite Notes::release() const {
+    return {.key = key(kOwnerNote), .value = std::nullopt};
 }
 
 }  // namespace raftbus::cli::moving

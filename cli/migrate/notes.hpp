@@ -20,9 +20,18 @@ inline constexpr std::string_view kNotesPrefix = ".raftbus/";
 // Every node takes a transaction of 128 parts; one is the claim, and one a note.
 inline constexpr std::size_t kStepsMax = 126;
 
-// Steps of a transaction. `ttl_ms` 0: none.
-Value::Map set_step(std::string key, std::string value, std::uint64_t ttl_ms = 0);
-Value delete_step(std::string key);
+// A step of a transaction that is being collected.
+struct KeyWrite {
+    std::string key;
+    std::optional<std::string> value = {};  // Without a value, the key is deleted.
+    std::uint64_t ttl_ms = 0;               // 0: none
+
+    std::size_t bytes() const { return key.size() + (value ? value->size() : 0); }
+};
+using KeyWrites = std::vector<KeyWrite>;
+
+NativeRequest txn_of(const KeyWrites& steps,
+                     const std::optional<client::TxnCondition>& condition = {});
 
 class Notes {
 public:
@@ -38,12 +47,12 @@ public:
 
     std::string key(std::string_view name) const { return prefix_ + std::string(name); }
     // A TXN of these steps. Its reply has `succeeded` false if the claim is lost.
-    Value::Map guarded(Value::List steps) const;
+    NativeRequest guarded(const KeyWrites& steps) const;
     // The step that ends the claim.
-    Value release() const;
+    KeyWrite release() const;
 
 private:
-    std::optional<Found> claim_if(Value::List conditions);
+    std::optional<Found> claim_if(const std::optional<client::TxnCondition>& condition);
 
     Client& client_;
     const std::string prefix_;

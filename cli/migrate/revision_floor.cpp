@@ -40,15 +40,14 @@ std::uint64_t above_for_restore(const RestoredData& data, std::uint64_t epoch) {
     return data.known < above + kIncarnationGap ? above : data.known;
 }
 
-// Sends INCARNATE with these fields, again if the outcome is unknown.
-Reply incarnate(Client& cluster, Value::Map fields, std::uint64_t epoch) {
+// Sends INCARNATE with this epoch, again if the outcome is unknown.
+Reply incarnate(Client& cluster, client::Incarnate request, std::uint64_t epoch) {
     constexpr int kAttemptsMax = 3;
-    fields.emplace(fields.begin(), "op", "INCARNATE");
-    if (epoch) fields.emplace_back("epoch", epoch);
+    request.epoch = WallTime(static_cast<std::int64_t>(epoch));
     for (int attempt = 1;; ++attempt) {
         const bool doubtful = attempt > 1;
         try {
-            Reply reply = cluster.call(fields, Effect::writes);
+            Reply reply = cluster.call(request, Effect::writes);
             if (doubtful || exit_of(reply.body) == Exit::unknown) succeeded(reply);
             return reply;
         } catch (const Failure& failure) {
@@ -72,14 +71,14 @@ const OptionSpec kKeepRevisions{
         "may overwrite old ones"};
 
 bool cannot_incarnate(const Reply& reply) {
-    return reply.error() == "BAD_REQUEST" || reply.error() == "UNSUPPORTED";
+    return reply.error() == ErrorCode::bad_request || reply.error() == ErrorCode::unsupported;
 }
 
 Reply RevisionFloor::incarnate_for(const RestoredData& data) {
     const ClusterFacts facts = ClusterFacts::settled(target_);
     const std::uint64_t epoch =
         epoch_covering(std::max(data.known, facts.revision()), choose_epoch(facts, data.epoch));
-    return incarnate(target_, {{"above", above_for_restore(data, epoch)}}, epoch);
+    return incarnate(target_, {.above = LogIndex(above_for_restore(data, epoch))}, epoch);
 }
 
 // A source with small revisions was never restored or mirrored into, and stays below one gap.
@@ -99,9 +98,9 @@ void RevisionFloor::compact_past_of(std::uint64_t source) {
     const std::uint64_t revision =
         std::min(std::max(facts.revision(), reached_), source + kLeadOfImport);
     if (revision <= source) return;  // The revisions could not be raised.
-    const Reply reply = target_.call({{"op", "COMPACT"}, {"revision", revision}}, Effect::writes);
-    if (reply.error() == "COMPACTED") return;
-    if (reply.error() != "UNAUTHORIZED")
+    const Reply reply = target_.call(client::Compact{revision}, Effect::writes);
+    if (reply.error() == ErrorCode::compacted) return;
+    if (reply.error() != ErrorCode::unauthorized)
         succeeded(reply);
     else if (facts.setting("key-versions").value_or(0) != 0)
         warn_(
@@ -124,12 +123,13 @@ std::optional<RevisionFloor::Jump> RevisionFloor::raise(std::uint64_t needed, st
     const bool skips = facts.version() >= kKnowsBounds;
     if (skips || (facts.version() >= 2 && target_is_empty())) {
         const Reply reply = incarnate(
-            target_, {{"above", skips ? above : above - kIncarnationGap}, {"skip_only", skips}},
+            target_,
+            {.above = LogIndex(skips ? above : above - kIncarnationGap), .skip_only = skips},
             epoch);
         if (cannot_incarnate(reply)) {
             remedy = fmt::format("they cannot be raised above {}: {}", above,
                                  reply.body[Field::message].text());
-        } else if (reply.error() == "UNAUTHORIZED") {
+        } else if (reply.error() == ErrorCode::unauthorized) {
             remedy = "repeat the command once with an admin credential";
         } else {
             const std::uint64_t revision = succeeded(reply).body[Field::revision].number();
@@ -162,8 +162,9 @@ std::uint64_t RevisionFloor::choose_epoch(const ClusterFacts& target,
 
 bool RevisionFloor::target_is_empty() {
     const Reply reply = target_.call(
-        {{"op", "SCAN"}, {"prefix", ""}, {"limit", 1}, {"keys_only", true}}, Effect::reads);
-    return reply.error() != "UNAUTHORIZED" && succeeded(reply).body[Field::items].list().empty();
+        client::Scan{.keys = client::Prefix{}, .limit = 1, .keys_only = true}, Effect::reads);
+    return reply.error() != ErrorCode::unauthorized &&
+           succeeded(reply).body[Field::items].list().empty();
 }
 
 }  // namespace raftbus::cli::moving

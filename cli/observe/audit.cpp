@@ -14,11 +14,10 @@ namespace raftbus::cli {
 namespace {
 
 AuditRead page_from_node(Client& client, const ReadAudit& query) {
-    const Value body = client.ask({{"op", "AUDIT"},
-                                   {"from", query.from.value},
-                                   {"offset", query.offset.value_or(0)},
-                                   {"key", Blob{std::string(query.key.view())}},
-                                   {"by", Blob{std::string(query.by.view())}}});
+    const Value body = client.ask(client::Audit{.from = query.from,
+                                                .key = query.key.view(),
+                                                .by = query.by.view(),
+                                                .offset = query.offset.value_or(0)});
     AuditRead page{.next = LogIndex(body[Field::next].number()),
                    .applied = LogIndex(body[Field::applied].number()),
                    .offset = body[Field::offset].number()};

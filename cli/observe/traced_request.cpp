@@ -103,7 +103,7 @@ RequestId find_attempt(const std::vector<TraceEvent>& events, const Value& reque
 
 std::string outcome_text(const Reply& reply) {
     if (reply.body.empty()) return "no reply";
-    if (!reply.ok()) return escaped(reply.error());
+    if (!reply.ok()) return escaped(reply.error_name());
     const Value& found = reply.body[Field::found];
     if (!found.empty() && !found.is_true()) return "not found";
     std::string text = "OK";
@@ -118,7 +118,7 @@ std::string outcome_text(const Reply& reply) {
 // The survey is older than the request, so it counts only if the path does not show the leader.
 std::string leader_text(const Reply& reply, const TracePath& path,
                         const std::vector<NodeView>& views) {
-    if (reply.error() == to_string(client::ErrorCode::no_leader)) return "no leader";
+    if (reply.error() == ErrorCode::no_leader) return "no leader";
     const auto led =
         std::find_if(path.events.rbegin(), path.events.rend(), [](const TraceEvent& event) {
             return event.type == AppendEntries::kName || event.type == Heartbeat::kName;
@@ -161,17 +161,17 @@ public:
     RequestTracer(const RequestTracer&) = delete;
     RequestTracer& operator=(const RequestTracer&) = delete;
 
-    void prepare(Value::Map& request) override {
+    void prepare(NativeRequest& request) override {
         // A command asks for the status only to learn what the cluster supports.
-        const Value::Map::value_type status("op", "STATUS");
-        if (traced_ >= kTracedRequestsMax || std::ranges::count(request, status) > 0) return;
+        if (traced_ >= kTracedRequestsMax || request.op() == client::kInfo<client::Status>.name)
+            return;
         if (!source_) {
             members_ = survey(client_, kSurveyPatience);
             views_ = connect_to_traces(members_, source_.emplace(client_));
             wait_until_heard(output_, *source_, views_);
         }
-        request.emplace_back("trace", true);
-        awaited_ = request;
+        request.add(Field::trace, true);
+        awaited_ = request.to_value();
         sent_ = Clock::now();
     }
 

@@ -37,7 +37,7 @@ std::vector<EntryId> entries_named_in(const std::string& text) {
 }  // namespace
 
 EntryValues::EntryValues(Client& client) : client_(client) {
-    succeeded(client.call({{"op", "LOG"}, {"limit", std::uint64_t{1}}}, Effect::reads));
+    succeeded(client.call(client::Log{.limit = 1}, Effect::reads));
 }
 
 std::string EntryValues::of(const TraceEvent& event) {
@@ -66,7 +66,7 @@ void EntryValues::fetch(LogIndex from) {
     if (std::chrono::steady_clock::now() < next_attempt_) return;
     if (known_.size() > kKnownMax) known_.clear();
     try {
-        const Value reply = client_.ask({{"op", "LOG"}, {"from", from.value}, {"limit", kAtOnce}});
+        const Value reply = client_.ask(client::Log{.from = from, .limit = kAtOnce});
         for (const Value& entry : reply[Field::entries].list())
             known_[{LogIndex(entry[Field::index].number()), Term(entry[Field::term].number())}] =
                 shortened(entry_text(entry), kEntryColumns);

@@ -20,8 +20,8 @@ WatchTarget target_from(const Options& options) {
         throw Failure(Exit::refused, "the key is empty", "--prefix '' watches all keys");
     WatchTarget target{prefix ? options.text("prefix") : options.words[0], prefix,
                        options.number("from")};
-    if (options.on("prev")) target.options.emplace_back("prev", true);
-    if (options.given("only")) target.options.emplace_back("only", options.text("only"));
+    target.only = choice_named<WatchOnly>(options.text("only"), kWatchOnlyNames).value();
+    target.previous = options.on("prev");
     return target;
 }
 

@@ -78,7 +78,7 @@ private:
         Child& child = running_.try_emplace(node, command, file.get(), false).first->second;
         for (Client client({address(node, 0)}, 1s); child.runs();
              std::this_thread::sleep_for(20ms)) {
-            const auto reply = client.ask_each(client.endpoints(), {{"op", "STATUS"}}, 1s)[0].reply;
+            const auto reply = client.ask_each(client.endpoints(), client::Status{}, 1s)[0].reply;
             if (reply && reply->body[Field::cluster_name].text() == name) return;
         }
         throw Failure(Exit::refused,
@@ -99,7 +99,7 @@ void write_now_and_then(const std::stop_token& stop, const std::vector<std::stri
     Client client(endpoints, 1s);
     for (std::uint64_t count = 1; !stop.stop_requested(); ++count) {
         try {
-            client.call({{"op", "SET"}, {"key", "demo/count"}, {"value", std::to_string(count)}},
+            client.call(client::Set{.key = "demo/count", .value = std::to_string(count)},
                         Effect::writes_once);
         } catch (const Failure&) {  // the user has broken the cluster
         }
@@ -183,7 +183,7 @@ Exit run_demo(Session& session) {
     watch_signals_to_forward();  // also a terminal that closes leaves no data behind
     DemoNodes nodes(size, port);
     Client client(nodes.endpoints, 20s);
-    succeeded(client.call({{"op", "HEARTBEAT"}}, Effect::reads));
+    succeeded(client.call(client::Heartbeat{}, Effect::reads));
     Client impatient(nodes.endpoints, 5s);
     page::Faults faults(impatient, std::bind_front(&DemoNodes::control, &nodes));
     const page::ClientPage page(impatient, {"127.0.0.1", static_cast<std::uint16_t>(port + 2)},

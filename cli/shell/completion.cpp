@@ -19,11 +19,10 @@ constexpr auto kCompletionPatience = 300ms;
 std::vector<std::string> keys_with(Client* client, const std::string& prefix) {
     if (client == nullptr) return {};
     std::vector<std::string> keys;
-    const Value reply = client->ask_any({{"op", "SCAN"},
-                                         {"prefix", Blob{prefix}},
-                                         {"limit", kKeysShown},
-                                         {"keys_only", true},
-                                         {"consistency", "local"}},
+    const Value reply = client->ask_any(client::Scan{.keys = client::Prefix{prefix},
+                                                     .limit = kKeysShown,
+                                                     .keys_only = true,
+                                                     .consistency = client::Consistency::local},
                                         kCompletionPatience);
     for (const Value& item : reply[Field::items].list()) keys.emplace_back(item[0].text());
     return keys;
@@ -32,7 +31,7 @@ std::vector<std::string> keys_with(Client* client, const std::string& prefix) {
 std::vector<std::string> nodes_of(Client* client) {
     if (client == nullptr) return {};
     std::vector<std::string> nodes;
-    const Value reply = client->ask_any({{"op", "STATUS"}}, kCompletionPatience);
+    const Value reply = client->ask_any(client::Status{}, kCompletionPatience);
     for (const Value& member : reply[Field::members].list()) {
         nodes.push_back(fmt::format("{}", member[Field::node].number()));
     }

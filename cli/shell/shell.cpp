@@ -164,7 +164,7 @@ void Shell::run_command(const std::vector<std::string>& words) {
 // "n1 leader t7> ", from the node that answered last, or else from any that answers.
 std::string Shell::prompt() {
     try {
-        const Value status = session_.client->ask_any({{"op", "STATUS"}}, kPromptPatience);
+        const Value status = session_.client->ask_any(client::Status{}, kPromptPatience);
         if (!status.empty())
             return fmt::format("n{} {} t{}> ", status[Field::node].number(),
                                status[Field::role].text(), status[Field::term].number());

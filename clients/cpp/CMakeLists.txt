@@ -29,7 +29,7 @@ list(TRANSFORM own REPLACE ".+" "src/\\0.cpp")
 set(borrowed
     messages/auth/key_files messages/check messages/endpoint messages/msgpack/reader
     messages/protocol/native_request messages/protocol/parcel messages/protocol/value_codec
-    messages/protocol/value_view
+    messages/protocol/request_encoding messages/protocol/value_view
     os/curve os/monitor os/resolver os/text_file os/wakeup)
 list(TRANSFORM borrowed REPLACE ".+" "${top}/\\0.cpp")
 

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "etcd/translator/failures.hpp"
+#include "messages/protocol/key_change_encoding.hpp"
 
 namespace raftbus::etcd {
 namespace {
@@ -35,7 +36,7 @@ std::function<void(Result)> if_open(Exchange& exchange, std::function<void(Resul
 
 // Waits until this node knows every change that was acknowledged before the call.
 void once_current(Exchange& exchange, std::function<void()> then) {
-    exchange.ask_as_node({{Field::op, "GET"}, {Field::key, Binary{std::string(1, '\0')}}},
+    exchange.ask_as_node(client::Get{.key = std::string(1, '\0')},
                          [&exchange, then = std::move(then)](const ValueView& reply) {
                              succeeded(reply) ? then() : exchange.finish(status_of(reply));
                          });
@@ -51,7 +52,7 @@ OnReply with_accounts_of_reply(Exchange& exchange, OnAccounts then) {
 // While a login is required, only root may read the accounts.
 void read_accounts(Exchange& exchange, OnAccounts then) {
     once_current(exchange, [&exchange, then = std::move(then)] {
-        exchange.try_to({{Field::op, "KEYS"}}, with_accounts_of_reply(exchange, then));
+        exchange.try_to(client::Keys{}, with_accounts_of_reply(exchange, then));
     });
 }
 
@@ -66,27 +67,21 @@ void read_own_accounts(Exchange& exchange, const std::function<bool(const auth::
             const auth::Account* const user = accounts.user(name);
             user != nullptr&& is_own(*user) ? then(accounts, revision) : exchange.finish(denied);
         };
-        exchange.ask_as_node({{Field::op, "KEYS"}}, with_accounts_of_reply(exchange, check));
+        exchange.ask_as_node(client::Keys{}, with_accounts_of_reply(exchange, check));
     };
     once_current(exchange, [&exchange, as_user, then] {
-        exchange.try_to({{Field::op, "KEYS"}}, [&exchange, as_user, then](const ValueView& reply) {
-            if (!failed_with(reply, "UNAUTHORIZED"))
+        exchange.try_to(client::Keys{}, [&exchange, as_user, then](const ValueView& reply) {
+            if (!failed_with(reply, ErrorCode::unauthorized))
                 return with_accounts_of_reply(exchange, then)(reply);
-            exchange.ask({{Field::op, "STATUS"}}, std::bind_front(as_user, status_of(reply)));
+            exchange.ask(client::Status{}, std::bind_front(as_user, status_of(reply)));
         });
     });
 }
 
 // ---- changing
 
-NativeRequest change_request(AccountAction action, NativeRequest fields) {
-    fields.add(Field::op, "CHANGE-KEY");
-    fields.add(Field::action, to_string(action));
-    return fields;
-}
-
-void change(Exchange& exchange, AccountAction action, NativeRequest fields = NativeRequest()) {
-    exchange.ask(change_request(action, std::move(fields)), [&exchange](const ValueView& reply) {
+void change(Exchange& exchange, const auth::AccountChange& wanted) {
+    exchange.ask(wanted, [&exchange](const ValueView& reply) {
         exchange.reply(HeaderResponse{exchange.header(revision_in(reply))});
     });
 }
@@ -99,7 +94,7 @@ void hash_and_store(Exchange& exchange, AccountAction action, const std::string&
             return exchange.finish(
                 own_error(Code::invalid_argument, "a password must have no zero byte"));
         if (hash == current) return exchange.reply(HeaderResponse{exchange.header()});
-        change(exchange, action, {{Field::name, user}, {Field::password_hash, hash}});
+        change(exchange, {.action = action, .user = user, .password_hash = hash});
     };
     if (!exchange.translator().options().secrets->hash(password, current,
                                                        if_open<std::string>(exchange, store)))
@@ -120,9 +115,7 @@ void change_password(Exchange& exchange, AccountAction action, const std::string
             action == AccountAction::set_password ? accounts.user(user) : nullptr;
         hash_and_store(exchange, action, user, password, known ? known->password_hash : "");
     };
-    once_current(exchange, [&exchange, user, hash] {
-        exchange.ask({{Field::op, "KEYS"}, {Field::name, user}}, hash);
-    });
+    once_current(exchange, [&exchange, user, hash] { exchange.ask(client::Keys{user}, hash); });
 }
 
 // ---- logging in
@@ -134,12 +127,11 @@ void reply_with_token(Exchange& exchange, Secrets& secrets, const auth::Account&
         exchange.reply(AuthenticateResponse{exchange.header(), {token}});
     };
     if (signer_known) return reply();
-    exchange.ask_as_node(
-        change_request(AccountAction::sign, {{Field::node, exchange.header().member_id},
-                                             {Field::public_key, secrets.signer()}}),
-        [&exchange, reply](const ValueView& changed) {
-            succeeded(changed) ? reply() : exchange.finish(status_of(changed));
-        });
+    const auth::Signer signer{NodeId(exchange.header().member_id), secrets.signer()};
+    exchange.ask_as_node(auth::AccountChange{.action = AccountAction::sign, .signer = signer},
+                         [&exchange, reply](const ValueView& changed) {
+                             succeeded(changed) ? reply() : exchange.finish(status_of(changed));
+                         });
 }
 
 void log_in(Exchange& exchange, const AuthenticateRequest& request,
@@ -227,7 +219,7 @@ void serve_authenticate(Exchange& exchange, const AuthenticateRequest& request) 
         // Without a name, the reply would have all accounts.
         const std::string name = request.name.value.empty() ? "\n" : request.name.value;
         exchange.ask_as_node(
-            {{Field::op, "KEYS"}, {Field::name, name}},
+            client::Keys{name},
             with_accounts_of_reply(
                 exchange, [&exchange, request](const auth::Accounts& accounts, std::uint64_t) {
                     log_in(exchange, request, accounts);
@@ -236,11 +228,11 @@ void serve_authenticate(Exchange& exchange, const AuthenticateRequest& request) 
 }
 
 void serve_auth_enable(Exchange& exchange, const Empty&) {
-    change(exchange, AccountAction::enable);
+    change(exchange, {.action = AccountAction::enable});
 }
 
 void serve_auth_disable(Exchange& exchange, const Empty&) {
-    change(exchange, AccountAction::disable);
+    change(exchange, {.action = AccountAction::disable});
 }
 
 // Any client may ask, so that it can find out whether it has to log in.
@@ -250,7 +242,7 @@ void serve_auth_status(Exchange& exchange, const Empty&) {
                                           std::max<std::uint64_t>(revision, 1)});
     };
     once_current(exchange, [&exchange, reply] {
-        exchange.ask_as_node({{Field::op, "KEYS"}}, with_accounts_of_reply(exchange, reply));
+        exchange.ask_as_node(client::Keys{}, with_accounts_of_reply(exchange, reply));
     });
 }
 
@@ -259,7 +251,7 @@ void serve_auth_status(Exchange& exchange, const Empty&) {
 void serve_user_add(Exchange& exchange, const UserAddRequest& request) {
     if (!has_name(exchange, request.name, "user")) return;
     if (request.options.no_password)
-        return change(exchange, AccountAction::add_user, {{Field::name, request.name.value}});
+        return change(exchange, {.action = AccountAction::add_user, .user = request.name.value});
     if (request.password.value.empty() && !request.hashed_password.value.empty())
         return exchange.finish(hashed_password_refused());
     change_password(exchange, AccountAction::add_user, request.name.value, request.password.value);
@@ -287,7 +279,7 @@ void serve_user_list(Exchange& exchange, const Empty&) {
 }
 
 void serve_user_delete(Exchange& exchange, const NameRequest& request) {
-    change(exchange, AccountAction::delete_user, {{Field::name, request.name.value}});
+    change(exchange, {.action = AccountAction::delete_user, .user = request.name.value});
 }
 
 void serve_user_change_password(Exchange& exchange, const UserChangePasswordRequest& request) {
@@ -296,24 +288,26 @@ void serve_user_change_password(Exchange& exchange, const UserChangePasswordRequ
         return change_password(exchange, AccountAction::set_password, request.name.value,
                                request.password.value);
     if (!request.hashed_password.value.empty()) return exchange.finish(hashed_password_refused());
-    change(exchange, AccountAction::set_password, {{Field::name, request.name.value}});
+    change(exchange, {.action = AccountAction::set_password, .user = request.name.value});
 }
 
 void serve_user_grant_role(Exchange& exchange, const UserGrantRoleRequest& request) {
-    change(exchange, AccountAction::grant_role,
-           {{Field::name, request.user.value}, {Field::role, request.role.value}});
+    change(exchange, {.action = AccountAction::grant_role,
+                      .user = request.user.value,
+                      .role = request.role.value});
 }
 
 void serve_user_revoke_role(Exchange& exchange, const UserRevokeRoleRequest& request) {
-    change(exchange, AccountAction::revoke_role,
-           {{Field::name, request.name.value}, {Field::role, request.role.value}});
+    change(exchange, {.action = AccountAction::revoke_role,
+                      .user = request.name.value,
+                      .role = request.role.value});
 }
 
 // ---- roles
 
 void serve_role_add(Exchange& exchange, const NameRequest& request) {
     if (has_name(exchange, request.name, "role"))
-        change(exchange, AccountAction::add_role, {{Field::role, request.name.value}});
+        change(exchange, {.action = AccountAction::add_role, .role = request.name.value});
 }
 
 void serve_role_get(Exchange& exchange, const RoleRequest& request) {
@@ -342,7 +336,7 @@ void serve_role_list(Exchange& exchange, const Empty&) {
 }
 
 void serve_role_delete(Exchange& exchange, const RoleRequest& request) {
-    change(exchange, AccountAction::delete_role, {{Field::role, request.role.value}});
+    change(exchange, {.action = AccountAction::delete_role, .role = request.role.value});
 }
 
 void serve_role_grant_permission(Exchange& exchange, const RoleGrantPermissionRequest& request) {
@@ -351,18 +345,14 @@ void serve_role_grant_permission(Exchange& exchange, const RoleGrantPermissionRe
     const auth::Permission permission{key, range_end, static_cast<auth::Access>(type)};
     if (key.empty() || !permission.contains(key))
         return exchange.finish(invalid("invalid auth management"));
-    change(exchange, AccountAction::permit,
-           {{Field::role, request.name.value},
-            {Field::key, Binary{key}},
-            {Field::end, Binary{range_end}},
-            {Field::access, to_string(permission.access)}});
+    change(exchange,
+           {.action = AccountAction::permit, .role = request.name.value, .permission = permission});
 }
 
 void serve_role_revoke_permission(Exchange& exchange, const RoleRevokePermissionRequest& request) {
-    change(exchange, AccountAction::forbid,
-           {{Field::role, request.role.value},
-            {Field::key, Binary{request.key}},
-            {Field::end, Binary{request.range_end}}});
+    change(exchange, {.action = AccountAction::forbid,
+                      .role = request.role.value,
+                      .permission = {request.key, request.range_end}});
 }
 
 }  // namespace raftbus::etcd

@@ -39,17 +39,16 @@ public:
           otherwise_(otherwise) {}
 
     void write() {
-        NativeRequest set = request_of(put());
-        set.add(Field::if_revision, native_number(revision_));
-        exchange_.try_to(std::move(set),
-                         std::bind_front(&GuardedUpdate::on_outcome, shared_from_this()));
+        client::Set set = request_of(put());
+        set.condition.if_revision = native_number(revision_);
+        exchange_.try_to(set, std::bind_front(&GuardedUpdate::on_outcome, shared_from_this()));
     }
 
 private:
     const PutRequest& put() const { return *txn_.success.front().request_put; }
 
     void on_outcome(const ValueView& reply) {
-        if (failed_with(reply, "CONDITION_FAILED")) return read();
+        if (failed_with(reply, ErrorCode::condition_failed)) return read();
         if (!succeeded(reply)) return exchange_.fail(reply);
         TxnResponse response{exchange_.header(revision_in(reply)), true, {}};
         response.responses.emplace_back().response_put = std::make_unique<PutResponse>(
@@ -59,11 +58,10 @@ private:
 
     // This node has applied the SET, so its state is newer than the beginning of the call.
     void read() {
-        exchange_.ask({{Field::op, "GET"},
-                       {Field::key, Binary{put().key}},
-                       {Field::with_version, true},
-                       {Field::consistency, "local"}},
-                      std::bind_front(&GuardedUpdate::on_read, shared_from_this()));
+        exchange_.ask(
+            client::Get{
+                .key = put().key, .consistency = client::Consistency::local, .with_version = true},
+            std::bind_front(&GuardedUpdate::on_read, shared_from_this()));
     }
 
     void on_read(const ValueView& key) {

@@ -58,7 +58,7 @@ std::string_view service_fault(Exchange& exchange, const ValueView& status) {
 void check_quorum(Exchange& exchange, const ValueView& status,
                   const std::function<void(bool)>& then) {
     if (status[Field::leader].number() == 0) return then(false);
-    exchange.ask_as_node({{Field::op, "HEARTBEAT"}},
+    exchange.ask_as_node(client::Heartbeat{},
                          [then](const ValueView& reply) { then(succeeded(reply)); });
 }
 
@@ -105,7 +105,7 @@ private:
 
     void ask_quorum() {
         if (std::exchange(asked_quorum_, true)) return;
-        exchange_.ask_as_node({{Field::op, "HEARTBEAT"}},
+        exchange_.ask_as_node(client::Heartbeat{},
                               [self = shared_from_this()](const ValueView& reply) {
                                   self->confirmed_ = succeeded(reply);
                                   self->decide();

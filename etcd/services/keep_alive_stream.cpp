@@ -18,9 +18,8 @@ public:
     void renew(const LeaseId& lease) {
         const std::uint64_t number = answered_ + renewals_.size();
         renewals_.push_back({lease.id});
-        NativeRequest renewal{{Field::op, "RENEW"}, {Field::with_version, true}};
-        renewal.fields().add_list(Field::leases).add(native_number(lease.id));
-        exchange_.try_to(std::move(renewal),
+        const std::uint64_t leases[] = {native_number(lease.id)};
+        exchange_.try_to(client::RenewMany{.leases = leases, .with_version = true},
                          std::bind_front(&KeepAliveStream::on_reply, this, number));
     }
     void end() {

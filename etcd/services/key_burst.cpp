@@ -7,17 +7,6 @@
 namespace raftbus::etcd {
 namespace {
 
-NativeRequest get_of(std::span<const std::string_view> keys) {
-    constexpr std::size_t kKeyHeadBytes = 3;
-    std::size_t bytes = 0;
-    for (const std::string_view key : keys) bytes += kKeyHeadBytes + key.size();
-    NativeRequest request(bytes);
-    request.add({{Field::op, "GET"}, {Field::with_version, true}, {Field::pin, true}});
-    ListWriter list = request.fields().add_list(Field::keys);
-    for (const std::string_view key : keys) list.add(Binary{key});
-    return request;
-}
-
 BurstResult result_of(const ValueView& reply, std::int64_t revision, Translator& translator) {
     translator.view().note_revision(revision_in(reply, Field::applied));
     const SharedBytes& bytes = translator.native().current_reply();
@@ -36,15 +25,17 @@ BurstResult result_of(const ValueView& reply, std::int64_t revision, Translator&
 void read_burst(Exchange& exchange, std::span<const std::string_view> keys, std::int64_t revision,
                 bool serializable, std::function<void(BurstResult)> then) {
     CHECK(!keys.empty() && keys.size() <= kBurstKeysMax);
-    NativeRequest request = get_of(keys);
-    if (revision > 0) request.add(Field::at, native_number(revision));
-    if (serializable || revision > 0) request.add(Field::consistency, "local");
-    exchange.try_to(std::move(request),
+    const client::Get options{.key = {},
+                              .consistency = local_if(serializable || revision > 0),
+                              .as_of = native_revision(revision),
+                              .with_version = true,
+                              .pin = true};
+    exchange.try_to(client::GetMany{keys, options},
                     [&exchange, revision, then = std::move(then)](const ValueView& reply) {
                         Translator& translator = exchange.translator();
                         if (succeeded(reply)) return then(result_of(reply, revision, translator));
                         // A key that is too long is an error only if the Txn comes to it.
-                        if (revision == 0 && !failed_with(reply, "BAD_REQUEST"))
+                        if (revision == 0 && !failed_with(reply, ErrorCode::bad_request))
                             return exchange.finish(status_of(reply));
                         then({revision, {}, {}, Charge(translator.budget())});
                     });

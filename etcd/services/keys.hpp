@@ -4,6 +4,7 @@
 
 #include "etcd/api/messages.hpp"
 #include "messages/protocol/native_request.hpp"
+#include "messages/protocol/request_encoding.hpp"
 #include "messages/protocol/value_view.hpp"
 
 namespace raftbus::etcd {
@@ -25,13 +26,18 @@ inline bool range_contains(std::string_view key, std::string_view range_end, std
     return one >= key && (is_open_end(range_end) || one < range_end);
 }
 
-// Adds the fields that select one key, if `range_end` is empty, or else a range.
-inline void add_keys(FieldWriter request, std::string_view key, std::string_view range_end) {
-    request.add(range_end.empty() ? Field::key : Field::start, Binary{key});
-    if (is_open_end(range_end))
-        request.add(Field::no_end, true);
-    else if (!range_end.empty())
-        request.add(Field::end, Binary{range_end});
+// etcd reads the newest revision for any number below 1.
+inline LogIndex native_revision(std::int64_t revision) {
+    return LogIndex(revision > 0 ? native_number(revision) : 0);
+}
+
+inline client::Consistency local_if(bool local) {
+    return local ? client::Consistency::local : client::Consistency::linearizable;
+}
+
+// `range_end` must not be empty, which would select one key.
+inline client::Range native_range(std::string_view key, std::string_view range_end) {
+    return {key, is_open_end(range_end) ? std::nullopt : std::optional(range_end)};
 }
 
 // Converts the fields of a GET reply, of a set event, or of a `previous` map.

@@ -25,22 +25,19 @@ void reply_with_current_header(Exchange& exchange, Response response) {
 
 using LeaseReport = std::shared_ptr<LeaseTimeToLiveResponse>;
 
-NativeRequest lease_request(const LeaseReport& report, NativeRequest span) {
-    span.add({{Field::op, "LEASES"},
-              {Field::lease, native_number(report->id)},
-              {Field::with_version, true}});
-    return span;
+client::ListLeases lease_request(const LeaseReport& report,
+                                 std::optional<client::KeySpan> span = {}) {
+    return {.lease = native_number(report->id), .span = span, .with_version = true};
 }
 
 // Sends the report once the user has been permitted to read each of its keys from `checked` on.
 void reply_if_readable(Exchange& exchange, const LeaseReport& report, std::size_t checked) {
     if (checked == report->keys.size()) return exchange.reply(*report);
     const Bytes& key = report->keys[checked];
-    exchange.ask(
-        lease_request(report, {{Field::start, Binary{key}}, {Field::end, Binary{key + '\0'}}}),
-        [&exchange, report, checked](const ValueView&) {
-            reply_if_readable(exchange, report, checked + 1);
-        });
+    exchange.ask(lease_request(report, client::Range{key, key + '\0'}),
+                 [&exchange, report, checked](const ValueView&) {
+                     reply_if_readable(exchange, report, checked + 1);
+                 });
 }
 
 // Reads the lease, and its keys from `start` on if that is set. If the user may not read all keys
@@ -48,12 +45,12 @@ void reply_if_readable(Exchange& exchange, const LeaseReport& report, std::size_
 void read_lease(Exchange& exchange, const LeaseReport& report, const std::optional<Bytes>& start,
                 bool as_node = false) {
     const auto take = [&exchange, report, start, as_node](const ValueView& reply) {
-        if (failed_with(reply, "UNAUTHORIZED") && start && !as_node)
-            return exchange.ask(lease_request(report, NativeRequest()), [&exchange, report, start](
-                                                                            const ValueView& own) {
-                const bool visible = !own[Field::leases][0].empty();
-                read_lease(exchange, report, visible ? start : std::nullopt, visible);
-            });
+        if (failed_with(reply, ErrorCode::unauthorized) && start && !as_node)
+            return exchange.ask(
+                lease_request(report), [&exchange, report, start](const ValueView& own) {
+                    const bool visible = !own[Field::leases][0].empty();
+                    read_lease(exchange, report, visible ? start : std::nullopt, visible);
+                });
         if (!succeeded(reply)) return exchange.finish(status_of(reply));
         const ValueView& lease = reply[Field::leases][0];
         report->header = exchange.header(revision_in(reply, Field::applied));
@@ -67,11 +64,9 @@ void read_lease(Exchange& exchange, const LeaseReport& report, const std::option
         report->granted_ttl = seconds_in(lease[Field::ttl_ms]);
         reply_if_readable(exchange, report, as_node ? 0 : report->keys.size());
     };
-    NativeRequest request = lease_request(
-        report, start ? NativeRequest{{Field::start, Binary{*start}}, {Field::no_end, true}}
-                      : NativeRequest());
-    as_node ? exchange.ask_as_node(std::move(request), take)
-            : exchange.try_to(std::move(request), take);
+    client::ListLeases request = lease_request(report);
+    if (start) request.span = client::Range{*start};
+    as_node ? exchange.ask_as_node(request, take) : exchange.try_to(request, take);
 }
 
 struct ListedLease {
@@ -83,7 +78,7 @@ struct ListedLease {
 void list_leases(Exchange& exchange, const std::shared_ptr<std::vector<ListedLease>>& all) {
     const std::int64_t after = all->empty() ? 0 : all->back().lease.id;
     exchange.ask(
-        {{Field::op, "LEASES"}, {Field::all_ids, true}, {Field::after, native_number(after)}},
+        client::ListLeases{.after = native_number(after), .all_ids = true},
         [&exchange, all](const ValueView& reply) {
             for (const ValueView& lease : reply[Field::leases].list())
                 all->push_back({lease[Field::left_ms].number(), {signed_in(lease[Field::lease])}});
@@ -101,10 +96,10 @@ void serve_grant(Exchange& exchange, const LeaseGrantRequest& grant) {
     if (grant.ttl > kTtlMax)
         return exchange.finish(etcd_error(Code::out_of_range, "too large lease TTL"));
     const std::int64_t ttl = std::max(grant.ttl, kTtlMin);
-    NativeRequest request{{Field::op, "LEASE"}, {Field::ttl_ms, native_number(ttl * kMsPerSecond)}};
-    if (grant.id != 0) request.add(Field::lease_id, native_number(grant.id));
-    exchange.try_to(std::move(request), [&exchange, ttl](const ValueView& reply) {
-        if (failed_with(reply, "CONDITION_FAILED"))
+    const client::GrantLease request{.ttl_ms = native_number(ttl * kMsPerSecond),
+                                     .chosen = native_number(grant.id)};
+    exchange.try_to(request, [&exchange, ttl](const ValueView& reply) {
+        if (failed_with(reply, ErrorCode::condition_failed))
             return exchange.finish(etcd_error(Code::failed_precondition, "lease already exists"));
         if (!succeeded(reply)) return exchange.finish(status_of(reply));
         reply_with_current_header(exchange, LeaseResponse{{}, signed_in(reply[Field::lease]), ttl});
@@ -113,10 +108,9 @@ void serve_grant(Exchange& exchange, const LeaseGrantRequest& grant) {
 
 void serve_revoke(Exchange& exchange, const LeaseId& lease) {
     if (lease.id == 0) return exchange.finish(lease_not_found());
-    exchange.ask({{Field::op, "REVOKE"}, {Field::lease, native_number(lease.id)}},
-                 [&exchange](const ValueView& reply) {
-                     exchange.reply(HeaderResponse{exchange.header(revision_in(reply))});
-                 });
+    exchange.ask(client::Revoke{native_number(lease.id)}, [&exchange](const ValueView& reply) {
+        exchange.reply(HeaderResponse{exchange.header(revision_in(reply))});
+    });
 }
 
 void serve_time_to_live(Exchange& exchange, const LeaseTimeToLiveRequest& request) {

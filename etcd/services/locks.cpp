@@ -41,11 +41,11 @@ TxnRequest if_created_at(const Bytes& key, std::int64_t revision) {
 
 // Calls `then` with the revision of the first matching change after `after`, or with 0 if the
 // caller must read the keys again.
-void await_change(Exchange& exchange, NativeRequest watch, std::int64_t after,
+void await_change(Exchange& exchange, client::Watch watch, std::int64_t after,
                   const std::function<void(std::int64_t revision)>& then) {
-    watch.add(Field::from, native_number(after + 1));
-    exchange.watch(std::move(watch), [&exchange, then](const ValueView& message) {
-        if (failed_with(message, "COMPACTED")) return then(0);
+    watch.from = native_number(after + 1);
+    exchange.watch(watch, [&exchange, then](const ValueView& message) {
+        if (failed_with(message, ErrorCode::compacted)) return then(0);
         // The read shows whether the user has really lost access, or only has a new key.
         if (is_throttled(message) || lost_its_key(message))
             return exchange.run_after(kLockRetry, [then] { then(0); });
@@ -68,7 +68,7 @@ void await_turn(Exchange& exchange, const LeaderKey& own, const OnHeld& then) {
             found.kvs[0].create_revision != own.rev)
             return exchange.finish({Code::unknown, "mutex: session is expired"});
         if (found.kvs.size() == 1) return then(own, found.header);
-        await_change(exchange, {{Field::key, Binary{found.kvs[1].key}}, {Field::only, "delete"}},
+        await_change(exchange, {.key = found.kvs[1].key, .only = WatchOnly::deletes},
                      found.header.revision,
                      [&exchange, own, then](std::int64_t) { await_turn(exchange, own, then); });
     });
@@ -104,9 +104,7 @@ private:
                                          [self] { self->withdraw_if_due(); });
         };
         translator_.native().send(
-            route_,
-            {{Field::op, "DELETE"}, {Field::key, Binary{key_}}, {Field::if_revision, created_}},
-            retry);
+            route_, client::Delete{.key = key_, .condition = {.if_revision = created_}}, retry);
     }
 
     Translator& translator_;
@@ -123,7 +121,7 @@ void contend(Exchange& exchange, CampaignRequest contender, const OnHeld& then) 
             contend(exchange, {contender.name, signed_in(reply[Field::lease]), contender.value},
                     then);
         };
-        return exchange.ask({{Field::op, "LEASE"}, {Field::ttl_ms, kDefaultLeaseMs}}, with_lease);
+        return exchange.ask(client::GrantLease{.ttl_ms = kDefaultLeaseMs}, with_lease);
     }
     const LeaderKey own{contender.name, fmt::format("{}/{:x}", contender.name, contender.lease), 0,
                         contender.lease};
@@ -155,7 +153,7 @@ void observe(Exchange& exchange, const Bytes& name, std::int64_t revision, std::
         const std::int64_t current = found.kvs.empty() ? 0 : found.kvs[0].mod_revision;
         if (current != 0 && current != reported)
             exchange.send(LeaderResponse{found.header, found.kvs[0]});
-        await_change(exchange, {{Field::prefix, Binary{oldest.key}}}, found.header.revision,
+        await_change(exchange, {.key = oldest.key, .prefix = true}, found.header.revision,
                      [&exchange, name, current](std::int64_t next) {
                          observe(exchange, name, next, current);
                      });
@@ -177,10 +175,9 @@ void serve_lock(Exchange& exchange, const LockRequest& lock) {
 
 void serve_unlock(Exchange& exchange, const UnlockRequest& unlock) {
     if (unlock.key.empty()) return exchange.finish(key_not_provided());
-    exchange.ask({{Field::op, "DELETE"}, {Field::key, Binary{unlock.key}}},
-                 [&exchange](const ValueView& reply) {
-                     exchange.reply(HeaderResponse{exchange.header(revision_in(reply))});
-                 });
+    exchange.ask(client::Delete{.key = unlock.key}, [&exchange](const ValueView& reply) {
+        exchange.reply(HeaderResponse{exchange.header(revision_in(reply))});
+    });
 }
 
 void serve_campaign(Exchange& exchange, const CampaignRequest& campaign) {

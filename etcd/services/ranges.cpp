@@ -26,19 +26,27 @@ public:
           memory_(exchange.translator().budget(), Pool::lists) {}
 
     void start() {
-        if (request_.range_end.empty()) return ask({{Field::op, "GET"}}, rest_, &RangeRead::on_key);
+        if (request_.range_end.empty())
+            return ask(with_view(client::Get{.key = rest_.key}), &RangeRead::on_key);
         request_.count_only ? ask_count() : ask_page();
     }
 
 private:
     // The first reply fixes the revision. This node has it from then on, so no leader is needed.
-    void ask(NativeRequest request, const CountCache::Range& keys,
-             void (RangeRead::*handler)(const ValueView&)) {
-        add_keys(request.fields(), keys.key, keys.range_end);
-        request.add(Field::with_version, true);
-        if (rest_.revision > 0) request.add(Field::at, native_number(rest_.revision));
-        if (hooks_.pinned || answered_) request.add(Field::pin, true);
-        if (request_.serializable || answered_) request.add(Field::consistency, "local");
+    template <class Read>
+    Read with_view(Read read) const {
+        read.consistency = local_if(request_.serializable || answered_);
+        read.as_of = native_revision(rest_.revision);
+        read.with_version = true;
+        read.pin = hooks_.pinned || answered_;
+        return read;
+    }
+
+    client::Scan scan_of(std::string_view key, std::string_view range_end) const {
+        return with_view(client::Scan{.keys = native_range(key, range_end)});
+    }
+
+    void ask(NativeRequest request, void (RangeRead::*handler)(const ValueView&)) {
         exchange_.try_to(std::move(request),
                          [self = shared_from_this(), handler](const ValueView& reply) {
                              if (!succeeded(reply)) return self->on_failure(reply);
@@ -64,7 +72,8 @@ private:
     }
 
     void on_failure(const ValueView& failure) {
-        if (hooks_.on_compacted && failed_with(failure, "COMPACTED")) return hooks_.on_compacted();
+        if (hooks_.on_compacted && failed_with(failure, ErrorCode::compacted))
+            return hooks_.on_compacted();
         const bool named_by_client = request_.revision > 0 && !hooks_.pinned;
         exchange_.finish(named_by_client ? status_of(failure) : status_of_pinned_read(failure));
     }
@@ -86,11 +95,11 @@ private:
     void ask_page() {
         const std::int64_t wanted =
             stops_at_limit() ? request_.limit - selection_.count() : kPageKeysMax;
-        ask({{Field::op, "SCAN"},
-             {Field::limit, native_number(std::min(wanted, kPageKeysMax))},
-             {Field::keys_only, !selection_.needs_values()},
-             {Field::reverse, selection_.reversed()}},
-            rest_, &RangeRead::on_page);
+        client::Scan scan = scan_of(rest_.key, rest_.range_end);
+        scan.limit = native_number(std::min(wanted, kPageKeysMax));
+        scan.keys_only = !selection_.needs_values();
+        scan.reverse = selection_.reversed();
+        ask(scan, &RangeRead::on_page);
     }
 
     void on_page(const ValueView& page) {
@@ -181,7 +190,9 @@ private:
                 " bytes: read it in pages with a lower limit, or raise the node option memory"));
     }
 
-    void ask_count() { ask({{Field::op, "COUNT"}}, rest_, &RangeRead::on_count); }
+    void ask_count() {
+        ask(client::Count{scan_of(rest_.key, rest_.range_end)}, &RangeRead::on_count);
+    }
 
     // The cache may be used only after a page, whose reply has shown that the user may read the
     // range and that its revision is not compacted.
@@ -193,8 +204,7 @@ private:
             return ask_count();
         known_ = known->count;
         if (known->range.key == request_.key) return finish(known_ - selection_.count());
-        ask({{Field::op, "COUNT"}}, {rest_.revision, known->range.key, request_.key},
-            &RangeRead::on_count_before);
+        ask(client::Count{scan_of(known->range.key, request_.key)}, &RangeRead::on_count_before);
     }
     void on_count(const ValueView& reply) { finish(signed_in(reply[Field::count])); }
     void on_count_before(const ValueView& reply) {

@@ -234,16 +234,21 @@ private:
         read_range(exchange_, std::move(range), next, std::move(hooks));
     }
 
+    NativeRequest probe_of(const Use& keys) const {
+        const auto consistency = local_if(revision_ > 0 || serializable_.value_or(false));
+        if (keys.range_end.empty())
+            return client::Get{.key = keys.key, .consistency = consistency, .with_version = true};
+        return client::Scan{.keys = native_range(keys.key, keys.range_end),
+                            .limit = 1,
+                            .keys_only = true,
+                            .consistency = consistency,
+                            .with_version = true};
+    }
+
     void probe(const Use& keys) {
         for (Use& use : uses_)
             use.checked = use.checked || (use.key == keys.key && use.range_end == keys.range_end);
-        const bool one_key = keys.range_end.empty();
-        NativeRequest request{{Field::op, one_key ? "GET" : "SCAN"}, {Field::with_version, true}};
-        add_keys(request.fields(), keys.key, keys.range_end);
-        if (!one_key) request.add({{Field::limit, native_number(1)}, {Field::keys_only, true}});
-        if (revision_ > 0 || serializable_.value_or(false))
-            request.add(Field::consistency, "local");
-        exchange_.ask(std::move(request), [self = shared_from_this()](const ValueView& reply) {
+        exchange_.ask(probe_of(keys), [self = shared_from_this()](const ValueView& reply) {
             if (self->revision_ == 0) self->revision_ = revision_of_read(reply);
             self->proceed();
         });

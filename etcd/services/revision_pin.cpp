@@ -31,16 +31,18 @@ void RevisionPin::renew() {
     if (exchange_.translator().now() - progressed_at_ > kPinnedStallMax)
         return exchange_.finish(own_error(
             Code::deadline_exceeded, "the response has stalled for ten minutes: repeat the call"));
-    NativeRequest scan{{Field::op, "SCAN"},      {Field::limit, std::uint64_t{1}},
-                       {Field::keys_only, true}, {Field::at, native_number(keys_.revision)},
-                       {Field::pin, true},       {Field::consistency, "local"}};
-    add_keys(scan.fields(), keys_.key, keys_.range_end);
-    exchange_.try_to(std::move(scan), [](const ValueView&) {});
+    const client::Scan scan{.keys = native_range(keys_.key, keys_.range_end),
+                            .limit = 1,
+                            .keys_only = true,
+                            .consistency = client::Consistency::local,
+                            .as_of = native_revision(keys_.revision),
+                            .pin = true};
+    exchange_.try_to(scan, [](const ValueView&) {});
     renew_later();
 }
 
 RpcStatus status_of_pinned_read(const ValueView& failure) {
-    if (!failed_with(failure, "COMPACTED")) return status_of(failure);
+    if (!failed_with(failure, ErrorCode::compacted)) return status_of(failure);
     return own_error(Code::unavailable,
                      "the node has lost the revision that this call was reading: repeat the call, "
                      "and enlarge the history if that happens again");

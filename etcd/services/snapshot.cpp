@@ -52,7 +52,7 @@ public:
 
     // Only root may list the users, so this request also authorizes the call.
     void start() {
-        exchange_.ask({{Field::op, "KEYS"}}, [self = shared_from_this()](const ValueView&) {
+        exchange_.ask(client::Keys{}, [self = shared_from_this()](const ValueView&) {
             self->choose_revision(self->is_leaderless());
         });
     }
@@ -73,10 +73,13 @@ private:
     using Handler = void (SnapshotStream::*)(const ValueView&);
 
     // A scan of all keys that returns one of them, and thereby pins the others.
-    static NativeRequest pinning_scan() {
-        return {
-            {Field::op, "SCAN"},      {Field::prefix, Binary{}}, {Field::limit, std::uint64_t{1}},
-            {Field::keys_only, true}, {Field::pin, true},        {Field::with_version, true}};
+    static client::Scan pinning_scan(bool local) {
+        return {.keys = client::Prefix{},
+                .limit = 1,
+                .keys_only = true,
+                .consistency = local_if(local),
+                .with_version = true,
+                .pin = true};
     }
 
     bool is_leaderless() const {
@@ -85,17 +88,17 @@ private:
 
     // Without a leader, the node's own revision is chosen.
     void choose_revision(bool local) {
-        NativeRequest request = pinning_scan();
-        if (local) request.add(Field::consistency, "local");
         awaits_quorum_ = !local;
-        exchange_.try_to(std::move(request), [self = shared_from_this(),
-                                              local](const ValueView& reply) {
-            if (!local && !std::exchange(self->awaits_quorum_, false)) return;
-            if (succeeded(reply)) return self->on_revision(revision_in(reply, Field::at).value);
-            const bool no_quorum = failed_with(reply, "NO_LEADER") || failed_with(reply, "TIMEOUT");
-            if (no_quorum && !local) return self->choose_revision(/*local=*/true);
-            self->exchange_.finish(status_of(reply));
-        });
+        exchange_.try_to(pinning_scan(local),
+                         [self = shared_from_this(), local](const ValueView& reply) {
+                             if (!local && !std::exchange(self->awaits_quorum_, false)) return;
+                             if (succeeded(reply))
+                                 return self->on_revision(revision_in(reply, Field::at).value);
+                             const bool no_quorum = failed_with(reply, ErrorCode::no_leader) ||
+                                                    failed_with(reply, ErrorCode::timeout);
+                             if (no_quorum && !local) return self->choose_revision(/*local=*/true);
+                             self->exchange_.finish(status_of(reply));
+                         });
         if (!local) watch_leader();
     }
 
@@ -114,14 +117,13 @@ private:
         revision_ = revision;
         const Bytes zero(1, '\0');
         pin_ = RevisionPin::start(exchange_, {static_cast<std::int64_t>(revision), zero, zero});
-        exchange_.ask({{Field::op, "KEYS"}}, [self = shared_from_this()](const ValueView& reply) {
+        exchange_.ask(client::Keys{}, [self = shared_from_this()](const ValueView& reply) {
             self->auth_ = database::records_of(accounts_in(reply));
             self->ask_leases();
         });
     }
 
-    void ask(NativeRequest request, std::uint64_t limit, Handler handler) {
-        request.add({{Field::limit, limit}, {Field::consistency, "local"}});
+    void ask(NativeRequest request, Handler handler) {
         exchange_.try_to(std::move(request),
                          [self = shared_from_this(), handler](const ValueView& reply) {
                              if (succeeded(reply)) return (*self.*handler)(reply);
@@ -142,7 +144,10 @@ private:
 
     void ask_leases() {
         const std::uint64_t after = leases_.empty() ? 0 : leases_.rbegin()->first;
-        ask({{Field::op, "LEASES"}, {Field::all_ids, true}, {Field::after, after}}, kPageItems,
+        ask(client::ListLeases{.after = after,
+                               .limit = kPageItems,
+                               .all_ids = true,
+                               .consistency = client::Consistency::local},
             &SnapshotStream::on_leases);
     }
     void on_leases(const ValueView& reply) {
@@ -179,13 +184,13 @@ private:
             kept_memory_.set(kept_memory_.bytes() - page.memory());
             return write_keys(page);
         }
-        ask({{Field::op, "SCAN"},
-             {Field::start, Binary{next_key_}},
-             {Field::no_end, true},
-             {Field::at, revision_},
-             {Field::pin, true},
-             {Field::with_version, true}},
-            page_keys_, &SnapshotStream::on_keys);
+        ask(client::Scan{.keys = client::Range{next_key_},
+                         .limit = page_keys_,
+                         .consistency = client::Consistency::local,
+                         .as_of = LogIndex(revision_),
+                         .with_version = true,
+                         .pin = true},
+            &SnapshotStream::on_keys);
     }
     void on_keys(const ValueView& reply) {
         SnapshotPage page{exchange_.translator().native().current_reply()};

@@ -13,17 +13,17 @@
 namespace raftbus::etcd {
 namespace {
 
-void append_condition(ListWriter conditions, const Compare& compare) {
-    // These names are in the order of CompareTarget and CompareResult.
-    constexpr std::string_view kTargets[] = {"version", "created", "revision", "value", "lease"};
-    constexpr std::string_view kRelations[] = {"=", ">", "<", "!="};
-    const Scalar operands[] = {compare.version, compare.create_revision, compare.mod_revision,
-                               Binary{compare.value}, native_number(compare.lease)};
-    const auto target = static_cast<std::size_t>(compare.target);
-    add_keys(conditions.add_map({{Field::compare, kTargets[target]},
-                                 {Field::is, kRelations[static_cast<std::size_t>(compare.result)]},
-                                 {Field::to, operands[target]}}),
-             compare.key, compare.range_end);
+// CompareTarget and CompareResult have the same order as their native counterparts.
+client::TxnCondition condition_of(const Compare& compare) {
+    const std::int64_t numbers[] = {compare.version, compare.create_revision, compare.mod_revision,
+                                    0, compare.lease};
+    client::Comparison test{.target = static_cast<client::Comparison::Target>(compare.target),
+                            .relation = static_cast<client::Comparison::Relation>(compare.result),
+                            .number = numbers[static_cast<std::size_t>(compare.target)],
+                            .bytes = compare.value,
+                            .range = !compare.range_end.empty()};
+    if (test.range) test.end = native_range(compare.key, compare.range_end).end;
+    return {.key = compare.key, .comparison = test};
 }
 
 // Such a Range takes two steps: a SCAN up to the limit, and a COUNT.
@@ -33,22 +33,20 @@ bool stops_at_limit(const RangeRequest& range) {
 }
 
 void append_read_steps(ListWriter steps, const RangeRequest& range, std::uint64_t cluster_version) {
+    if (range.range_end.empty()) return steps.add(client::Get{.key = range.key});
+    const client::Range keys = native_range(range.key, range.range_end);
+    if (range.count_only) return steps.add(client::Count{{.keys = keys}});
     const Selection selection(range);
-    const auto append = [&](NativeFields step) {
-        add_keys(steps.add_map(step), range.key, range.range_end);
-    };
-    if (range.range_end.empty()) return append({{Field::op, "GET"}});
-    if (range.count_only) return append({{Field::op, "COUNT"}});
+    const bool keys_only = !selection.needs_values();
     if (!stops_at_limit(range))
-        return append({{Field::op, "SCAN"},
-                       {Field::whole, true},
-                       {Field::keys_only, !selection.needs_values()}});
-    append({{Field::op, "SCAN"},
-            {Field::limit, native_number(range.limit)},
-            {Field::whole, cluster_version >= kKnowsWholePages},
-            {Field::keys_only, !selection.needs_values()},
-            {Field::reverse, selection.reversed()}});
-    append({{Field::op, "COUNT"}});
+        return steps.add(client::Scan{.keys = keys, .keys_only = keys_only, .whole = true});
+    steps.add(client::Scan{.keys = keys,
+                           .limit = native_number(range.limit),
+                           .keys_only = keys_only,
+                           .reverse = selection.reversed(),
+                           .whole = cluster_version >= kKnowsWholePages,
+                           .up_to_limit = true});
+    steps.add(client::Count{{.keys = keys}});
 }
 
 const ValueView& take_first(std::span<const ValueView>& results) {
@@ -104,17 +102,17 @@ private:
                       "return: lower its limit, or finish the upgrade of the cluster"));
     }
 
-    void write_txn(FieldWriter native, const TxnRequest& txn) {
-        native.add(Field::op, "TXN");
-        const ListWriter conditions = native.add_list(Field::if_);
-        for (const Compare& compare : txn.compare) append_condition(conditions, compare);
-        write_steps(native.add_list(Field::then), txn.success);
-        write_steps(native.add_list(Field::else_), txn.failure);
+    void write_txn(FieldWriter out, const TxnRequest& txn) {
+        client::TxnWriter native(out);
+        ListWriter conditions = native.conditions();
+        for (const Compare& compare : txn.compare) conditions.add(condition_of(compare));
+        write_steps(native.then(), txn.success);
+        write_steps(native.otherwise(), txn.failure);
     }
 
     void write_steps(ListWriter steps, const std::vector<RequestOp>& branch) {
         for (const RequestOp& op : branch) {
-            if (op.request_put) write_step(steps.add_map(), *op.request_put);
+            if (op.request_put) steps.add(step_of(*op.request_put));
             if (op.request_delete_range) append_steps(steps, *op.request_delete_range);
             if (op.request_txn) write_txn(steps.add_map(), *op.request_txn);
             if (!op.request_range) continue;

@@ -128,19 +128,22 @@ private:
     void subscribe(std::int64_t id, std::int64_t from) {
         Watcher& watcher = watchers_.at(id);
         const WatchCreateRequest& request = watcher.request;
-        NativeRequest watch{{Field::with_version, true}, {Field::prev, request.prev_kv}};
-        add_keys(watch.fields(), request.key, request.range_end);
-        if (from > 0) watch.add(Field::from, native_number(from));
-        if (watcher.partial_revision > 0) watch.add(Field::from_part, watcher.parts);
+        client::Watch watch{.key = request.key,
+                            .previous = request.prev_kv,
+                            .range = !request.range_end.empty(),
+                            .with_version = true};
+        if (watch.range) watch.end = native_range(request.key, request.range_end).end;
+        if (from > 0) watch.from = native_number(from);
+        if (watcher.partial_revision > 0) watch.from_part = watcher.parts;
         watcher.subscribed_from = from;
         watcher.begun = false;
         ++subscriptions_;
         if (watcher.filters(FilterType::no_put))
-            watch.add(Field::only, "delete");
+            watch.only = WatchOnly::deletes;
         else if (watcher.filters(FilterType::no_delete))
-            watch.add(Field::only, "set");
+            watch.only = WatchOnly::sets;
         watcher.native_id =
-            exchange_.watch(std::move(watch), std::bind_front(&WatchStream::on_message, this, id));
+            exchange_.watch(watch, std::bind_front(&WatchStream::on_message, this, id));
     }
 
     void refuse(std::string_view reason) {
@@ -244,10 +247,10 @@ private:
 
     void on_failure(std::int64_t id, const ValueView& failure) {
         // A watch from a future revision begins now, and its early events are dropped.
-        if (creating_ == id && failed_with(failure, "BAD_REVISION"))
+        if (creating_ == id && failed_with(failure, ErrorCode::bad_revision))
             return subscribe(id, signed_in(failure[Field::revision]) + 1);
         // The loss of those early events is therefore no reason to end the watch.
-        if (Watcher& watcher = watchers_.at(id); failed_with(failure, "COMPACTED")) {
+        if (Watcher& watcher = watchers_.at(id); failed_with(failure, ErrorCode::compacted)) {
             const std::int64_t first = signed_in(failure[Field::first]);
             if (watcher.subscribed_from < first && first <= watcher.request.start_revision) {
                 watcher.partial_revision = 0;
@@ -261,7 +264,7 @@ private:
         }
         const bool creating = creating_ == id;
         if (creating) creating_.reset();
-        if (failed_with(failure, "COMPACTED")) {
+        if (failed_with(failure, ErrorCode::compacted)) {
             if (creating) confirm(id, {});
             return cancel(id, {}, signed_in(failure[Field::first]));
         }
@@ -274,8 +277,9 @@ private:
             return interrupt(is_throttled(failure) ? own_error(Code::unavailable, message)
                                                    : status);
         const std::string reason = at_limit ? "raftbus: " + std::string(message)
-                                   : failed_with(failure, "UNAUTHORIZED") ? as_go_error(status)
-                                                                          : status.message;
+                                   : failed_with(failure, ErrorCode::unauthorized)
+                                       ? as_go_error(status)
+                                       : status.message;
         if (!creating) return cancel(id, reason);
         remove(id);
         refuse(reason);

@@ -12,10 +12,14 @@ bool needs_scan(const DeleteRangeRequest& erase) {
     return erase.prev_kv && !erase.range_end.empty();
 }
 
-void write_deletion(FieldWriter step, const DeleteRangeRequest& erase) {
-    step.add(Field::op, "DELETE");
-    add_keys(step, erase.key, erase.range_end);
-    if (erase.prev_kv && !needs_scan(erase)) step.add(Field::prev, true);
+NativeRequest deletion_of(const DeleteRangeRequest& erase) {
+    if (erase.range_end.empty())
+        return client::Delete{.key = erase.key, .previous = erase.prev_kv, .with_version = true};
+    if (!needs_scan(erase)) return client::DeleteRange{native_range(erase.key, erase.range_end)};
+    NativeRequest txn;
+    append_steps(client::TxnWriter(txn.fields()).then(), erase);
+    txn.add(Field::with_version, true);
+    return txn;
 }
 
 RpcStatus reword_after_deletion(const RpcStatus& status) {
@@ -44,9 +48,7 @@ void delete_large_range(Exchange& exchange, const DeleteRangeRequest& erase) {
     const RangeRequest keys{.key = erase.key, .range_end = erase.range_end};
     read_range(exchange, keys, [&exchange, erase, keys](const RangeResponse&) {
         exchange.leave_lists();
-        NativeRequest request{{Field::with_version, true}};
-        write_deletion(request.fields(), erase);
-        exchange.ask(std::move(request),
+        exchange.ask(client::DeleteRange{native_range(erase.key, erase.range_end)},
                      std::bind_front(reply_with_previous, std::ref(exchange), keys));
     });
 }
@@ -66,28 +68,28 @@ std::optional<RpcStatus> fault_in(const DeleteRangeRequest& erase) {
     return erase.key.empty() ? std::optional(key_not_provided()) : std::nullopt;
 }
 
-void write_step(FieldWriter step, const PutRequest& put) {
-    step.add({{Field::op, "SET"},
-              {Field::key, Binary{put.key}},
-              put.ignore_value ? NativeField{Field::keep_value, true}
-                               : NativeField{Field::value, Binary{put.value}}});
-    if (put.ignore_lease) step.add({{Field::keep_ttl, true}, {Field::existing, true}});
-    if (put.lease != 0) step.add(Field::lease, native_number(put.lease));
-    if (put.prev_kv) step.add(Field::prev, true);
+client::Set step_of(const PutRequest& put) {
+    return {.key = put.key,
+            .value = put.value,
+            .lease = native_number(put.lease),
+            .previous = put.prev_kv,
+            .keep_ttl = put.ignore_lease,
+            .keep_value = put.ignore_value,
+            .existing = put.ignore_lease};
 }
 
-NativeRequest request_of(const PutRequest& put) {
-    NativeRequest set(put.key.size() + put.value.size());
-    write_step(set.fields(), put);
-    set.add(Field::with_version, true);
+client::Set request_of(const PutRequest& put) {
+    client::Set set = step_of(put);
+    set.with_version = true;
     return set;
 }
 
 void append_steps(ListWriter steps, const DeleteRangeRequest& erase) {
-    if (needs_scan(erase))
-        add_keys(steps.add_map({{Field::op, "SCAN"}, {Field::whole, true}}), erase.key,
-                 erase.range_end);
-    write_deletion(steps.add_map(), erase);
+    if (erase.range_end.empty())
+        return steps.add(client::Delete{.key = erase.key, .previous = erase.prev_kv});
+    const client::Range keys = native_range(erase.key, erase.range_end);
+    if (needs_scan(erase)) steps.add(client::Scan{.keys = keys, .whole = true});
+    steps.add(client::DeleteRange{keys});
 }
 
 DeleteRangeResponse take_response(std::span<const ValueView>& results,
@@ -117,14 +119,7 @@ void serve_put(Exchange& exchange, const PutRequest& put) {
 // A DELETE on its own may be a long deletion, which other requests can pass.
 void serve_delete_range(Exchange& exchange, const DeleteRangeRequest& erase) {
     if (const auto fault = fault_in(erase)) return exchange.finish(*fault);
-    NativeRequest request{{Field::with_version, true}};
-    if (needs_scan(erase)) {
-        request.add(Field::op, "TXN");
-        append_steps(request.fields().add_list(Field::then), erase);
-    } else {
-        write_deletion(request.fields(), erase);
-    }
-    exchange.try_to(std::move(request), [&exchange, erase](const ValueView& reply) {
+    exchange.try_to(deletion_of(erase), [&exchange, erase](const ValueView& reply) {
         if (needs_scan(erase) && failed_because(reply, Incident::Reason::transaction_limit))
             return delete_large_range(exchange, erase);
         if (!succeeded(reply)) return exchange.fail(reply);
@@ -140,7 +135,7 @@ void serve_compact(Exchange& exchange, const CompactionRequest& compaction) {
     if (compaction.revision <= 0) return exchange.finish(compacted());
     if (compaction.revision >= static_cast<std::int64_t>(kIndexEnd))
         return exchange.finish(future_revision());
-    exchange.ask({{Field::op, "COMPACT"}, {Field::revision, native_number(compaction.revision)}},
+    exchange.ask(client::Compact{native_number(compaction.revision)},
                  [&exchange](const ValueView& reply) {
                      exchange.reply(HeaderResponse{exchange.header(revision_in(reply))});
                  });

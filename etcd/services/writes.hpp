@@ -13,8 +13,9 @@ namespace raftbus::etcd {
 std::optional<RpcStatus> fault_in(const PutRequest& put);
 std::optional<RpcStatus> fault_in(const DeleteRangeRequest& erase);
 
-void write_step(FieldWriter step, const PutRequest& put);
-NativeRequest request_of(const PutRequest& put);
+// The results point into `put`. A step inherits `with_version` from its transaction.
+client::Set step_of(const PutRequest& put);
+client::Set request_of(const PutRequest& put);
 // The previous keys of a range need a SCAN in front of the DELETE.
 void append_steps(ListWriter steps, const DeleteRangeRequest& erase);
 

@@ -47,12 +47,12 @@ void AutoCompaction::on_status(const ValueView& status) {
             : expired_by_time(now);
     if (status[Field::role].text() != "leader" || revision <= floor_ || now.time < compact_at_)
         return;
-    translator_.native().send({}, {{Field::op, "COMPACT"}, {Field::revision, revision}},
-                              [this, revision](const ValueView& reply) {
-                                  if (!succeeded(reply) && !failed_with(reply, "COMPACTED")) return;
-                                  floor_ = std::max(floor_, revision);
-                                  compact_at_ = translator_.now() + period();
-                              });
+    translator_.native().send(
+        {}, client::Compact{revision}, [this, revision](const ValueView& reply) {
+            if (!succeeded(reply) && !failed_with(reply, ErrorCode::compacted)) return;
+            floor_ = std::max(floor_, revision);
+            compact_at_ = translator_.now() + period();
+        });
 }
 
 // A revision that has risen without a change gets no note, so a quiet store keeps its watches.

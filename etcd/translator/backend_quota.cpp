@@ -25,11 +25,8 @@ bool has_alarm_of(AlarmCause cause, const ValueView& status) {
     });
 }
 
-NativeRequest quota_on_all_keys(std::uint64_t keys_max, std::uint64_t bytes_max) {
-    return {{Field::op, "QUOTA"},
-            {Field::prefix, Binary{}},
-            {Field::keys_max, keys_max},
-            {Field::bytes_max, bytes_max}};
+client::SetQuota quota_on_all_keys(std::uint64_t keys_max, std::uint64_t bytes_max) {
+    return {.prefix = "", .keys_max = keys_max, .bytes_max = bytes_max};
 }
 
 std::string alarm_text(const BackendQuota::State& state) {
@@ -47,7 +44,7 @@ BackendQuota::Outcome outcome_of(const ValueView& reply) {
     const std::string cause =
         fmt::format("cannot apply --quota-backend-bytes: {}", reply[Field::message].text());
     // The cluster has its maximum number of quotas, which is no reason to stay unhealthy.
-    if (failed_with(reply, "QUOTA_EXCEEDED")) return {.warning = cause};
+    if (failed_with(reply, ErrorCode::quota_exceeded)) return {.warning = cause};
     return {.done = false, .warning = cause + "; trying again"};
 }
 
@@ -68,18 +65,15 @@ void BackendQuota::read(OnReply on_failure, std::function<void(bool of_operator)
             succeeded(status) ? then(of_operator) : on_failure(status);
         });
     };
-    translator_.native().send({}, {{Field::op, "QUOTAS"}}, std::move(on_reply));
+    translator_.native().send({}, client::ListQuotas{}, std::move(on_reply));
 }
 
 void BackendQuota::write(std::uint64_t bytes_max, OnReply then) {
     CHECK(bytes_max <= kBytesMax);
-    NativeRequest request{{Field::op, "QUOTA"},
-                          {Field::action, "set-backend"},
-                          {Field::node, node_},
-                          {Field::bytes_max, bytes_max}};
+    const client::SetQuota request{
+        .bytes_max = bytes_max, .action = QuotaAction::set_backend, .node = NodeId(node_)};
     translator_.native().send(
-        {}, uses_marks() ? quota_on_all_keys(kFlagQuotaMark, bytes_max) : std::move(request),
-        std::move(then));
+        {}, uses_marks() ? quota_on_all_keys(kFlagQuotaMark, bytes_max) : request, std::move(then));
 }
 
 void BackendQuota::remove(OnReply then) {
@@ -158,7 +152,7 @@ void BackendQuota::raise_by_hand(std::uint64_t member, const OnReply& then) {
     read(then, [this, member, then](bool of_operator) {
         if (!uses_marks())
             translator_.native().send(
-                {}, {{Field::op, "QUOTA"}, {Field::action, "raise-alarm"}, {Field::node, member}},
+                {}, client::SetQuota{.action = QuotaAction::raise_alarm, .node = NodeId(member)},
                 then);
         else if (of_operator)
             translator_.view().with_status(then);
@@ -173,7 +167,7 @@ void BackendQuota::disarm(const OnReply& then) {
         if (!state_.alarm()) return translator_.view().with_status(then);
         if (uses_marks()) return restore_limit(then);
         const auto end_alarm = [this, then] {
-            translator_.native().send({}, {{Field::op, "QUOTA"}, {Field::action, "disarm"}}, then);
+            translator_.native().send({}, client::SetQuota{.action = QuotaAction::disarm}, then);
         };
         if (!state_.exists || state_.bytes_max > 0) return end_alarm();
         restore_limit([then, end_alarm](const ValueView& reply) {

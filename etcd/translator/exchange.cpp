@@ -250,9 +250,9 @@ void Exchange::ask(NativeRequest request, OnReply on_success, OnReply on_any_rep
 void Exchange::fail(const ValueView& reply) {
     const RpcStatus status = status_of(reply);
     // The node logs the alarm as soon as a status shows it.
-    if (failed_with(reply, "QUOTA_EXCEEDED") && !translator_.quota().state().alarm())
+    if (failed_with(reply, ErrorCode::quota_exceeded) && !translator_.quota().state().alarm())
         translator_.view().with_status([](const ValueView&) {});
-    if (admitted_ || call_.method->streams() || !failed_with(reply, "NO_LEADER") ||
+    if (admitted_ || call_.method->streams() || !failed_with(reply, ErrorCode::no_leader) ||
         reply[Field::executed].text() == "unknown")
         return finish(status);
     translator_.view().with_status(while_open([this, status](const ValueView&) {
@@ -315,7 +315,7 @@ void Exchange::with_quota(std::function<void()> then) {
     });
 }
 
-std::uint64_t Exchange::watch(NativeRequest request, OnReply on_message) {
+std::uint64_t Exchange::watch(const client::Watch& request, OnReply on_message) {
     NativeClient& native = translator_.native();
     leave_lists();
     supervise();
@@ -323,7 +323,6 @@ std::uint64_t Exchange::watch(NativeRequest request, OnReply on_message) {
         watch_route_ = {translator_.new_route(), call_.route.credential, call_.route.socket};
         native.set_flow(*watch_route_, LocalFlow::open);
     }
-    request.add(Field::op, "WATCH");
     auto handler = [this, on_message = std::move(on_message)](const ValueView& message) {
         if (!succeeded(message)) {
             watches_.erase(message[Field::id].number());
@@ -331,9 +330,8 @@ std::uint64_t Exchange::watch(NativeRequest request, OnReply on_message) {
         }
         on_message(message);
     };
-    const std::uint64_t id =
-        native.send(*watch_route_, std::move(request), while_open(std::move(handler)),
-                    NativeClient::Replies::many);
+    const std::uint64_t id = native.send(*watch_route_, request, while_open(std::move(handler)),
+                                         NativeClient::Replies::many);
     watches_.insert(id);
     return id;
 }
@@ -348,9 +346,9 @@ void Exchange::ask_progress(OnReply on_reply) {
         watches_.erase(reply[Field::id].number());
         on_reply(reply);
     };
-    watches_.insert(translator_.native().send(
-        watch_route_.value(), {{Field::op, "KEEPALIVE"}, {Field::with_progress, true}},
-        while_open(std::move(handler))));
+    watches_.insert(translator_.native().send(watch_route_.value(),
+                                              client::KeepAlive{.with_progress = true},
+                                              while_open(std::move(handler))));
 }
 
 void Exchange::run_after(Duration delay, std::function<void()> work) {

@@ -143,7 +143,7 @@ public:
     void await_room(std::function<void()> then);
 
     // Begins a native watch, and returns its id. All watches of an exchange share one route.
-    std::uint64_t watch(NativeRequest request, OnReply on_message);
+    std::uint64_t watch(const client::Watch& request, OnReply on_message);
     // Does nothing if the watch has failed or was cancelled.
     void cancel_watch(std::uint64_t id);
     // Asks for the revision that all watches have reached. The reply is in line with their events.

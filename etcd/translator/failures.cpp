@@ -41,29 +41,31 @@ bool sends_clients_away(const ValueView& failure) {
 }  // namespace
 
 RpcStatus status_of(const ValueView& failure) {
-    const std::string_view error = failure[Field::error].text(),
-                           message = failure[Field::message].text();
+    const auto error = client::error_in(failure);
+    const std::string_view message = failure[Field::message].text();
     if (failure[Field::executed].text() == "unknown")
         return etcd_error(Code::unavailable, "request timed out");
-    if (error == "NO_LEADER") return no_leader();
-    if (error == "COMPACTED") return compacted();
-    if (error == "BAD_REVISION") return future_revision();
-    if (error == "LEASE_EXPIRED") return lease_not_found();
-    if (error == "CONDITION_FAILED") return etcd_error(Code::invalid_argument, "key not found");
+    if (error == ErrorCode::no_leader) return no_leader();
+    if (error == ErrorCode::compacted) return compacted();
+    if (error == ErrorCode::bad_revision) return future_revision();
+    if (error == ErrorCode::lease_expired) return lease_not_found();
+    if (error == ErrorCode::condition_failed)
+        return etcd_error(Code::invalid_argument, "key not found");
     for (const auto& [reason, code, text] : kAuthErrors)
         if (failed_because(failure, reason)) return etcd_error(code, text);
-    if (error == "UNAUTHORIZED") return permission_denied();
-    if (error == "NO_SPACE" || error == "QUOTA_EXCEEDED")
+    if (error == ErrorCode::unauthorized) return permission_denied();
+    if (error == ErrorCode::no_space || error == ErrorCode::quota_exceeded)
         return etcd_error(Code::resource_exhausted, "mvcc: database space exceeded");
-    if (error == "DAMAGED" || sends_clients_away(failure)) return server_stopped();
-    if (error == "BUSY") return too_many_requests();
-    if (error == "TOO_LARGE")
+    if (error == ErrorCode::damaged || sends_clients_away(failure)) return server_stopped();
+    if (error == ErrorCode::busy) return too_many_requests();
+    if (error == ErrorCode::too_large)
         return own_error(failed_because(failure, Incident::Reason::transaction_limit)
                              ? Code::resource_exhausted
                              : Code::invalid_argument,
                          message);
-    if (error == "UNSUPPORTED") return own_error(Code::failed_precondition, message);
-    return own_error(error == "BAD_REQUEST" ? Code::invalid_argument : Code::internal, message);
+    if (error == ErrorCode::unsupported) return own_error(Code::failed_precondition, message);
+    return own_error(error == ErrorCode::bad_request ? Code::invalid_argument : Code::internal,
+                     message);
 }
 
 RpcStatus status_of(Incident::Reason reason) {
@@ -73,7 +75,7 @@ RpcStatus status_of(Incident::Reason reason) {
 }
 
 bool is_throttled(const ValueView& reply) {
-    return failed_with(reply, "BUSY") && reply[Field::executed].text() != "unknown" &&
+    return failed_with(reply, ErrorCode::busy) && reply[Field::executed].text() != "unknown" &&
            !sends_clients_away(reply);
 }
 

@@ -4,15 +4,18 @@
 
 #include "etcd/api/rpc_status.hpp"
 #include "messages/incident.hpp"
+#include "messages/protocol/errors.hpp"
 #include "messages/protocol/value_view.hpp"
 
 namespace raftbus::etcd {
 
+using client::ErrorCode;
+
 inline bool succeeded(const ValueView& reply) {
     return reply[Field::ok].is_true();
 }
-inline bool failed_with(const ValueView& reply, std::string_view error) {
-    return reply[Field::error].text() == error;
+inline bool failed_with(const ValueView& reply, ErrorCode error) {
+    return reply[Field::error].text() == to_string(error);
 }
 
 inline bool failed_because(const ValueView& reply, Incident::Reason reason) {
@@ -23,7 +26,7 @@ inline bool failed_because(const ValueView& reply, Incident::Reason reason) {
 // certificate stands for the user's current key, so a new watch succeeds if the key was only
 // rotated.
 inline bool lost_its_key(const ValueView& message) {
-    return failed_with(message, "UNAUTHORIZED") && !message[Field::revision].empty();
+    return failed_with(message, ErrorCode::unauthorized) && !message[Field::revision].empty();
 }
 
 // A write whose outcome is unknown always times out, so that no client takes it for refused.

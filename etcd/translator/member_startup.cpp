@@ -66,8 +66,8 @@ bool MemberStartup::has_caught_up(const ValueView& status) {
 std::vector<MemberStartup::Change> MemberStartup::missing_changes(const ValueView& status) const {
     std::vector<Change> changes;
     const auto set = [&](std::string_view name, std::uint64_t value) {
-        changes.push_back({{{Field::op, "CONFIG"}, {Field::name, name}, {Field::value, value}},
-                           fmt::format("set {} to {}", name, value)});
+        changes.push_back(
+            {client::Configure{name, value}, fmt::format("set {} to {}", name, value)});
     };
     // The setting is never lowered, because another member may have a higher --max-txn-ops.
     const std::uint64_t parts = txn_parts_for(translator().options().txn_ops_max);
@@ -97,13 +97,11 @@ std::optional<MemberStartup::Change> MemberStartup::announcement(const ValueView
     if (keeps_peer_urls && self[Field::name].text() == options_.name &&
         self[Field::client_urls].text() == client_urls)
         return std::nullopt;
-    Change change{{{Field::op, "UPDATE"},
-                   {Field::node, self[Field::node].number()},
-                   {Field::name, options_.name},
-                   {Field::client_urls, client_urls}},
-                  "publish this member's name and URLs"};
-    if (!keeps_peer_urls) change.request.add(Field::peer_urls, peer_urls);
-    return change;
+    client::Update update{.node = NodeId(self[Field::node].number()),
+                          .name = options_.name,
+                          .client_urls = client_urls};
+    if (!keeps_peer_urls) update.peer_urls = peer_urls;
+    return Change{update, "publish this member's name and URLs"};
 }
 
 void MemberStartup::request(Change wanted) {

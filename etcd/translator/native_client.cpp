@@ -21,7 +21,9 @@ std::uint64_t NativeClient::send(const LocalRoute& route, NativeRequest request,
 
 void NativeClient::cancel(const LocalRoute& route, std::uint64_t id) {
     forget(id);
-    gateway_.send(route, NativeRequest{{Field::op, "CANCEL"}, {Field::id, id}}.take());
+    NativeRequest request = client::Cancel{};
+    request.add(Field::id, id);
+    gateway_.send(route, std::move(request).take());
 }
 
 // The handler leaves the map while it runs, because it may forget its own request, or send others.

@@ -16,7 +16,7 @@
 #include "etcd/translator/budget.hpp"
 #include "etcd/translator/event_decoder.hpp"
 #include "messages/bytes.hpp"
-#include "messages/protocol/native_request.hpp"
+#include "messages/protocol/request_encoding.hpp"
 #include "messages/protocol/value_view.hpp"
 
 namespace raftbus::etcd {

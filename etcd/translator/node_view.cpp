@@ -30,7 +30,7 @@ bool is_able(const ValueView& status) {
 
 void NodeView::refresh() {
     if (std::exchange(asking_, true)) return;
-    native_.send({}, {{Field::op, "STATUS"}},
+    native_.send({}, client::Status{},
                  [this, served = std::exchange(waiting_, {})](const ValueView& status) {
                      asking_ = false;
                      on_reply_(status);

@@ -16,7 +16,7 @@ namespace raftbus::etcd {
 
 // Returns a request that succeeds once the node has applied every write that completed before it.
 inline NativeRequest read_barrier() {
-    return {{Field::op, "GET"}, {Field::key, "member"}};
+    return client::Get{.key = "member"};
 }
 
 // Returns the store's revision in a native reply. In a cluster that does not track its last change,

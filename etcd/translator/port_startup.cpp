@@ -72,7 +72,7 @@ bool PortStartup::configure(const ValueView& status) {
         waited() < kLeaderPatience)
         return false;
     for (const auto& [name, value] : missing) {
-        change({{Field::op, "CONFIG"}, {Field::name, name}, {Field::value, value}},
+        change(client::Configure{name, value},
                [this, setting = fmt::format("{} = {}", name, value)](const ValueView& reply) {
                    if (succeeded(reply)) inform_("the cluster is new, so it now has " + setting);
                });

@@ -10,6 +10,7 @@
 
 #include "messages/bytes.hpp"
 #include "messages/fields.hpp"
+#include "messages/protocol/choices.hpp"
 #include "messages/types.hpp"
 
 namespace raftbus {
@@ -64,7 +65,6 @@ struct ScanQuery {
     RAFTBUS_FIELDS(ScanQuery, start, end, limit, bytes_max, keys_only, count_values, reverse,
                    with_version);
 };
-enum class SortBy : std::uint8_t { revision, created, version };
 // The order of a sorted scan, and the keys that come first among those that it has passed.
 struct SortedKeys {
     // These limits bound what the scan carries from one turn to the next.

@@ -9,13 +9,12 @@
 
 #include "messages/bytes.hpp"
 #include "messages/fields.hpp"
+#include "messages/protocol/choices.hpp"
 #include "messages/raft/membership.hpp"
 #include "messages/types.hpp"
 
 namespace raftbus {
 
-// Which changes a watch is told. A key that expires is deleted.
-enum class WatchOnly : std::uint8_t { all, sets, deletes };
 // gateway -> state machine: Starts a watch on a key, a prefix or a range. The state machine answers
 // with Watching or WatchEnded.
 struct Watch {

@@ -61,7 +61,7 @@ public:
     TxnParts txn_parts() {
         return decode_txn(body_, fields_, limits_, [this](std::string_view map, Fields& fields) {
             OpDecoder inner(map, fields, limits_, &fields_);
-            std::optional<TxnStep> step(std::in_place);
+            std::optional<TxnStep> step = Nested();
             if (!inner.decode(fields.text(Field::op).value_or(""), *step)) {
                 inner.bad("the field 'op' (str) must be " + step_names());
                 step.reset();
@@ -231,7 +231,7 @@ private:
     }
     History read(As<History>) {
         const Get get{key(), consistency(), as_of()};
-        return {get, limit(History().limit), fields_.number(Field::offset)};
+        return {get, limit(History{get}.limit), fields_.number(Field::offset)};
     }
     Scan read(As<Scan>) {
         Scan scan{.keys = span()};
@@ -683,7 +683,7 @@ std::string_view traceparent_in(Fields& fields) {
 
 Decoded decode_request(std::string_view body, const Limits& limits) {
     Fields fields(body);
-    Decoded decoded{fields.id(), Request{}};
+    Decoded decoded{fields.id(), Request{NoOp()}};
     auto& request = std::get<Request>(decoded.outcome);
     if (!fields.failure()) {
         OpDecoder decoder(body, fields, limits);

@@ -4,7 +4,10 @@
 
 #include <cstdint>
 #include <iterator>
+#include <optional>
 #include <string_view>
+
+#include "messages/protocol/field.hpp"
 
 namespace raftbus::client {
 
@@ -63,11 +66,21 @@ constexpr std::string_view to_string(ErrorCode code) {
     return kErrors[static_cast<std::size_t>(code)].name;
 }
 
-// Takes the field `error` of a reply. An error that this release does not know is never retried.
-constexpr RetryWhen retry_after(std::string_view error) {
-    for (const ErrorInfo& info : kErrors)
-        if (info.name == error) return info.retry;
-    return RetryWhen::never;
+// Returns nullopt for a name that this release does not know.
+constexpr std::optional<ErrorCode> error_named(std::string_view name) {
+    for (std::size_t i = 0; i < std::size(kErrors); ++i)
+        if (kErrors[i].name == name) return static_cast<ErrorCode>(i);
+    return std::nullopt;
+}
+
+// Takes a Value or a ValueView. Returns nullopt for a success, and for an unknown error.
+std::optional<ErrorCode> error_in(const auto& reply) {
+    return error_named(reply[Field::error].text());
+}
+
+// An error that this release does not know is never retried.
+constexpr RetryWhen retry_after(std::optional<ErrorCode> error) {
+    return error ? kErrors[static_cast<std::size_t>(*error)].retry : RetryWhen::never;
 }
 
 // False: certain not to have been executed, and never to be.

@@ -26,7 +26,7 @@ RAFTBUS_PROTOCOL_FIELDS(
     new_term, schedule, epoch, peer_urls, client_urls, password_hash, access, image_bytes,
     image_info, confirm_ms, keys, time_us, pin, with_last_change,
     // The parts of a transaction.
-    if_, then, else_,
+    if_, then, else_, present,
     // The fields of replies about alarms.
     alarms, backend, backend_quota,
     // The other fields that only replies have.

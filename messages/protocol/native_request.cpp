@@ -10,6 +10,7 @@
 #include "messages/msgpack/reader.hpp"
 #include "messages/msgpack/sink.hpp"
 #include "messages/protocol/value_codec.hpp"
+#include "messages/protocol/value_view.hpp"
 
 namespace raftbus {
 namespace {
@@ -67,17 +68,12 @@ NativeRequest::NativeRequest(Value::Map fields) {
     set_wide_count(bytes_.data(), head.number);
 }
 
-NativeRequest NativeRequest::of(std::string_view op, std::size_t payload_bytes) {
-    NativeRequest request(payload_bytes);
-    request.add(Field::op, op);
-    return request;
+std::string_view NativeRequest::op() const {
+    return ParsedReply(bytes_).root()[Field::op].text();
 }
 
-NativeRequest& NativeRequest::add_value(Field name, const Value& value) {
-    fields().count(1);
-    ScalarPacker{bytes_}(to_string(name));
-    bytes_ += pack(value);
-    return *this;
+Value NativeRequest::to_value() const {
+    return ParsedReply(bytes_).root().whole();
 }
 
 NativeRequest::Mark NativeRequest::mark() const {

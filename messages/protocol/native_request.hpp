@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 // native_request: writes a request of the native protocol directly as msgpack, so that a value is
 // copied once. The client libraries, the commands and the etcd port all use it. Must not know:
-// which fields an operation has.
+// which fields an operation has; request_encoding.hpp knows that.
 #pragma once
 
 #include <concepts>
@@ -48,10 +48,17 @@ private:
     std::size_t head_;  // The offset of the map's head, which has the number of fields.
 };
 
+// An operation, or a part of one, for which request_encoding.hpp has a function.
+template <class T>
+concept Encodable = requires(FieldWriter out, const T& operation) {
+    encode_into(out, operation);
+};
+
 // Appends items to one list of a request, under the same rules.
 class ListWriter {
 public:
     void add(Scalar item);
+    void add(const Encodable auto& item) { encode_into(add_map(), item); }
     FieldWriter add_map(NativeFields fields = {});
 
 private:
@@ -68,9 +75,13 @@ public:
     // `payload_bytes` estimates the keys and values that will be added.
     explicit NativeRequest(std::size_t payload_bytes = 0);
     NativeRequest(NativeFields fields) : NativeRequest() { add(fields); }
+    // The conversion is implicit, so every function that takes a request takes an operation.
+    template <Encodable T>
+    NativeRequest(const T& operation) : NativeRequest(payload_bytes_of(operation)) {
+        encode_into(fields(), operation);
+    }
+    // Passes on the fields that a user has written.
     explicit NativeRequest(Value::Map fields);
-    // Returns a request that has only the field `op`.
-    static NativeRequest of(std::string_view op, std::size_t payload_bytes = 0);
 
     FieldWriter fields() { return {bytes_, 0}; }
     NativeRequest& add(NativeFields more) {
@@ -81,7 +92,6 @@ public:
     NativeRequest& add(Field name, std::same_as<std::uint32_t> auto number) {
         return add(name, std::uint64_t{number});
     }
-    NativeRequest& add_value(Field name, const Value& value);
 
     // An attempt adds its own fields after a mark, and the next attempt takes them back.
     struct Mark {
@@ -92,9 +102,18 @@ public:
     void take_back(Mark mark);
 
     std::string_view bytes() const { return bytes_; }
+    // These two methods parse the request again.
+    std::string_view op() const;
+    Value to_value() const;
     std::string take() && { return std::move(bytes_); }
 
 private:
+    static std::size_t payload_bytes_of(const auto& operation) {
+        if constexpr (requires { operation.value.size(); })
+            return operation.key.size() + operation.value.size();
+        return 0;
+    }
+
     std::string bytes_;  // A map with a count of 32 bits.
 };
 

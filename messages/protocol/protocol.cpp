@@ -92,7 +92,7 @@ std::string operation_names() {
 }
 
 std::string step_names() {
-    std::string names = joined_names(rows_of(TxnStep()));
+    std::string names = joined_names(rows_of(TxnStep(Nested())));
     return names.replace(names.rfind(','), 1, " or");
 }
 

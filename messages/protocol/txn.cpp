@@ -121,18 +121,17 @@ private:
 
     TxnCondition comparison(Fields& fields) {
         using Target = Comparison::Target;
-        constexpr std::string_view kTargets[] = {"version", "created", "revision", "value",
-                                                 "lease"};
-        constexpr std::string_view kRelations[] = {"=", ">", "<", "!="};
         const auto fail = [&](const char* why) { fields.fail(ErrorCode::bad_request, why); };
-        const auto* target = std::ranges::find(kTargets, fields.text(Field::compare).value_or(""));
-        const auto* relation = std::ranges::find(kRelations, fields.text(Field::is).value_or("="));
-        if (target == std::end(kTargets))
+        const auto target = choice_named<Target>(fields.text(Field::compare).value_or(""),
+                                                 Comparison::kTargetNames);
+        const auto relation = choice_named<Comparison::Relation>(
+            fields.text(Field::is).value_or("="), Comparison::kRelationNames);
+        if (!target)
             fail("field 'compare' must be 'version', 'created', 'revision', 'value' or 'lease'");
-        if (relation == std::end(kRelations)) fail("field 'is' must be '=', '!=', '<' or '>'");
+        if (!relation) fail("field 'is' must be '=', '!=', '<' or '>'");
         if (!fields.has(Field::to)) fail("a condition with 'compare' needs the field 'to'");
-        Comparison test{static_cast<Target>(target - kTargets),
-                        static_cast<Comparison::Relation>(relation - kRelations)};
+        Comparison test{target.value_or(Target::revision),
+                        relation.value_or(Comparison::Relation::equal)};
         if (test.target == Target::value)
             test.bytes = fields.bytes(Field::to, limits_.value_bytes_max).value_or("");
         else if (test.target == Target::lease)

@@ -33,8 +33,8 @@ std::int64_t unix_seconds() {
 }
 
 // After this read, the node has applied every acknowledged write.
-Value::Map linearizable_read() {
-    return {{"op", "SCAN"}, {"start", ""}, {"end", ""}};
+NativeRequest linearizable_read() {
+    return client::Scan{.keys = client::Range{"", ""}};
 }
 
 }  // namespace
@@ -105,7 +105,7 @@ Duration BackupScheduler::note_newest(const BackupDirectory::File& file) {
 }
 
 Duration BackupScheduler::time_until_due() {
-    const Value status = ask({{"op", "STATUS"}});
+    const Value status = ask(client::Status{});
     const auto files = directory_for(status).list(unix_seconds());
     if (files.empty()) return 0s;
     const Result<std::uint64_t> revision = retention_.revision_of(files.back());
@@ -137,21 +137,20 @@ Duration BackupScheduler::back_up_if_due() {
     const std::uint64_t requests = requests_;
     ask_patiently(linearizable_read());
     has_caught_up_ = true;
-    const Value status = ask({{"op", "STATUS"}});
+    const Value status = ask(client::Status{});
     // A new cluster receives its id, which is part of the files' names, just after its election.
     if (status[Field::cluster] == status[Field::cluster_name] &&
         status[Field::uptime_ms].number() < 10'000)
         return 200ms;
     const BackupDirectory directory = directory_for(status);
-    Value piece = ask_patiently({{"op", "BACKUP"}});
+    Value piece = ask_patiently(client::Backup{});
     const BackupHead head = head_of(piece, status, false);
     if (const std::uint64_t missing = directory.missing_space(head.size); missing > 0)
         retention_.make_room(directory.list(unix_seconds()), missing);
     const std::uint64_t backup = piece[Field::backup].number();
     std::uint64_t offset = 0;
     const auto next_piece = [&] {
-        if (offset > 0)
-            piece = ask_patiently({{"op", "BACKUP"}, {"backup", backup}, {"offset", offset}});
+        if (offset > 0) piece = ask_patiently(client::Backup{.backup = backup, .offset = offset});
         std::string bytes(checked_bytes(piece, offset, head.size));
         offset += bytes.size();
         return bytes;
@@ -169,17 +168,17 @@ Duration BackupScheduler::back_up_if_due() {
 }
 
 // Throws Failure for a refusal. The gateway answers every request by its deadline.
-Value BackupScheduler::ask(Value::Map request) {
-    request.insert(request.end(), {{"id", ++last_id_},
-                                   {"timeout_ms", std::uint64_t(kBackupRequestTimeout / 1ms)}});
-    gateway_.send({}, pack(Value(std::move(request))));
+Value BackupScheduler::ask(NativeRequest request) {
+    request.add(
+        {{Field::id, ++last_id_}, {Field::timeout_ms, std::uint64_t(kBackupRequestTimeout / 1ms)}});
+    gateway_.send({}, std::move(request).take());
     gateway_.flush();
     for (;;) {
         for (const LocalClients::Reply& taken : gateway_.take_replies()) {
             Value reply = unpack(taken.body.view()).value();
             if (reply[Field::ok].is_true()) return reply;
             const bool passes =
-                client::retry_after(reply[Field::error].text()) == client::RetryWhen::soon;
+                client::retry_after(client::error_in(reply)) == client::RetryWhen::soon;
             throw Failure(passes ? Exit::not_executed : Exit::refused,
                           std::string(reply[Field::message].text()));
         }
@@ -190,7 +189,7 @@ Value BackupScheduler::ask(Value::Map request) {
 }
 
 // Repeats the request while the node has no leader or is busy, for example with another backup.
-Value BackupScheduler::ask_patiently(const Value::Map& request) {
+Value BackupScheduler::ask_patiently(const NativeRequest& request) {
     for (const Moment end = steady_now() + kBackupRequestTimeout;; pause(500ms)) {
         try {
             return ask(request);

@@ -12,6 +12,7 @@
 #include <thread>
 
 #include "bus/client_port/local_clients.hpp"
+#include "messages/protocol/request_encoding.hpp"
 #include "messages/protocol/value.hpp"
 #include "node/backup/retention.hpp"
 #include "node/options.hpp"
@@ -48,8 +49,8 @@ private:
     Duration time_until_due();
     Duration note_newest(const BackupDirectory::File& file);
     BackupDirectory directory_for(const Value& status) const;
-    Value ask(Value::Map request);
-    Value ask_patiently(const Value::Map& request);
+    Value ask(NativeRequest request);
+    Value ask_patiently(const NativeRequest& request);
     void pause(Duration longest, bool until_request = false);
 
     const BackupSettings settings_;

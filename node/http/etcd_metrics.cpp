@@ -20,7 +20,8 @@ std::uint64_t failed_proposals(const GatewayReport& report) {
         const auto& rows = client::kOperations.rows;
         const auto* row = std::ranges::find(rows, op, &client::OpInfo::name);
         if (row != std::end(rows) && client::is_write(client::Op(row - rows)) &&
-            (code == "NO_LEADER" || code == "TIMEOUT"))
+            (code == to_string(client::ErrorCode::no_leader) ||
+             code == to_string(client::ErrorCode::timeout)))
             failed = std::accumulate(times.counts.begin(), times.counts.end(), failed);
     }
     return failed;

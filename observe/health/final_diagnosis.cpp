@@ -17,7 +17,7 @@ void refresh_statuses(Client& client, Look& look) {
     std::vector<std::string> endpoints;
     for (const NodeLook& node : look.nodes)
         if (node.status && node.reason.empty()) endpoints.push_back(node.client);
-    for (Answer& answer : client.ask_each(endpoints, {{"op", "STATUS"}}, kRefreshPatience)) {
+    for (Answer& answer : client.ask_each(endpoints, client::Status{}, kRefreshPatience)) {
         for (NodeLook& node : look.nodes) {
             if (!node.status || node.client != answer.endpoint) continue;
             if (answer.reply && answer.reply->ok()) {

@@ -32,9 +32,9 @@ void PeerLags::observe_previous_leader(const NodeLook& leader) {
     std::uint64_t high = leader[Field::last].number();
     while (low <= high) {
         const std::uint64_t index = low + (high - low) / 2;
-        const std::vector<Answer> answers = client_.ask_each(
-            {leader.client}, {{"op", "LOG"}, {"from", index}, {"limit", std::uint64_t{1}}},
-            std::chrono::seconds(1));
+        const std::vector<Answer> answers =
+            client_.ask_each({leader.client}, client::Log{.from = LogIndex(index), .limit = 1},
+                             std::chrono::seconds(1));
         if (!answers[0].reply || answers[0].reply->body[Field::entries].list().empty()) return;
         const Value& entry = answers[0].reply->body[Field::entries].list().front();
         if (entry[Field::term].number() >= leader[Field::term].number()) {

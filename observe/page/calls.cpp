@@ -79,7 +79,7 @@ Value Calls::call(const Value& request) {
 
 Value Calls::ask_cluster(const Value& request) {
     const std::string_view op = request[Field::op].text();
-    const Read read = [this](Value::Map fields) { return client_.ask(std::move(fields)); };
+    const Read read = [this](NativeRequest asked) { return client_.ask(std::move(asked)); };
     const std::scoped_lock lock(mutex_);
     if (op == "list") return list_keys(read, request);
     if (op == "count") return count_keys(read, request);
@@ -88,11 +88,12 @@ Value Calls::ask_cluster(const Value& request) {
         if (name != op) continue;
         Value::Map fields = forwarded_fields(request);
         // The editor copes with a GET that has no TTL, so a read needs no version.
-        if (effect == Effect::reads) return client_.call(std::move(fields), effect).body;
+        if (effect == Effect::reads)
+            return client_.call(NativeRequest(std::move(fields)), effect).body;
         if (!writes_)
             throw Failure(Exit::refused, "the web UI is read-only", "run raftbus page --write");
         client::add_needed_version(fields);
-        return client_.call(std::move(fields), effect).body;
+        return client_.call(NativeRequest(std::move(fields)), effect).body;
     }
     throw Failure(Exit::refused, "the web UI is not allowed to send this request");
 }

@@ -100,8 +100,7 @@ ChangesPage with_changes_in_logs(Client& client, const HistoryRequest& wanted, C
 std::uint64_t first_watchable(const Client& like, const std::string& key, std::uint64_t from) {
     // If the node accepts the watch, the watch ends with this client's connection.
     Client probe(like.endpoints(), like.timeout(), like.key(), like.context());
-    const Reply reply =
-        probe.call({{"op", "WATCH"}, {"key", Blob{key}}, {"from", from}}, Effect::reads);
+    const Reply reply = probe.call(client::Watch{.key = key, .from = from}, Effect::reads);
     return std::max(from, reply.body[Field::first].number());
 }
 
@@ -110,9 +109,9 @@ std::uint64_t first_watchable(const Client& like, const std::string& key, std::u
 Value key_history(Client& client, const Value& call) {
     const HistoryRequest wanted{std::string(call[Field::key].text()), call[Field::at].number(),
                                 call["value_bytes"].number()};
-    Value::Map request{{"op", "HISTORY"}, {"key", Blob{wanted.key}}, {"limit", kChangesOfAPage}};
-    if (wanted.at) request.emplace_back("at", wanted.at);
-    const Reply reply = client.call(std::move(request), Effect::reads);
+    const client::History request{.get = {.key = wanted.key, .as_of = LogIndex(wanted.at)},
+                                  .limit = kChangesOfAPage};
+    const Reply reply = client.call(request, Effect::reads);
     if (!reply.ok() && exit_of(reply.body) != Exit::refused) succeeded(reply);
     ChangesPage page{.source = "history",
                      .from = reply.body[Field::first].number(),

@@ -36,14 +36,10 @@ public:
     // Returns the items of a SCAN, and moves behind them.
     Value::List scan(std::uint64_t limit) {
         if (!start_) return {};
-        Value::Map request{{"op", "SCAN"}, {"keys_only", true}, {"limit", limit}};
-        if (*start_ == prefix_) {
-            request.emplace_back("prefix", Blob{prefix_});
-        } else {
-            request.emplace_back("start", Blob{*start_});
-            request.emplace_back(end_ ? "end" : "no_end", end_ ? Value(Blob{*end_}) : Value(true));
-        }
-        const Value reply = read_(std::move(request));
+        client::Scan request{
+            .keys = client::Range{*start_, end_}, .limit = limit, .keys_only = true};
+        if (*start_ == prefix_) request.keys = client::Prefix{prefix_};
+        const Value reply = read_(request);
         const Value::List& items = reply[Field::items].list();
         if (reply[Field::more].is_true() && !items.empty())
             seek(std::string(items.back()[0].text()) + '\0');
@@ -81,8 +77,8 @@ Value::List describe_rows(const Read& read, const std::vector<ListedRow>& rows,
         Value::Map record{{"key", Blob{name}}, {"revision", revision}};
         Value reply;
         if (bytes < limits.value_bytes && steady_now() < deadline)
-            reply = read(
-                {{"op", "GET"}, {"key", Blob{name}}, {"with_ttl", true}, {"consistency", "local"}});
+            reply = read(client::Get{
+                .key = name, .consistency = client::Consistency::local, .with_ttl = true});
         if (reply[Field::found].is_true()) {
             const std::string_view value = reply[Field::value].text();
             bytes += value.size();

@@ -9,12 +9,13 @@
 #include <chrono>
 #include <functional>
 
+#include "messages/protocol/request_encoding.hpp"
 #include "messages/protocol/value.hpp"
 
 namespace raftbus::cli::page {
 
 // Sends a read, and returns its successful reply. Throws Failure otherwise.
-using Read = std::function<Value(Value::Map)>;
+using Read = std::function<Value(NativeRequest)>;
 
 struct ListingLimits {
     std::size_t rows = 50;                // The rows of a page.

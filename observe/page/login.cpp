@@ -50,7 +50,7 @@ public:
     User(const std::string& endpoint, const auth::ClientKey& key, const SharedContext& context,
          const Trends& of_node)
         : client_({endpoint}, kUserTimeout, key, context),
-          name_(client_.ask({{"op", "STATUS"}})[Field::user].text()),
+          name_(client_.ask(client::Status{})[Field::user].text()),
           calls_(client_, true, nullptr),
           feed_(&of_node),
           gatherer_(feed_, Gatherer::Keys::shown, {endpoint}, key, context),
@@ -68,8 +68,9 @@ public:
     bool is_honoured() {
         const std::unique_lock lock(mutex_, std::try_to_lock);
         if (!lock || steady_now() < check_at_) return honoured_;
-        const Answer answer = client_.ask_each(client_.endpoints(), {{"op", "STATUS"}}, 2s).at(0);
-        if (answer.unauthorized || (answer.reply && answer.reply->error() == "UNAUTHORIZED"))
+        const Answer answer = client_.ask_each(client_.endpoints(), client::Status{}, 2s).at(0);
+        if (answer.unauthorized ||
+            (answer.reply && answer.reply->error() == ErrorCode::unauthorized))
             honoured_ = false;
         check_at_ = steady_now() + kCredentialCheckEvery;
         return honoured_;

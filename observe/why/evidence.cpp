@@ -3,6 +3,7 @@
 
 #include <cstdlib>
 
+#include "messages/protocol/errors.hpp"
 #include "messages/protocol/field.hpp"
 #include "messages/text.hpp"
 #include "toolkit/display.hpp"
@@ -26,9 +27,11 @@ void read_codes_from_text(Clue& clue) {
     const auto says = [&](std::string_view words) { return text.find(words) != text.npos; };
     if (clue.kind == Incident::refused || clue.kind == Incident::slow_request)
         clue.code = text.substr(0, text.find_first_of(":,"));
-    if (clue.code == "DAMAGED" || (clue.code == "BUSY" && says("this node's state differs")))
+    const auto error = client::error_named(clue.code);
+    if (error == client::ErrorCode::damaged ||
+        (error == client::ErrorCode::busy && says("this node's state differs")))
         clue.reason = Incident::Reason::state_wrong;
-    if (clue.code == "UNAUTHORIZED" && says(" expired at "))
+    if (error == client::ErrorCode::unauthorized && says(" expired at "))
         clue.reason = Incident::Reason::key_expired;
     if (clue.kind != Incident::elected) return;
     for (std::size_t at = text.find(" n"); at != text.npos; at = text.find(" n", at + 1))

@@ -168,9 +168,10 @@ std::string refusal_text(const Value& reply) {
 }
 
 bool is_transient(const Value& reply) {
-    constexpr std::string_view kCodes[] = {"NO_LEADER", "BUSY", "NO_SPACE", "UNSUPPORTED",
-                                           "DAMAGED"};
-    return std::ranges::count(kCodes, reply[Field::error].text()) != 0;
+    constexpr ErrorCode kCodes[] = {ErrorCode::no_leader, ErrorCode::busy, ErrorCode::no_space,
+                                    ErrorCode::unsupported, ErrorCode::damaged};
+    const auto error = client::error_in(reply);
+    return error && std::ranges::count(kCodes, *error) != 0;
 }
 
 SharedBytes attempt_route(std::string_view name, std::size_t client, std::uint64_t attempt) {

@@ -11,11 +11,14 @@
 #include <string_view>
 #include <variant>
 
+#include "messages/protocol/errors.hpp"
 #include "messages/protocol/protocol.hpp"
 #include "messages/protocol/value.hpp"
 #include "sim/checkers/history.hpp"
 
 namespace raftbus::sim {
+
+using client::ErrorCode;
 
 // What a client may ask for besides reads and writes of a key.
 struct ScanAll {};

@@ -127,7 +127,7 @@ Value::Map KeyClients::draw_write(Asked& asked) {
 
 void KeyClients::on_reply(const Value& reply) {
     const bool ok = reply[Field::ok].is_true();
-    if (!ok && reply[Field::error].text() != "UNAUTHORIZED") return;
+    if (!ok && client::error_in(reply) != ErrorCode::unauthorized) return;
     if (reply[Field::id].empty()) {
         if (!ok)
             throw RuleBroken("the admin is refused: " + std::string(reply[Field::message].text()));

@@ -19,7 +19,7 @@ constexpr Duration kAgainAfter{100'000};    // after a request that was refused 
 constexpr Duration kSilenceMax{1'500'000};  // then another node is asked
 constexpr std::uint64_t kSignOfLifeMs = 200;
 
-const Value kNoReply = Value::Map{{"error", "TIMEOUT"}};
+const Value kNoReply = Value::Map{{"error", to_string(ErrorCode::timeout)}};
 
 }  // namespace
 
@@ -146,12 +146,12 @@ void LockClients::receive(std::size_t number, const Value& reply) {
     if (one.does == Does::waits) return told(number, reply);
     ++one.attempt;  // it is answered
     const bool answers =
-        reply[Field::ok].is_true() || reply[Field::error].text() == "CONDITION_FAILED";
-    if (!answers && reply[Field::error].text() != "TIMEOUT" && !is_transient(reply))
+        reply[Field::ok].is_true() || client::error_in(reply) == ErrorCode::condition_failed;
+    if (!answers && client::error_in(reply) != ErrorCode::timeout && !is_transient(reply))
         throw RuleBroken("a good request is refused: " + refusal_text(reply));
     if (!answers) {
         // It may have the lock, or get it yet: under this name it does not want it.
-        if (one.does == Does::takes && reply[Field::error].text() == "TIMEOUT")
+        if (one.does == Does::takes && client::error_in(reply) == ErrorCode::timeout)
             return give_back(number, true);
         return later(number, kAgainAfter);
     }
@@ -209,7 +209,7 @@ void LockClients::check_alone(const One& one) const {
 void LockClients::told(std::size_t number, const Value& reply) {
     One& one = all_[number];
     const Moment now = cluster_.now();
-    if (reply[Field::error].text() == "TIMEOUT") {
+    if (client::error_in(reply) == ErrorCode::timeout) {
         if (now - one.heard >= kSilenceMax) return wait(number);
         return during_attempt(number, one.heard + kSilenceMax - now,
                               [=, this] { told(number, kNoReply); });
@@ -217,8 +217,8 @@ void LockClients::told(std::size_t number, const Value& reply) {
     one.heard = now;
     const bool gone =
         reply[Field::event].text() == "delete" || reply[Field::event].text() == "expire";
-    if (gone || reply[Field::error].text() == "COMPACTED" ||
-        reply[Field::error].text() == "BAD_REVISION") {
+    if (gone || client::error_in(reply) == ErrorCode::compacted ||
+        client::error_in(reply) == ErrorCode::bad_revision) {
         ++one.attempt;
         one.does = Does::takes;
         return later(number, kAgainAfter);

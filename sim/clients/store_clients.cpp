@@ -94,7 +94,7 @@ void StoreClients::read_during_write(Area& area, int reads_left) {
 }
 
 void StoreClients::receive_overlap(const Overlap& overlap, const Value& reply) {
-    if (is_transient(reply) || reply[Field::error].text() == "TIMEOUT") return;
+    if (is_transient(reply) || client::error_in(reply) == ErrorCode::timeout) return;
     Area& area = *overlap.area;
     area.reads.push_back({overlap.request, reply});
     if (overlap.reads_left > 0 && area.seq == overlap.seq && !area.request.empty() && area.node)
@@ -136,12 +136,12 @@ void StoreClients::on_reply(const Value& reply) {
     }
     if (const auto overlap = overlaps_.extract(id)) return receive_overlap(overlap.mapped(), reply);
     const auto attempt = attempts_.extract(id);
-    if (attempt && !is_transient(reply) && reply[Field::error].text() != "TIMEOUT")
+    if (attempt && !is_transient(reply) && client::error_in(reply) != ErrorCode::timeout)
         receive(*attempt.mapped(), reply);
 }
 
 void StoreClients::receive(Area& area, const Value& reply) {
-    const bool lost = reply[Field::error].text() == "SESSION_EXPIRED" ||
+    const bool lost = client::error_in(reply) == ErrorCode::session_expired ||
                       reply[Field::executed].text() == "unknown";
     if (!lost && !judge(area, reply))
         throw RuleBroken("the store answers wrongly: " + shown(reply) + " to " +
@@ -369,8 +369,10 @@ bool StoreClients::judge(Area& area, const Value& reply) {
     if (op == "CONFIG") return ok;
     if (op == "COMPACT")
         return ok || reply[Field::first].number() >= request[Field::revision].number();
-    if (op == "QUOTA" && reply[Field::error].text() == "QUOTA_EXCEEDED") return true;  // too many
-    if (reply[Field::error].text() == "TOO_LARGE")  // only a second range can exceed the limit
+    if (op == "QUOTA" && client::error_in(reply) == ErrorCode::quota_exceeded)
+        return true;  // too many
+    if (client::error_in(reply) ==
+        ErrorCode::too_large)  // only a second range can exceed the limit
         return !request[Field::if_].list().empty() &&
                limits_.walked_keys_max < CommandLimits().walked_keys_max;
     if (request[Field::key].text() == kSharedCounter) return ok && judge_counter(reply);
@@ -391,7 +393,7 @@ bool StoreClients::judge_counter(const Value& reply) {
 
 bool StoreClients::judge_read(const Area& area, const Value& request, const Value& reply) {
     const std::uint64_t asked = request[Field::at].number(), at = reply[Field::at].number();
-    if (reply[Field::error].text() == "COMPACTED")  // also a long read whose pin was not kept
+    if (client::error_in(reply) == ErrorCode::compacted)  // also a long read whose pin was not kept
         return reply[Field::first].number() > asked;
     if (!reply[Field::ok].is_true()) return false;
     if (request[Field::op].text() == "HISTORY") return judge_history(area, request, reply);
@@ -469,12 +471,12 @@ bool StoreClients::judge_lease(Area& area, const Value& reply) const {
     const bool ok = reply[Field::ok].is_true();
     if (op == "LEASE") {
         lease = {reply[Field::lease].number(), reply[Field::ttl_ms].number(), area.asked};
-        return ok || (reply[Field::error].text() == "QUOTA_EXCEEDED" &&
+        return ok || (client::error_in(reply) == ErrorCode::quota_exceeded &&
                       limits_.leases_max < CommandLimits().leases_max);
     }
     if (op == "LEASES") return ok && judge_lease_report(lease, reply);
     if (op == "COUNT" && (lease.keys == 0 || !ok)) return reply[Field::count].number() == 0;
-    if (!ok && reply[Field::error].text() != "LEASE_EXPIRED") return false;
+    if (!ok && client::error_in(reply) != ErrorCode::lease_expired) return false;
     const std::uint64_t count = reply[Field::count].number();
     const bool in_portions = lease.keys > limits_.lease_expiry_max && count < lease.keys;
     if (op == "COUNT" ? count == 0 || in_portions : !ok)

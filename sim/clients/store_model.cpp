@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "messages/protocol/errors.hpp"
 #include "messages/protocol/field.hpp"
 
 namespace raftbus::sim {
@@ -18,7 +19,7 @@ Value::Map StoreModel::write(const Value& request, std::uint64_t revision) {
     Value::Map reply = request[Field::op].text() == "TXN" ? transact(request, revision, before)
                                                           : step(request, revision);
     if (reply[0].first != "error" && keys_max_ && keys_.size() > std::max(keys_max_, before.size()))
-        reply = {{"error", "QUOTA_EXCEEDED"}};
+        reply = {{"error", to_string(client::ErrorCode::quota_exceeded)}};
     if (reply[0].first == "error") {
         keys_ = before;
         events_.resize(events);
@@ -88,7 +89,7 @@ Value::Map StoreModel::step(const Value& request, std::uint64_t revision) {
         reply.emplace_back("size", std::uint64_t{value.size()});
     } else if (op == "INCREMENT") {
         if (old.size() > 18 || old.find_first_not_of("0123456789") != std::string::npos)
-            return {{"error", "BAD_REQUEST"}};
+            return {{"error", to_string(client::ErrorCode::bad_request)}};
         value = std::to_string(std::stoull("0" + old) + request[Field::by].number());
         reply.emplace_back("value", value);
     } else if (request[Field::sequence].is_true()) {

@@ -112,9 +112,9 @@ bool WatchClients::follows(One& one, const Value& reply) const {
 }
 
 void WatchClients::on_end(One& one, const Value& reply) {
-    const std::string_view error = reply[Field::error].text();
+    const auto error = client::error_in(reply);
     one.attempt = 0;
-    if (error == "COMPACTED") {
+    if (error == ErrorCode::compacted) {
         const std::uint64_t first = reply[Field::first].number();
         // A client that has heard everything of an incarnation is told of its end, too.
         const Incarnation& now = cluster_.rules().incarnation();
@@ -127,11 +127,12 @@ void WatchClients::on_end(One& one, const Value& reply) {
         one.begin = one.next = first;
         one.partial = 0;
         one.incarnation = 0;
-    } else if (error == "BAD_REVISION" && one.names_incarnation &&
+    } else if (error == ErrorCode::bad_revision && one.names_incarnation &&
                one.incarnation != cluster_.rules().incarnation().id) {
         one.seen.clear();  // it is of another incarnation: the present counts
         one.begin = one.next = one.partial = one.incarnation = 0;
-    } else if (error != "BUSY" && error != "TIMEOUT" && error != "DAMAGED") {
+    } else if (error != ErrorCode::busy && error != ErrorCode::timeout &&
+               error != ErrorCode::damaged) {
         throw RuleBroken("a good watch is refused: " + refusal_text(reply));
     }
 }

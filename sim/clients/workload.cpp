@@ -35,7 +35,7 @@ std::vector<std::string> names_of_keys(std::size_t count) {
 Value as_set(const Value& reply) {
     if (!reply[Field::ok].is_true() || reply[Field::succeeded].is_true()) return reply;
     const Value& key = reply[Field::results][0];
-    return Value::Map{{"error", "CONDITION_FAILED"},
+    return Value::Map{{"error", to_string(ErrorCode::condition_failed)},
                       {"found", key[Field::found]},
                       {"revision", key[Field::revision]}};
 }
@@ -246,13 +246,13 @@ void Workload::receive(std::size_t number, const Value& answer) {
     if (as_transaction || std::holds_alternative<AskPair>(client.under_way->ask))
         check_pair(answer);
     const Value& reply = as_transaction ? as_set(answer) : answer;
-    const std::string_view error = reply[Field::error].text();
-    const bool answers = reply[Field::ok].is_true() || error == "CONDITION_FAILED";
-    const bool gone = error == "SESSION_EXPIRED";
-    if (error == "TIMEOUT") return give_up(number);
+    const auto error = client::error_in(reply);
+    const bool answers = reply[Field::ok].is_true() || error == ErrorCode::condition_failed;
+    const bool gone = error == ErrorCode::session_expired;
+    if (error == ErrorCode::timeout) return give_up(number);
     // A node need not be one that may lead.
-    const bool no_candidate =
-        error == "BAD_REQUEST" && std::holds_alternative<AskElection>(client.under_way->ask);
+    const bool no_candidate = error == ErrorCode::bad_request &&
+                              std::holds_alternative<AskElection>(client.under_way->ask);
     if (!answers && !gone && !no_candidate && !is_transient(reply))
         throw RuleBroken("a good request is refused: " + refusal_text(reply));
     if (gone) check_session_gone(client);

@@ -87,10 +87,10 @@ void MachineClients::on_reply(const ClientFrame& frame) {
     if (client.attempt != attempt || chance(random_, lost_)) return;
     const Value reply = unpack_reply(frame.body->view());
     const Duration pause = up_to(random_, kMachineThinkMax);
-    if (reply[Field::error].text() == "TIMEOUT" || is_transient(reply))
+    if (client::error_in(reply) == ErrorCode::timeout || is_transient(reply))
         return after(number, pause, &MachineClients::send);
     // Under small limits, a session may end or forget an outcome.
-    if (reply[Field::error].text() == "SESSION_EXPIRED" ||
+    if (client::error_in(reply) == ErrorCode::session_expired ||
         reply[Field::executed].text() == "unknown")
         client.session = 0;
     else if (!reply[Field::ok].is_true())

@@ -65,7 +65,7 @@ private:
         Value reply = {};
 
         // The condition of each write is false, so that the states stay small.
-        bool executed() const { return reply[Field::error].text() == "CONDITION_FAILED"; }
+        bool executed() const { return client::error_in(reply) == ErrorCode::condition_failed; }
         bool refused() const { return !executed() && reply[Field::executed].text() == "no"; }
     };
     struct Span {

@@ -17,8 +17,8 @@ struct Store {
     std::set<std::string> keys;
     std::size_t keys_read = 0;
 
-    Value operator()(Value::Map fields) {
-        const Value request(std::move(fields));
+    Value operator()(const NativeRequest& asked) {
+        const Value request = asked.to_value();
         if (request["op"].text() == "GET")
             return Value::Map{{"found", true}, {"value", request["key"]}};
         Value::List items;

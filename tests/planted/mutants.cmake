@@ -328,7 +328,7 @@ mutate(count_has_later_revision actors/gateway/reads.cpp
 mutate(slow_reads_block_others actors/gateway/reads.cpp
     REPLACE [[later.place = Place::slow;]])
 mutate(retried_lock_withdrawn etcd/services/locks.cpp
-    AFTER [[{Field::key, Binary{key_}}, {]] REPLACE [[Field::if_revision]] BY [[Field::epoch]])
+    REPLACE [[{.if_revision = created_}]] BY [[{}]])
 
 # ---- limits
 

@@ -20,18 +20,18 @@ using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::IsEmpty;
 
-const Value::Map kGet{{"op", "GET"}, {"key", Blob{"k"}}};
-const Value::Map kSet{{"op", "SET"}, {"key", Blob{"k"}}, {"value", Blob{"v"}}};
+const client::Get kGet{.key = "k"};
+const client::Set kSet{.key = "k", .value = "v"};
 
 Reaction fine(const Value&) {
     return reply({{"ok", true}, {"revision", std::uint64_t(7)}});
 }
 
 // The failure that a call throws.
-Failure failure_of(Client& client, const Value::Map& request, Effect effect) {
+Failure failure_of(Client& client, const NativeRequest& request, Effect effect) {
     try {
         const Reply reply = client.call(request, effect);
-        return Failure(Exit::done, "answered: " + std::string(reply.error()));
+        return Failure(Exit::done, "answered: " + std::string(reply.error_name()));
     } catch (const Failure& failure) {
         return failure;
     }
@@ -87,7 +87,7 @@ TEST(Client, AWriteThatABusyNodeMayHaveExecutedIsNotRepeated) {
     TestServer other(fine, busy);
     Client client({busy.endpoint(), other.endpoint()}, 5s);
     const Reply answer = client.call(kSet, Effect::writes);
-    EXPECT_EQ(answer.error(), "BUSY");
+    EXPECT_EQ(answer.error(), ErrorCode::busy);
     EXPECT_EQ(exit_of(answer.body), Exit::unknown);
     EXPECT_THAT(other.ops(), IsEmpty());
 }
@@ -136,7 +136,7 @@ TEST(Client, ATimeoutEndsAWriteButNotARead) {
         return ++asked == 1 ? refuse_with("TIMEOUT", "unknown") : fine(request);
     });
     Client client({slow.endpoint()}, 5s);
-    EXPECT_EQ(client.call(kSet, Effect::writes).error(), "TIMEOUT");
+    EXPECT_EQ(client.call(kSet, Effect::writes).error(), ErrorCode::timeout);
     asked = 0;
     EXPECT_TRUE(client.call(kGet, Effect::reads).ok());
 }
@@ -233,7 +233,7 @@ TEST(ClientSession, ARefusalAfterAnAttemptWithoutAnAnswerLeavesTheWriteUnknown) 
     TestServer breaks_too(with_session([](const Value&) { return hang_up(); }));
     TestServer knows([](const Value&) { return refuse_with("CONDITION_FAILED"); }, breaks_too);
     Client lucky({breaks_too.endpoint(), knows.endpoint()}, 5s);
-    EXPECT_EQ(lucky.call(kSet, Effect::writes_once).error(), "CONDITION_FAILED")
+    EXPECT_EQ(lucky.call(kSet, Effect::writes_once).error(), ErrorCode::condition_failed)
         << "the session's answer";
 }
 
@@ -329,7 +329,7 @@ TEST(Client, AsksEachOnce) {
     TestServer one(fine), two(fine);
     Client client({one.endpoint()}, 5s);
     const auto answers =
-        client.ask_each({one.endpoint(), down.endpoint(), two.endpoint()}, {{"op", "STATUS"}}, 2s);
+        client.ask_each({one.endpoint(), down.endpoint(), two.endpoint()}, client::Status{}, 2s);
     ASSERT_EQ(answers.size(), 3U);
     EXPECT_TRUE(answers[0].reply && answers[2].reply);
     EXPECT_FALSE(answers[1].reply);

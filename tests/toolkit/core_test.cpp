@@ -61,13 +61,16 @@ TEST(Core, RetriesEachOperationAsTheTableOfTheNodeAllows) {
 TEST(Core, ARequestThatIsPackedFieldByFieldReadsAsItsMap) {
     for (const std::size_t size : {0, 255, 256, 70'000}) {
         const std::string value(size, '\xff');
-        Body body = Body::of("SET");
-        body.add(Field::value, Binary{value}).add_value(Field::ttl_ms, -5);
+        Body body = client::Set{.key = "k", .value = value};
+        body.add(Field::ttl_ms, -5);
         const Body::Mark bare = body.mark();
         body.add(Field::id, 1).add(Field::seq, 2).take_back(bare);
         EXPECT_EQ(*unpack(body.add(Field::id, UINT64_MAX).bytes()),
-                  Value(Value::Map{
-                      {"op", "SET"}, {"value", Blob{value}}, {"ttl_ms", -5}, {"id", UINT64_MAX}}));
+                  Value(Value::Map{{"op", "SET"},
+                                   {"key", Blob{"k"}},
+                                   {"value", Blob{value}},
+                                   {"ttl_ms", -5},
+                                   {"id", UINT64_MAX}}));
     }
 }
 
@@ -78,7 +81,7 @@ TEST(Core, ACallThatOversleepsItsDeadlineEndsWithItsLastRefusal) {
                        {.context = std::make_shared<zmq::context_t>(), .standing = false}});
     Calls calls(loop, nodes);
     Attempt last;
-    Request request(Request::Kind::read, Body::of("GET"), 2s);
+    Request request(Request::Kind::read, client::Get{.key = "k"}, 2s);
     request.last = &last;
     std::optional<Code> code;
     calls.start(std::move(request),

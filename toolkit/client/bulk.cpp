@@ -32,7 +32,7 @@ std::vector<std::string> preferred_first(const Client& client) {
 }  // namespace
 
 struct BulkWriter::Write {
-    Write(core::Loop& loop, Value::Map request, OnReply on_reply)
+    Write(core::Loop& loop, NativeRequest request, OnReply on_reply)
         : body(std::move(request)), on_reply(std::move(on_reply)), again(loop) {}
 
     core::Body body;
@@ -45,16 +45,15 @@ struct BulkWriter::Write {
 BulkWriter::BulkWriter(Client& client, std::uint64_t window)
     : client_(client),
       window_(std::clamp<std::uint64_t>(window, 1, kWindowMax)),
-      session_(client.ask({{"op", "SESSION"}})[Field::session].number()),
+      session_(client.ask(client::OpenSession{})[Field::session].number()),
       core_(std::make_unique<Core>(preferred_first(client), link_rules(client))),
       progressed_at_(Clock::now()) {}
 
 BulkWriter::~BulkWriter() = default;
 
-void BulkWriter::write(Value::Map request, OnReply on_reply) {
+void BulkWriter::write(NativeRequest request, OnReply on_reply) {
     const std::uint64_t seq = ++last_seq_;
-    request.emplace_back("session", session_);
-    request.emplace_back("seq", seq);
+    request.add({{Field::session, session_}, {Field::seq, seq}});
     if (under_way_.empty()) progressed_at_ = Clock::now();
     under_way_[seq] = std::make_unique<Write>(core_->loop, std::move(request), std::move(on_reply));
     send(seq);
@@ -107,8 +106,8 @@ void BulkWriter::pump(bool wait) {
 
 void BulkWriter::settle(const Ended& ended) {
     const auto& [seq, reply] = ended;
-    const std::string_view error = reply.error();
-    if (reply.ok() || error == "CONDITION_FAILED") {
+    const auto error = reply.error();
+    if (reply.ok() || error == ErrorCode::condition_failed) {
         progressed_at_ = Clock::now();
         const auto write = std::move(under_way_.extract(seq).mapped());
         if (write->on_reply) write->on_reply(reply.body);
@@ -116,7 +115,7 @@ void BulkWriter::settle(const Ended& ended) {
     }
     const client::RetryWhen retry = client::retry_after(error);
     if (retry == client::RetryWhen::soon || retry == client::RetryWhen::with_free_space)
-        obstacle_ = fmt::format("{}: {}", short_form(reply.endpoint), error);
+        obstacle_ = fmt::format("{}: {}", short_form(reply.endpoint), reply.error_name());
     else if (!reply.body.empty())
         throw_refused(*under_way_.at(seq), reply);
     under_way_.at(seq)->again.start(kPause, [this, seq = seq] { send(seq); });
@@ -127,10 +126,11 @@ void BulkWriter::settle(const Ended& ended) {
 void BulkWriter::throw_refused(const Write& write, const Reply& reply) const {
     if (!write.doubtful && last_seq_ == 1) succeeded(reply);
     const Exit exit = exit_of(reply.body);
-    throw Failure(write.doubtful || exit == Exit::not_executed ? Exit::unknown : exit,
-                  fmt::format("{}: {}", reply.error(), escaped(reply.body[Field::message].text())),
-                  write.doubtful ? "an earlier attempt of this write may have been executed"
-                                 : "other writes of this command may have been executed");
+    throw Failure(
+        write.doubtful || exit == Exit::not_executed ? Exit::unknown : exit,
+        fmt::format("{}: {}", reply.error_name(), escaped(reply.body[Field::message].text())),
+        write.doubtful ? "an earlier attempt of this write may have been executed"
+                       : "other writes of this command may have been executed");
 }
 
 }  // namespace raftbus::cli

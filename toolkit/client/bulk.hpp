@@ -27,10 +27,10 @@ public:
     BulkWriter(Client& client, std::uint64_t window);
     ~BulkWriter();
 
-    // Sends a write: op, key and its other fields. Waits while too many are in flight. Throws
+    // Sends a write in this object's session. Waits while too many are in flight. Throws
     // Failure if one is refused, or none is answered for too long. Its exit code is
     // not_executed only if no write of this object can have been executed.
-    void write(Value::Map request, OnReply on_reply = {});
+    void write(NativeRequest request, OnReply on_reply = {});
     // Waits until `done`, which replies make true.
     void wait_until(const std::function<bool()>& done);
     // Waits until all writes are answered.

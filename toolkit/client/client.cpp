@@ -22,23 +22,10 @@ static_assert(kMessageBytesMax == core::kMessageBytesMax);
 constexpr const char* kReadFirst = "read the key before you write it again";
 constexpr const char* kMoreTime = "see `raftbus status`, or allow more time with --timeout";
 
-core::Request::Kind kind_of(const Value::Map& request, Effect effect) {
-    const auto is_query = [](const auto& field) {
-        return field.first == "op" && field.second.text() == "QUERY";
-    };
-    if (std::ranges::any_of(request, is_query)) return core::Request::Kind::query;
+core::Request::Kind kind_of(const NativeRequest& request, Effect effect) {
+    if (request.op() == client::kInfo<client::QueryMachine>.name) return core::Request::Kind::query;
     if (effect == Effect::reads) return core::Request::Kind::read;
     return effect == Effect::writes ? core::Request::Kind::once : core::Request::Kind::write;
-}
-
-// Leaves out the fields that the core adds.
-core::Body body_for(Value::Map request, Effect effect) {
-    std::erase_if(request, [effect](const auto& field) {
-        const std::string& name = field.first;
-        return name == "id" || name == "timeout_ms" ||
-               (effect == Effect::writes_once && (name == "session" || name == "seq"));
-    });
-    return core::Body(std::move(request));
 }
 
 [[noreturn]] void throw_too_large(std::size_t bytes) {
@@ -106,7 +93,7 @@ const std::string& Client::preferred() const {
     return core_->nodes.preferred();
 }
 
-Reply Client::call(Value::Map request, Effect effect) {
+Reply Client::call(NativeRequest request, Effect effect) {
     if (observer_ != nullptr) observer_->prepare(request);
     Reply reply = reply_to(request, effect);
     if (on_write_ && effect != Effect::reads && reply.ok()) on_write_();
@@ -114,11 +101,12 @@ Reply Client::call(Value::Map request, Effect effect) {
     return reply;
 }
 
-Reply Client::reply_to(const Value::Map& request, Effect effect) {
+Reply Client::reply_to(const NativeRequest& request, Effect effect) {
     if (effect == Effect::writes_once && !knows_sessions_) effect = Effect::writes;
     Fate fate = fate_of(request, effect);
-    const std::string_view error = fate.body[Field::error].text();
-    if (fate.last.for_session && (error == "UNSUPPORTED" || error == "BAD_REQUEST")) {
+    const auto error = client::error_in(fate.body);
+    if (fate.last.for_session &&
+        (error == ErrorCode::unsupported || error == ErrorCode::bad_request)) {
         knows_sessions_ = false;
         return reply_to(request, effect);
     }
@@ -128,7 +116,7 @@ Reply Client::reply_to(const Value::Map& request, Effect effect) {
 Reply Client::reply_from(Fate fate, Effect effect) const {
     if (fate.body.empty()) throw_unanswered(fate, effect);
     Reply reply{std::move(fate.body), fate.last.endpoint, fate.last.took, effect};
-    if (fate.last.for_session && reply.error() == "TIMEOUT")
+    if (fate.last.for_session && reply.error() == ErrorCode::timeout)
         throw Failure(Exit::not_executed,
                       "TIMEOUT: no session could be opened, and the write was not sent",
                       "try again, or check the nodes with `raftbus status`");
@@ -136,21 +124,20 @@ Reply Client::reply_from(Fate fate, Effect effect) const {
         throw Failure(Exit::unknown,
                       fmt::format("{}: {} ({}), and an earlier attempt received no reply; whether "
                                   "the request was executed is unknown",
-                                  short_form(reply.endpoint), reply.error(),
+                                  short_form(reply.endpoint), reply.error_name(),
                                   escaped(reply.body[Field::message].text())),
                       kReadFirst);
     return reply;
 }
 
-Value Client::ask(Value::Map request, Effect effect) {
+Value Client::ask(NativeRequest request, Effect effect) {
     return succeeded(call(std::move(request), effect)).body;
 }
 
-Client::Fate Client::fate_of(Value::Map fields, Effect effect) {
+Client::Fate Client::fate_of(NativeRequest fields, Effect effect) {
     Fate fate;
     const core::Request::Kind kind = kind_of(fields, effect);
-    core::Request request(kind, body_for(std::move(fields), effect),
-                          {timeout_, outlasts_failover_});
+    core::Request request(kind, std::move(fields), {timeout_, outlasts_failover_});
     const std::size_t bytes = request.body.bytes().size();
     request.last = &fate.last;
     core_->loop.turn({});  // connections may have broken since the last call
@@ -198,18 +185,17 @@ void Client::throw_unanswered(const Fate& fate, Effect effect) const {
         kReadFirst);
 }
 
-std::vector<Answer> Client::ask_each(const std::vector<std::string>& endpoints, Value::Map request,
-                                     std::chrono::microseconds timeout) {
+std::vector<Answer> Client::ask_each(const std::vector<std::string>& endpoints,
+                                     NativeRequest request, std::chrono::microseconds timeout) {
     core::Loop loop;
     const core::LinkRules rules = link_rules(*this);
     std::list<Question> questions;
     for (const std::string& endpoint : endpoints) questions.emplace_back(loop, rules, endpoint);
     const Moment began = steady_now();  // lookups do not count for the timeout
-    core::Body body = body_for(std::move(request), Effect::reads);
-    body.add(Field::timeout_ms, core::to_ms(timeout));
+    request.add(Field::timeout_ms, core::to_ms(timeout));
     for (Duration left = timeout; left > 0s; left = began + timeout - steady_now()) {
         bool hoping = false;
-        for (Question& question : questions) hoping |= question.pursue(body, began, timeout);
+        for (Question& question : questions) hoping |= question.pursue(request, began, timeout);
         if (!hoping) break;
         turn(loop, left);
     }
@@ -218,7 +204,7 @@ std::vector<Answer> Client::ask_each(const std::vector<std::string>& endpoints, 
     return answers;
 }
 
-Value Client::ask_any(const Value::Map& request, std::chrono::microseconds timeout) {
+Value Client::ask_any(const NativeRequest& request, std::chrono::microseconds timeout) {
     for (const auto& asked : {std::vector{preferred()}, endpoints_})
         for (const Answer& answer : ask_each(asked, request, timeout))
             if (answer.reply && answer.reply->ok()) return answer.reply->body;
@@ -232,11 +218,13 @@ void throw_no_node(const std::string& tried, bool about_keys) {
 }
 
 Exit exit_of(const Value& reply) {
-    const std::string_view error = reply[Field::error].text();
-    if (error == "CONDITION_FAILED" || error == "LEASE_EXPIRED") return Exit::answered_no;
-    if (reply[Field::executed].text() == "unknown" || error == "TIMEOUT") return Exit::unknown;
+    const auto error = client::error_in(reply);
+    if (error == ErrorCode::condition_failed || error == ErrorCode::lease_expired)
+        return Exit::answered_no;
+    if (reply[Field::executed].text() == "unknown" || error == ErrorCode::timeout)
+        return Exit::unknown;
     if (client::retry_after(error) != client::RetryWhen::never) return Exit::not_executed;
-    if (error == "UNAUTHORIZED") return Exit::unauthorized;
+    if (error == ErrorCode::unauthorized) return Exit::unauthorized;
     return Exit::refused;
 }
 
@@ -254,25 +242,26 @@ std::string advice_when_unauthorized(const Value& reply) {
 }
 
 std::string advice_for(const Value& reply, Effect effect) {
-    const std::string_view error = reply[Field::error].text();
-    if (error != "TIMEOUT" && reply[Field::executed].text() == "unknown")
+    const auto error = client::error_in(reply);
+    if (error != ErrorCode::timeout && reply[Field::executed].text() == "unknown")
         return "the request may have been executed: read the key before writing again";
-    if (error == "CONDITION_FAILED") {
+    if (error == ErrorCode::condition_failed) {
         return reply[Field::found].is_true()
                    ? fmt::format("the key is at revision {}", reply[Field::revision].number())
                    : "the key does not exist";
     }
-    if (error == "NO_LEADER")
+    if (error == ErrorCode::no_leader)
         return "nothing was executed; try again, or check the nodes with `raftbus status`";
-    if (error == "BUSY") return "nothing was executed; try again in a moment";
-    if (error == "DAMAGED")
+    if (error == ErrorCode::busy) return "nothing was executed; try again in a moment";
+    if (error == ErrorCode::damaged)
         return "nothing was executed; choose another node from `raftbus status`";
-    if (error == "NO_SPACE") return "nothing was executed; delete keys, or free space on the disks";
-    if (error == "TIMEOUT" && effect == Effect::reads) return kMoreTime;
-    if (error == "TIMEOUT")
+    if (error == ErrorCode::no_space)
+        return "nothing was executed; delete keys, or free space on the disks";
+    if (error == ErrorCode::timeout && effect == Effect::reads) return kMoreTime;
+    if (error == ErrorCode::timeout)
         return "the request may still be executed: read the key before writing again";
-    if (error == "SESSION_EXPIRED") return "nothing was executed; try again";
-    if (error == "UNAUTHORIZED") return advice_when_unauthorized(reply);
+    if (error == ErrorCode::session_expired) return "nothing was executed; try again";
+    if (error == ErrorCode::unauthorized) return advice_when_unauthorized(reply);
     return {};
 }
 
@@ -282,7 +271,7 @@ const Reply& succeeded(const Reply& reply) {
     if (reply.ok()) return reply;
     Failure failure(
         exit_of(reply.body),
-        fmt::format("{}: {}", reply.error(), escaped(reply.body[Field::message].text())),
+        fmt::format("{}: {}", reply.error_name(), escaped(reply.body[Field::message].text())),
         advice_for(reply.body, reply.effect));
     failure.error = reply.error();
     throw failure;

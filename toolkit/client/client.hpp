@@ -19,6 +19,7 @@
 
 #include "messages/auth/key_files.hpp"
 #include "messages/protocol/field.hpp"
+#include "messages/protocol/request_encoding.hpp"
 #include "messages/protocol/value.hpp"
 #include "toolkit/failure.hpp"
 
@@ -44,7 +45,9 @@ struct Reply {
     Effect effect = Effect::writes;  // of the request
 
     bool ok() const { return body[Field::ok].is_true(); }
-    std::string_view error() const { return body[Field::error].text(); }
+    std::optional<ErrorCode> error() const { return client::error_in(body); }
+    // This name is for messages. It may belong to an error that only a newer release knows.
+    std::string_view error_name() const { return body[Field::error].text(); }
 };
 
 // The reply of one of several nodes.
@@ -60,7 +63,7 @@ struct Answer {
 class CallObserver {
 public:
     virtual ~CallObserver() = default;
-    virtual void prepare(Value::Map& request) = 0;
+    virtual void prepare(NativeRequest& request) = 0;
     virtual void replied(const Reply& reply) = 0;
 };
 
@@ -71,21 +74,21 @@ public:
            auth::ClientKey key = {}, SharedContext context = std::make_shared<zmq::context_t>());
     ~Client();
 
-    // Sends a request: the field `op` and the fields that belong to it. Returns the reply, which
+    // Sends a request, to which it adds the id, timeout and session. Returns the reply, which
     // may be a refusal. Throws Failure: unreachable, unknown (no reply in time, or the connection
     // broke during a write), interrupted. The first call with `writes_once` opens a session for all
     // later ones. If the cluster does not support sessions, the request is sent as with `writes`.
-    Reply call(Value::Map request, Effect effect);
+    Reply call(NativeRequest request, Effect effect);
     // Like call(), but returns the body of a successful reply, and throws Failure for a refusal.
-    Value ask(Value::Map request, Effect effect = Effect::reads);
+    Value ask(NativeRequest request, Effect effect = Effect::reads);
 
     // Asks all endpoints once, at the same time. Does not throw if some do not answer.
-    std::vector<Answer> ask_each(const std::vector<std::string>& endpoints, Value::Map request,
+    std::vector<Answer> ask_each(const std::vector<std::string>& endpoints, NativeRequest request,
                                  std::chrono::microseconds timeout);
 
     // Asks the preferred endpoint, and then all endpoints. Returns the body of the first successful
     // reply, or an empty value.
-    Value ask_any(const Value::Map& request, std::chrono::microseconds timeout);
+    Value ask_any(const NativeRequest& request, std::chrono::microseconds timeout);
 
     // The observer must outlive its use. Null removes it.
     void set_observer(CallObserver* observer) { observer_ = observer; }
@@ -106,9 +109,9 @@ public:
 private:
     friend class HeldLock;  // It sends its requests through this client's core.
     struct Fate;
-    Reply reply_to(const Value::Map& request, Effect effect);
+    Reply reply_to(const NativeRequest& request, Effect effect);
     Reply reply_from(Fate fate, Effect effect) const;
-    Fate fate_of(Value::Map request, Effect effect);
+    Fate fate_of(NativeRequest request, Effect effect);
     [[noreturn]] void throw_unanswered(const Fate& fate, Effect effect) const;
 
     std::vector<std::string> endpoints_;

@@ -10,7 +10,7 @@
 namespace raftbus::cli {
 
 ClusterFacts ClusterFacts::of(Client& client) {
-    return ClusterFacts(client.ask({{"op", "STATUS"}}));
+    return ClusterFacts(client.ask(client::Status{}));
 }
 
 ClusterFacts ClusterFacts::settled(Client& client) {
@@ -39,17 +39,17 @@ std::optional<std::uint64_t> ClusterFacts::setting_in(const Value& status, std::
 }
 
 // Older nodes need an end, which may be one byte longer than a key.
-Value::Map::value_type ClusterFacts::open_end() const {
+std::optional<std::string> ClusterFacts::open_end() const {
     constexpr std::uint64_t kShortEnough = 63;
-    if (version() >= kKnowsBounds) return {"no_end", true};
-    return {"end", Blob{std::string(setting("key-bytes-max").value_or(kShortEnough) + 1, '\xff')}};
+    if (version() >= kKnowsBounds) return std::nullopt;
+    return std::string(setting("key-bytes-max").value_or(kShortEnough) + 1, '\xff');
 }
 
 std::optional<std::uint64_t> ClusterFacts::lowest(Client& client, std::string_view name) {
     std::optional<std::uint64_t> lowest = of(client).setting(name);
     if (client.endpoints().size() == 1) return lowest;
     for (const Answer& answer :
-         client.ask_each(client.endpoints(), {{"op", "STATUS"}}, std::chrono::seconds(1)))
+         client.ask_each(client.endpoints(), client::Status{}, std::chrono::seconds(1)))
         if (const auto value = answer.reply ? setting_in(answer.reply->body, name) : std::nullopt)
             lowest = std::min(lowest.value_or(*value), *value);
     return lowest;

@@ -31,8 +31,8 @@ public:
     std::optional<std::uint64_t> setting(std::string_view name) const {
         return setting_in(status_, name);
     }
-    // The field that makes a range reach the last key.
-    Value::Map::value_type open_end() const;
+    // The end of a range that reaches the last key; nullopt if this cluster needs none.
+    std::optional<std::string> open_end() const;
 
     // The lowest value in force at any of the client's endpoints that answer.
     static std::optional<std::uint64_t> lowest(Client& client, std::string_view name);

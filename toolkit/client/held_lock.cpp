@@ -49,7 +49,7 @@ public:
     bool removed = false;
 
 private:
-    void on_request(Value::Map& request) override {
+    void on_request(NativeRequest& request) override {
         if (client.observer_ != nullptr) client.observer_->prepare(request);
     }
     void on_outcome(const Outcome<core::Reply>& outcome, const core::Attempt& last) override {
@@ -74,7 +74,7 @@ bool HeldLock::acquire(const std::function<void()>& on_held) {
     for (;;) {
         if (holding.attempt) {
             const Reply reply = holding.take_reply();
-            if (reply.error() != "CONDITION_FAILED")
+            if (reply.error() != ErrorCode::condition_failed)
                 succeeded(reply);
             else if (!holding.failure)
                 on_held();
@@ -104,7 +104,7 @@ HeldLock::Release HeldLock::release() try {
     Client releasing(like.endpoints(), kReleaseTimeout, like.key(), like.context());
     const Reply reply = releasing.call(holding_->claim.release_request(), Effect::reads);
     if (reply.ok()) return Release::done;
-    return reply.error() == "CONDITION_FAILED" ? Release::not_held : Release::failed;
+    return reply.error() == ErrorCode::condition_failed ? Release::not_held : Release::failed;
 } catch (const Failure&) {
     return Release::failed;
 }

@@ -17,7 +17,7 @@ using Answers = std::map<std::string, Answer>;  // by endpoint
 
 void ask_status(Client& client, const std::vector<std::string>& endpoints, Answers& answers,
                 std::chrono::microseconds patience) {
-    for (Answer& answer : client.ask_each(endpoints, {{"op", "STATUS"}}, patience)) {
+    for (Answer& answer : client.ask_each(endpoints, client::Status{}, patience)) {
         answers[answer.endpoint] = std::move(answer);
     }
 }
@@ -76,7 +76,8 @@ bool runs_without_client_port(std::uint64_t node, const Answers& answers) {
 [[noreturn]] void throw_nobody(const Answers& answers) {
     std::string tried;
     for (const auto& [endpoint, answer] : answers) {
-        if (answer.reply && answer.reply->error() == "UNAUTHORIZED") succeeded(*answer.reply);
+        if (answer.reply && answer.reply->error() == ErrorCode::unauthorized)
+            succeeded(*answer.reply);
         if (!tried.empty()) tried += ", ";
         tried += fmt::format(
             "{} ({})", short_form(endpoint),

@@ -27,18 +27,20 @@ core::LinkRules paced(core::LinkRules rules) {
 }
 
 core::Body request_for(const WatchTarget& target) {
-    Value::Map request{{"op", "WATCH"},
-                       {target.prefix ? "prefix" : "key", Blob{target.key}},
-                       {"progress_ms", target.progress_ms},
-                       {"keepalive_ms", kKeepaliveMs}};
-    request.insert(request.end(), target.options.begin(), target.options.end());
-    return core::Body(std::move(request));
+    return client::Watch{.key = target.key,
+                         .prefix = target.prefix,
+                         .progress_ms = target.progress_ms,
+                         .keepalive_ms = kKeepaliveMs,
+                         .only = target.only,
+                         .previous = target.previous};
 }
 
 [[noreturn]] void refuse_watch(const Value& reply, const WatchTarget& target) {
-    const std::string_view error = reply[Field::error].text();
-    const std::string message = fmt::format("{}: {}", error, escaped(reply[Field::message].text()));
-    if (error != "COMPACTED" && error != "BAD_REVISION") throw Failure(exit_of(reply), message);
+    const auto error = client::error_in(reply);
+    const std::string message =
+        fmt::format("{}: {}", reply[Field::error].text(), escaped(reply[Field::message].text()));
+    if (error != ErrorCode::compacted && error != ErrorCode::bad_revision)
+        throw Failure(exit_of(reply), message);
     throw ChangesGone(Exit::refused, message,
                       fmt::format("read the current data with `raftbus {}{}{}`, then continue with "
                                   "--from one above the revision that was read",

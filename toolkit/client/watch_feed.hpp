@@ -22,7 +22,8 @@ struct WatchTarget {
     std::string key;
     bool prefix = false;
     std::optional<std::uint64_t> from;  // revision; none: from now on
-    Value::Map options = {};            // more fields of the request
+    WatchOnly only = WatchOnly::all;
+    bool previous = false;              // events tell what the key held before
     std::uint64_t from_part = 0;        // changes of that revision that are known already
     std::uint64_t incarnation = 0;      // of that revision; 0: unknown
     std::uint64_t progress_ms = 1'000;  // a node without changes says this often where it is

@@ -7,7 +7,8 @@
 #include <cstring>
 
 #include "messages/msgpack/reader.hpp"
-#include "messages/protocol/value_codec.hpp"
+#include "messages/protocol/request_encoding.hpp"
+#include "messages/protocol/value_view.hpp"
 #include "messages/random.hpp"
 
 namespace raftbus::bench {
@@ -27,6 +28,20 @@ std::string make_value(std::uint64_t bytes) {
         byte = static_cast<char>(random >> 56);
     }
     return value;
+}
+
+// Returns the request for the key with the number 0.
+NativeRequest first_request(Op op, const RequestShape& shape, std::string_view value) {
+    if (op == Op::apply) return client::ApplyToMachine{shape.command};
+    const std::string key = shape.prefix + std::string(kKeyDigits, '0');
+    if (op == Op::set) return client::Set{.key = key, .value = value};
+    const auto consistency =
+        choice_named<client::Consistency>(shape.consistency, client::kConsistencyNames)
+            .value_or(client::Consistency::linearizable);
+    if (op == Op::get) return client::Get{.key = key, .consistency = consistency};
+    const std::string end = shape.prefix + ":";  // after the digits
+    return client::Scan{
+        .keys = client::Range{key, end}, .limit = shape.scan_limit, .consistency = consistency};
 }
 
 }  // namespace
@@ -57,32 +72,18 @@ Requests::Requests(const RequestShape& shape)
                  make_template(Op::scan, shape), make_template(Op::apply, shape)} {}
 
 Requests::Template Requests::make_template(Op op, const RequestShape& shape) {
-    std::string value;
-    constexpr std::array<const char*, kOps> names{"SET", "GET", "SCAN", "APPLY"};
-    Value::Map fields{{"op", names[static_cast<std::size_t>(op)]}, {"id", kAnyNumber}};
-    if (op == Op::apply) {
-        fields.emplace_back("value", Blob{shape.command});
-        Template made{.body = pack(std::move(fields))};
-        made.number_at = made.body.find(kAnyNumberBytes);
-        return made;
-    }
-    if (op == Op::scan) {
-        fields.emplace_back("end", Blob{shape.prefix + ":"});  // after the digits
-        fields.emplace_back("limit", shape.scan_limit);
-    }
-    fields.emplace_back(op == Op::scan ? "start" : "key",
-                        Blob{shape.prefix + std::string(kKeyDigits, '0')});
-    const std::size_t key_end = pack(fields).size();
-    if (op == Op::set) {
-        value = make_value(shape.value_bytes);
-        fields.emplace_back("value", Blob{value});
-    } else if (!shape.consistency.empty()) {
-        fields.emplace_back("consistency", shape.consistency);
-    }
-    Template made{.body = pack(std::move(fields))};
-    made.number_at = made.body.find(kAnyNumberBytes);
-    made.key_at = key_end - kKeyDigits;
-    made.value_at = made.body.size() - value.size();
+    const std::string value = op == Op::set ? make_value(shape.value_bytes) : "";
+    NativeRequest request = first_request(op, shape, value);
+    request.add(Field::id, kAnyNumber);
+    Template made{.body = std::move(request).take()};
+    made.number_at = made.body.rfind(kAnyNumberBytes);
+    if (op == Op::apply) return made;
+    const ParsedReply parsed(made.body);
+    const auto offset_of = [&](Field field) {
+        return static_cast<std::size_t>(parsed.root()[field].text().data() - made.body.data());
+    };
+    made.key_at = offset_of(op == Op::scan ? Field::start : Field::key) + shape.prefix.size();
+    if (!value.empty()) made.value_at = offset_of(Field::value);
     if (value.size() >= 8) made.varying_bytes = 8;
     if (shape.random_values) made.varying_bytes = value.size();
     return made;

@@ -39,7 +39,8 @@ std::uint64_t to_ms(Duration time) {
 
 bool is_passing(const Failure& failure) {
     return failure.code == Code::unreachable ||
-           client::retry_after(name_of(failure.code)) == client::RetryWhen::soon;
+           client::retry_after(client::error_named(name_of(failure.code))) ==
+               client::RetryWhen::soon;
 }
 
 Failure closed_failure() {

@@ -4,7 +4,7 @@
 // Owns: how a failure is read. Must not know: sockets, retries, what an op means.
 #pragma once
 
-#include "messages/protocol/native_request.hpp"
+#include "messages/protocol/request_encoding.hpp"
 #include "messages/protocol/value_view.hpp"
 #include "messages/types.hpp"
 #include "raftbus/outcome.hpp"

@@ -21,21 +21,27 @@ const Value* field_of(const Value::Map& fields, std::string_view name) {
     return nullptr;
 }
 
-Request::Kind kind_of(const Value* op) {
-    const auto among = [op](std::initializer_list<std::string_view> names) {
-        return op != nullptr && std::ranges::find(names, op->text()) != names.end();
-    };
-    if (among({"SET", "DELETE", "TXN", "NO-OP", "NOOP", "INCREMENT", "APPEND", "LEASE", "REVOKE",
-               "QUOTA", "CONFIG", "COMPACT", "APPLY", "LOAD"}))
-        return Request::Kind::write;
-    // A renewal is repeated like a read; one that has failed may have lengthened its lease.
-    if (among({"GET", "SCAN", "COUNT", "HISTORY", "RENEW", "LEASES", "QUOTAS", "STATUS",
-               "HEARTBEAT", "LOG", "MEMBERS", "KEYS", "AUDIT"}))
-        return Request::Kind::read;
-    if (among({"QUERY"})) return Request::Kind::query;
-    if (among({"SESSION", "SNAPSHOT", "ADD", "REMOVE", "PROMOTE", "DEMOTE", "UPDATE"}))
-        return Request::Kind::repeatable;
+Request::Kind kind_of(std::string_view op) {
+    if (op == client::kInfo<client::QueryMachine>.name) return Request::Kind::query;
+    if (op == "NOOP") return Request::Kind::write;  // A node accepts this spelling too.
+    const auto& rows = client::kOperations.rows;
+    const auto* row = std::ranges::find(rows, op, &client::OpInfo::name);
+    switch (row == std::end(rows) ? client::Retry::once : row->retry) {
+        case client::Retry::in_session:
+            return Request::Kind::write;
+        case client::Retry::read:
+            return Request::Kind::read;
+        case client::Retry::idempotent:
+            return Request::Kind::repeatable;
+        case client::Retry::once:
+            break;
+    }
     return Request::Kind::once;
+}
+
+std::string_view op_in(const Value::Map& fields) {
+    const Value* op = field_of(fields, to_string(Field::op));
+    return op != nullptr ? op->text() : std::string_view();
 }
 
 Value::Map without_nil(Value::Map fields) {
@@ -60,8 +66,14 @@ void mark_earlier_doubt(Failure& refusal) {
 
 }  // namespace
 
+Request::Request(Body body, TimeLimit timeout)
+    : kind(kind_of(body.op())),
+      in_session(kind == Kind::write),
+      body(std::move(body)),
+      timeout(timeout) {}
+
 Request::Request(Value::Map fields, TimeLimit timeout, std::string endpoint)
-    : kind(kind_of(field_of(fields, "op"))),
+    : kind(kind_of(op_in(fields))),
       in_session(kind == Kind::write && !field_of(fields, "session") && !field_of(fields, "seq")),
       has_timeout_ms(field_of(fields, "timeout_ms") != nullptr),
       body(without_nil(std::move(fields))),
@@ -151,7 +163,7 @@ void Calls::attempt(Pending& call) {
                    body.add(Field::session, call.session).add(Field::seq, call.number));
     if (opener_ != nullptr) return await_session(call);
     opener_ = &call;
-    Body opening = Body::of("SESSION");
+    Body opening = client::OpenSession{};
     ask(call, *link, opening);
 }
 
@@ -221,7 +233,7 @@ void Calls::on_reply(Pending& call, Outcome<Reply>&& reply) {
         return give_up(call, failure);
     // Each attempt counts from the first key again.
     if (failure.code == Code::timeout &&
-        ParsedReply(call.request.body.bytes()).root()[Field::op].text() == "COUNT")
+        call.request.body.op() == client::kInfo<client::Count>.name)
         call.patience = kLongestPatience;
     if (failure.executed == Executed::unknown && !opening)
         call.doubtful = call.request.kind != Request::Kind::read;

@@ -37,7 +37,9 @@ struct Request {
     // A write is numbered in the client's session.
     Request(Kind kind, Body body, TimeLimit timeout)
         : kind(kind), in_session(kind == Kind::write), body(std::move(body)), timeout(timeout) {}
-    // Takes its kind from the op. `endpoint` is in ZeroMQ's form; empty: any node.
+    // These two constructors take the kind from the table of operations.
+    Request(Body body, TimeLimit timeout);
+    // A user has written the fields. `endpoint` is in ZeroMQ's form; empty: any node.
     Request(Value::Map fields, TimeLimit timeout, std::string endpoint = {});
 
     bool reads() const { return kind == Kind::read || kind == Kind::query; }

@@ -80,7 +80,7 @@ void Exchange::close() {
     timer_.stop();
     link_->exchanges_.erase(id_);
     // A node compares ids byte for byte, so this one is packed as begin() has packed it.
-    if (replies_ == Replies::many) link_->send(Body::of("CANCEL").add(Field::id, id_));
+    if (replies_ == Replies::many) link_->send(Body(client::Cancel{}).add(Field::id, id_));
 }
 
 void Exchange::deliver(Outcome<Reply>&& reply) {
@@ -171,7 +171,7 @@ void Link::flush_and_read() {
 void Link::keep_watches_alive() {
     if (rules_.standing || exchanges_.empty()) return;
     next_.start(kStatusEvery, [this] {
-        send(Body::of("KEEPALIVE").add(Field::id, ++last_id_));
+        send(Body(client::KeepAlive{}).add(Field::id, ++last_id_));
         keep_watches_alive();
     });
 }
@@ -370,7 +370,8 @@ void Link::time_out(std::uint64_t id) {
 }
 
 void Link::ask_status() {
-    asking_.begin(*this, Body::of("STATUS").add(Field::timeout_ms, to_ms(kStatusEvery)), kSilence);
+    asking_.begin(*this, Body(client::Status{}).add(Field::timeout_ms, to_ms(kStatusEvery)),
+                  kSilence);
 }
 
 void Link::ask_status_if_delayed() {

@@ -24,8 +24,8 @@ LockClaim LockClaim::draw(std::string_view name) {
     return {"lock/" + std::string(name), describe_holder(std::to_string(id))};
 }
 
-Value::Map LockClaim::release_request() const {
-    return {{"op", "DELETE"}, {"key", Blob{key}}, {"if_value", Blob{value}}};
+Body LockClaim::release_request() const {
+    return client::Delete{.key = key, .condition = {.if_value = value}};
 }
 
 LockHolder::LockHolder(Loop& loop, Nodes& nodes, Calls& calls, Listener& listener, LockClaim claim,
@@ -38,27 +38,24 @@ LockHolder::LockHolder(Loop& loop, Nodes& nodes, Calls& calls, Listener& listene
       terms_(terms),
       wait_until_(terms.wait ? std::optional(steady_now() + *terms.wait) : std::nullopt),
       renewal_(loop, calls, listener,
-               {Body(set_request({"if_value", Blob{claim_.value}})), Code::condition_failed,
+               {set_request({.if_value = claim_.value}), Code::condition_failed,
                 lock_ttl(terms.ttl_ms), terms.renewal_timeout}),
       next_(loop),
       limit_(loop) {}
 
-Value::Map LockHolder::set_request(Value::Map::value_type condition) const {
-    return {{"op", "SET"},
-            {"key", Blob{claim_.key}},
-            {"value", Blob{claim_.value}},
-            {"ttl_ms", terms_.ttl_ms},
-            std::move(condition)};
+Body LockHolder::set_request(const client::Condition& condition) const {
+    return client::Set{
+        .key = claim_.key, .value = claim_.value, .condition = condition, .ttl_ms = terms_.ttl_ms};
 }
 
 void LockHolder::take() {
     limit_.stop();
     watch_.reset();
-    Value::Map fields = set_request({"if_revision", std::uint64_t{0}});
-    listener_.on_request(fields);
+    Body body = set_request({.if_revision = 0});
+    listener_.on_request(body);
     // The call may outlive the holder, so it owns the record of its attempts.
     const auto last = std::make_shared<Attempt>();
-    Request request(Request::Kind::write, Body(std::move(fields)), terms_.timeout);
+    Request request(Request::Kind::write, std::move(body), terms_.timeout);
     request.last = last.get();
     calls_.start(std::move(request),
                  while_alive(alive_, [this, last, sent = steady_now()](Outcome<Reply>&& reply) {
@@ -84,11 +81,8 @@ void LockHolder::wait_for(std::uint64_t revision) {
     };
     if (wait_until_ && steady_now() >= *wait_until_) return give_up();
     if (wait_until_) limit_.start_at(*wait_until_, give_up);
-    Body request(Value::Map{{"op", "WATCH"},
-                            {"key", Blob{claim_.key}},
-                            {"timeout_ms", 2'000},
-                            {"progress_ms", 1'000},
-                            {"keepalive_ms", 5'000}});
+    Body request = client::Watch{.key = claim_.key, .progress_ms = 1'000, .keepalive_ms = 5'000};
+    request.add(Field::timeout_ms, 2'000U);
     watch_.emplace(loop_, nodes_, static_cast<Watch::Listener&>(*this), std::move(request),
                    WatchPlace{revision + 1}, terms_.timeout.time);
     watch_->resume();

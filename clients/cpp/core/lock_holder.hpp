@@ -14,7 +14,7 @@ namespace raftbus::v1::detail {
 struct LockClaim {
     static LockClaim draw(std::string_view name);
     // Returns the request that gives the lock back. It may be executed twice.
-    Value::Map release_request() const;
+    Body release_request() const;
 
     std::string key, value;
 };
@@ -39,7 +39,7 @@ public:
         // over. With Executed::unknown, the lock may have been taken all the same.
         virtual void on_not_taken(const Failure& failure) = 0;
         // These two methods see each attempt to take the lock.
-        virtual void on_request(Value::Map& /*request*/) {}
+        virtual void on_request(Body& /*request*/) {}
         virtual void on_outcome(const Outcome<Reply>& /*outcome*/, const Attempt& /*last*/) {}
 
     protected:
@@ -53,7 +53,7 @@ public:
     void take();
 
 private:
-    Value::Map set_request(Value::Map::value_type condition) const;
+    Body set_request(const client::Condition& condition) const;
     void on_tried(const Outcome<Reply>& reply, Moment sent);
     void wait_for(std::uint64_t revision);
     void take_after(Duration delay);

@@ -12,9 +12,9 @@ namespace raftbus::v1::detail {
 template <class T>
 Stream<T> scan(const SharedEngine& engine, const KeyRange& keys, const ScanOptions& options);
 
-// T is Change or VersionedChange. `keys` has the request's fields that select the keys.
+// T is Change or VersionedChange. `keys` has only the fields that select the keys.
 template <class T>
-Call<Stream<T>> watch(const SharedEngine& engine, const Value::Map& keys,
+Call<Stream<T>> watch(const SharedEngine& engine, const client::Watch& keys,
                       const WatchOptions& options);
 
 Call<Lease> lease(const SharedEngine& engine, Milliseconds ttl);

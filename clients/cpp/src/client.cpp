@@ -5,7 +5,6 @@
 #include "clients/cpp/core/user_files.hpp"
 #include "clients/cpp/src/activities.hpp"
 #include "clients/cpp/src/version_guard.hpp"
-#include "messages/protocol/needed_version.hpp"
 #include "os/this_process.hpp"
 
 namespace raftbus::v1 {
@@ -24,49 +23,37 @@ Outcome<Cluster> cluster_of(const Settings& settings) {
     return Cluster{*seeds, {.key = *key}, settings.discover};
 }
 
-Body body_of(std::string_view op, std::string_view key, std::size_t more_bytes = 0) {
-    Body body = Body::of(op, key.size() + more_bytes);
-    body.add(Field::key, Binary{key});
-    return body;
+client::Set write_of(std::string_view key, std::string_view value, const WriteOptions& options) {
+    client::Set set = set_of(key, value, options.ttl, options.lease);
+    set.condition = {options.if_revision, options.if_value};
+    return set;
+}
+
+client::Delete delete_of(std::string_view key, const WriteOptions& options) {
+    return {.key = key, .condition = {options.if_revision, options.if_value}};
+}
+
+client::Get get_of(std::string_view key, const ReadOptions& options) {
+    return {.key = key, .consistency = on_wire(options.consistency), .as_of = LogIndex(options.at)};
+}
+
+client::Scan scan_of(const KeyRange& keys, const ReadOptions& options) {
+    return {.keys = on_wire(keys),
+            .consistency = on_wire(options.consistency),
+            .as_of = LogIndex(options.at)};
+}
+
+client::Watch watch_of(const KeyRange& keys) {
+    if (keys.is_prefix()) return {.key = keys.start(), .prefix = true};
+    return {.key = keys.start(), .range = true, .end = keys.end()};
 }
 
 Request write_request(const Engine& engine, Body&& body, const WriteOptions& options) {
-    if (options.if_revision) body.add(Field::if_revision, *options.if_revision);
-    if (options.if_value) body.add(Field::if_value, Binary{*options.if_value});
     return {Request::Kind::write, std::move(body), engine.time_for(options.timeout)};
 }
 
-Request set_request(const Engine& engine, std::string_view key, std::string_view value,
-                    const WriteOptions& options) {
-    Body body = body_of("SET", key, value.size());
-    body.add(Field::value, Binary{value});
-    if (options.ttl) body.add_value(Field::ttl_ms, options.ttl->count());
-    if (options.lease != 0) body.add(Field::lease, options.lease);
-    return write_request(engine, std::move(body), options);
-}
-
 Request read_request(const Engine& engine, Body&& body, const ReadOptions& options) {
-    if (options.consistency != Consistency::linearizable)
-        body.add_value(Field::consistency, to_value(options.consistency));
-    if (options.at != 0) body.add(Field::at, options.at);
     return {Request::Kind::read, std::move(body), engine.time_for(options.timeout)};
-}
-
-Request with_ttl_field(Request request, Field name) {
-    request.body.add(name, true);
-    request.body.add(Field::needs_version, client::kTtlFieldsVersion);
-    return request;
-}
-
-// For a flag that cluster version 11 has introduced.
-Request with_newer_flag(Request request, Field name) {
-    request.body.add(name, true).add(Field::needs_version, kKnowsKeyVersions);
-    return request;
-}
-
-Body guarded_body(Value::Map fields) {
-    guard_version(fields);
-    return Body(std::move(fields));
 }
 
 // A step of a transaction has the fields of the same op as a request.
@@ -74,30 +61,33 @@ Value::Map fields_of(Op op) {
     return std::get<Value::Map>(std::move(op.fields.data));
 }
 
-Call<Written> written(const SharedEngine& engine, Request request, std::string_view key) {
-    return call(engine, std::move(request),
-                [key = std::string(key)](const Reply& reply) { return read_written(key, reply); });
+// These two functions take a client::Set or a client::Delete.
+Call<Written> written(const SharedEngine& engine, const auto& write, const WriteOptions& options) {
+    return call(
+        engine, write_request(*engine, write, options),
+        [key = std::string(write.key)](const Reply& reply) { return read_written(key, reply); });
 }
 
-Call<VersionedWritten> versioned_written(const SharedEngine& engine, Request request,
-                                         std::string_view key) {
-    request.body.add(Field::prev, true);
-    return call(engine, with_newer_flag(std::move(request), Field::with_version),
-                [key = std::string(key)](const Reply& reply) {
+Call<VersionedWritten> versioned_written(const SharedEngine& engine, auto write,
+                                         const WriteOptions& options) {
+    write.previous = true;
+    write.with_version = true;
+    return call(engine, write_request(*engine, needing_version(kKnowsKeyVersions, write), options),
+                [key = std::string(write.key)](const Reply& reply) {
                     return read_versioned_written(key, reply);
                 });
 }
 
-std::string_view sort_name(SortOptions::By by) {
-    switch (by) {
-        case SortOptions::By::revision:
-            return "revision";
-        case SortOptions::By::created:
-            return "created";
-        case SortOptions::By::version:
-            return "version";
-    }
-    return {};  // The node rejects the empty name.
+// Sends a SET with a flag that the nodes of an older cluster would ignore.
+Call<Revision> set_with_newer_flag(const SharedEngine& engine, const client::Set& set,
+                                   const WriteOptions& options) {
+    return call(engine, write_request(*engine, needing_version(set.min_version(), set), options),
+                read_revision);
+}
+
+SortBy sort_of(SortOptions::By by) {
+    if (by == SortOptions::By::revision) return SortBy::revision;
+    return by == SortOptions::By::created ? SortBy::created : SortBy::version;
 }
 
 Call<Value> refused(const SharedEngine& engine, const std::string& why) {
@@ -110,11 +100,12 @@ Call<Value> refused(const SharedEngine& engine, const std::string& why) {
 
 Call<Revision> set(const SharedEngine& engine, std::string_view key, std::string_view value,
                    const WriteOptions& options) {
-    return call(engine, set_request(*engine, key, value, options), read_revision);
+    return call(engine, write_request(*engine, write_of(key, value, options), options),
+                read_revision);
 }
 
 Call<Deleted> erase(const SharedEngine& engine, std::string_view key, const WriteOptions& options) {
-    return call(engine, write_request(*engine, body_of("DELETE", key), options), read_deleted);
+    return call(engine, write_request(*engine, delete_of(key, options), options), read_deleted);
 }
 
 }  // namespace detail
@@ -151,7 +142,7 @@ void Client::close() const {
 
 Call<std::optional<KeyValue>> Client::get(std::string_view key, const ReadOptions& options) const {
     return detail::call(engine_,
-                        detail::read_request(*engine_, detail::body_of("GET", key), options),
+                        detail::read_request(*engine_, detail::get_of(key, options), options),
                         [key = std::string(key)](const detail::Reply& reply) {
                             return detail::read_item(key, reply);
                         });
@@ -159,30 +150,35 @@ Call<std::optional<KeyValue>> Client::get(std::string_view key, const ReadOption
 
 Call<std::optional<VersionedKey>> Client::get_versioned(std::string_view key,
                                                         const ReadOptions& options) const {
-    detail::Request get = detail::read_request(*engine_, detail::body_of("GET", key), options);
-    return detail::call(engine_, detail::with_newer_flag(std::move(get), Field::with_version),
-                        [key = std::string(key)](const detail::Reply& reply) {
-                            return detail::read_versioned(key, reply);
-                        });
+    client::Get get = detail::get_of(key, options);
+    get.with_version = true;
+    return detail::call(
+        engine_,
+        detail::read_request(*engine_, detail::needing_version(kKnowsKeyVersions, get), options),
+        [key = std::string(key)](const detail::Reply& reply) {
+            return detail::read_versioned(key, reply);
+        });
 }
 
 Call<std::optional<Lifetime>> Client::ttl(std::string_view key, const ReadOptions& options) const {
-    detail::Request get = detail::read_request(*engine_, detail::body_of("GET", key), options);
-    return detail::call(engine_, detail::with_ttl_field(std::move(get), Field::with_ttl),
-                        detail::read_lifetime);
+    client::Get get = detail::get_of(key, options);
+    get.with_ttl = true;
+    return detail::call(
+        engine_,
+        detail::read_request(*engine_, detail::needing_version(kKnowsBounds, get), options),
+        detail::read_lifetime);
 }
 
 Call<History> Client::history(std::string_view key, std::uint64_t limit, Timeout timeout) const {
-    Value::Map fields{{"op", "HISTORY"}, {"key", detail::blob(key)}, {"limit", limit}};
-    return detail::call(engine_, {std::move(fields), engine_->time_for(timeout)},
+    return detail::call(engine_,
+                        {client::History{.get = {key}, .limit = limit}, engine_->time_for(timeout)},
                         detail::read_history);
 }
 
 Call<HistoryPage> Client::history_page(std::string_view key, const HistoryOptions& options) const {
-    detail::Body body = detail::body_of("HISTORY", key);
-    body.add(Field::limit, options.limit);
-    if (options.offset)
-        body.add(Field::offset, *options.offset).add(Field::needs_version, kKnowsBounds);
+    detail::Body body = client::History{
+        .get = detail::get_of(key, options.read), .limit = options.limit, .offset = options.offset};
+    if (options.offset) body.add(Field::needs_version, kKnowsBounds);
     return detail::call(engine_, detail::read_request(*engine_, std::move(body), options.read),
                         detail::read_history_page);
 }
@@ -194,84 +190,77 @@ Call<Revision> Client::set(std::string_view key, std::string_view value,
 
 Call<Revision> Client::set_keep_ttl(std::string_view key, std::string_view value,
                                     const WriteOptions& options) const {
-    detail::Request request = detail::set_request(*engine_, key, value, options);
-    return detail::call(engine_, detail::with_ttl_field(std::move(request), Field::keep_ttl),
-                        detail::read_revision);
+    client::Set set = detail::write_of(key, value, options);
+    set.keep_ttl = true;
+    return detail::set_with_newer_flag(engine_, set, options);
 }
 
 Call<Written> Client::swap(std::string_view key, std::string_view value,
                            const WriteOptions& options) const {
-    detail::Request request = detail::set_request(*engine_, key, value, options);
-    request.body.add(Field::prev, true);
-    return detail::written(engine_, std::move(request), key);
+    client::Set set = detail::write_of(key, value, options);
+    set.previous = true;
+    return detail::written(engine_, set, options);
 }
 
 Call<VersionedWritten> Client::swap_versioned(std::string_view key, std::string_view value,
                                               const WriteOptions& options) const {
-    return detail::versioned_written(engine_, detail::set_request(*engine_, key, value, options),
-                                     key);
+    return detail::versioned_written(engine_, detail::write_of(key, value, options), options);
 }
 
 Call<Revision> Client::set_existing(std::string_view key, std::string_view value,
                                     const WriteOptions& options) const {
-    detail::Request request = detail::set_request(*engine_, key, value, options);
-    return detail::call(engine_, detail::with_newer_flag(std::move(request), Field::existing),
-                        detail::read_revision);
+    client::Set set = detail::write_of(key, value, options);
+    set.existing = true;
+    return detail::set_with_newer_flag(engine_, set, options);
 }
 
 Call<Revision> Client::set_keep_value(std::string_view key, const WriteOptions& options) const {
-    detail::Body body = detail::guarded_body(
-        detail::fields_of(Op::set_keep_value(key, options.ttl, options.lease)));
-    return detail::call(engine_, detail::write_request(*engine_, std::move(body), options),
-                        detail::read_revision);
+    client::Set set = detail::write_of(key, {}, options);
+    set.keep_value = true;
+    return detail::set_with_newer_flag(engine_, set, options);
 }
 
 Call<Written> Client::set_sequential(std::string_view prefix, std::string_view value,
                                      const WriteOptions& options) const {
-    detail::Request request = detail::set_request(*engine_, prefix, value, options);
-    request.body.add(Field::sequence, true);
-    return detail::written(engine_, std::move(request), prefix);
+    client::Set set = detail::write_of(prefix, value, options);
+    set.sequence = true;
+    return detail::written(engine_, set, options);
 }
 
 Call<Incremented> Client::increment(std::string_view key, std::int64_t by, Timeout timeout) const {
-    return detail::call(engine_,
-                        {detail::fields_of(Op::increment(key, by)), engine_->time_for(timeout)},
+    return detail::call(engine_, {client::Increment{key, by}, engine_->time_for(timeout)},
                         detail::read_incremented);
 }
 
 Call<Appended> Client::append(std::string_view key, std::string_view value, Timeout timeout) const {
-    return detail::call(engine_,
-                        {detail::fields_of(Op::append(key, value)), engine_->time_for(timeout)},
+    return detail::call(engine_, {client::Append{key, value}, engine_->time_for(timeout)},
                         detail::read_appended);
 }
 
 Call<MachineResult> Client::apply(std::string_view command, Timeout timeout) const {
-    detail::Body body = detail::Body::of("APPLY", command.size());
-    body.add(Field::value, Binary{command});
-    return detail::call(engine_,
-                        detail::write_request(*engine_, std::move(body), {.timeout = timeout}),
-                        detail::read_machine_result);
+    return detail::call(
+        engine_,
+        detail::write_request(*engine_, client::ApplyToMachine{command}, {.timeout = timeout}),
+        detail::read_machine_result);
 }
 
 Call<MachineResult> Client::query(std::string_view question, const ReadOptions& options) const {
-    detail::Body body = detail::Body::of("QUERY", question.size());
-    body.add(Field::value, Binary{question});
+    detail::Body body = client::QueryMachine{question, detail::on_wire(options.consistency)};
+    if (options.at != 0) body.add(Field::at, options.at);  // The node explains why it refuses this.
     detail::Request request = detail::read_request(*engine_, std::move(body), options);
     request.kind = detail::Request::Kind::query;
     return detail::call(engine_, std::move(request), detail::read_machine_result);
 }
 
 Call<Written> Client::take(std::string_view key, const WriteOptions& options) const {
-    return detail::written(
-        engine_,
-        detail::write_request(*engine_, detail::Body(detail::fields_of(Op::take(key))), options),
-        key);
+    client::Delete erase = detail::delete_of(key, options);
+    erase.previous = true;
+    return detail::written(engine_, erase, options);
 }
 
 Call<VersionedWritten> Client::take_versioned(std::string_view key,
                                               const WriteOptions& options) const {
-    return detail::versioned_written(
-        engine_, detail::write_request(*engine_, detail::body_of("DELETE", key), options), key);
+    return detail::versioned_written(engine_, detail::delete_of(key, options), options);
 }
 
 Call<Deleted> Client::erase(std::string_view key, const WriteOptions& options) const {
@@ -279,13 +268,12 @@ Call<Deleted> Client::erase(std::string_view key, const WriteOptions& options) c
 }
 
 Call<Revision> Client::noop(Timeout timeout) const {
-    return detail::call(engine_, {Value::Map{{"op", "NO-OP"}}, engine_->time_for(timeout)},
+    return detail::call(engine_, {client::NoOp{}, engine_->time_for(timeout)},
                         detail::read_revision);
 }
 
 Call<Revision> Client::compact(Revision revision, Timeout timeout) const {
-    Value::Map fields{{"op", "COMPACT"}, {"revision", revision}};
-    return detail::call(engine_, {std::move(fields), engine_->time_for(timeout)},
+    return detail::call(engine_, {client::Compact{revision}, engine_->time_for(timeout)},
                         detail::read_revision);
 }
 
@@ -326,30 +314,21 @@ Stream<Page> Client::pages_range(std::string_view start, std::string_view end,
 }
 
 Call<Counted> Client::count(std::string_view prefix, const ReadOptions& options) const {
-    return detail::call(
-        engine_,
-        detail::read_request(*engine_, detail::Body(detail::fields_of(Op::count(prefix))), options),
-        detail::read_counted);
+    return count_range(KeyRange::prefix(prefix), options);
 }
 
 Call<Counted> Client::count_range(std::string_view start, std::string_view end,
                                   const ReadOptions& options) const {
-    detail::Body body(detail::fields_of(Op::count_range(start, end)));
-    return detail::call(engine_, detail::read_request(*engine_, std::move(body), options),
-                        detail::read_counted);
+    return count_range(KeyRange::between(start, end), options);
 }
 
 Call<DeletedKeys> Client::erase_prefix(std::string_view prefix, Timeout timeout) const {
-    return detail::call(engine_,
-                        {detail::fields_of(Op::erase_prefix(prefix)), engine_->time_for(timeout)},
-                        detail::read_deleted_keys);
+    return erase_range(KeyRange::prefix(prefix), timeout);
 }
 
 Call<DeletedKeys> Client::erase_range(std::string_view start, std::string_view end,
                                       Timeout timeout) const {
-    return detail::call(
-        engine_, {detail::fields_of(Op::erase_range(start, end)), engine_->time_for(timeout)},
-        detail::read_deleted_keys);
+    return erase_range(KeyRange::between(start, end), timeout);
 }
 
 Stream<KeyValue> Client::scan_range(const KeyRange& keys, const ScanOptions& options) const {
@@ -361,14 +340,14 @@ Stream<Page> Client::pages_range(const KeyRange& keys, const ScanOptions& option
 }
 
 Call<Counted> Client::count_range(const KeyRange& keys, const ReadOptions& options) const {
-    detail::Body body(detail::range_request("COUNT", keys));
-    return detail::call(engine_, detail::read_request(*engine_, std::move(body), options),
+    const client::Count count{detail::scan_of(keys, options)};
+    return detail::call(engine_, detail::read_request(*engine_, count, options),
                         detail::read_counted);
 }
 
 Call<DeletedKeys> Client::erase_range(const KeyRange& keys, Timeout timeout) const {
     return detail::call(engine_,
-                        {detail::range_request("DELETE", keys), engine_->time_for(timeout)},
+                        {client::DeleteRange{detail::on_wire(keys)}, engine_->time_for(timeout)},
                         detail::read_deleted_keys);
 }
 
@@ -383,39 +362,40 @@ Stream<VersionedPage> Client::pages_versioned(const KeyRange& keys,
 }
 
 Call<VersionedPage> Client::sorted_keys(const KeyRange& keys, const SortOptions& options) const {
-    Value::Map fields =
-        detail::fields_of(Op::scan_range(keys, options.limit, true, options.reverse));
-    fields.emplace_back("sort", detail::sort_name(options.by));
-    fields.emplace_back("with_version",
-                        options.with_version || options.by != SortOptions::By::revision);
+    client::Scan scan = detail::scan_of(keys, options.read);
+    scan.limit = options.limit;
+    scan.keys_only = true;
+    scan.reverse = options.reverse;
+    scan.with_version = options.with_version || options.by != SortOptions::By::revision;
+    scan.sort = detail::sort_of(options.by);
     return detail::call(
         engine_,
-        detail::read_request(*engine_, detail::guarded_body(std::move(fields)), options.read),
+        detail::read_request(*engine_, detail::needing_version(kKnowsKeyVersions, scan),
+                             options.read),
         detail::read_versioned_page);
 }
 
 Call<Stream<Change>> Client::watch(std::string_view key, const WatchOptions& options) const {
-    return detail::watch<Change>(engine_, {{"key", detail::blob(key)}}, options);
+    return detail::watch<Change>(engine_, {.key = key}, options);
 }
 
 Call<Stream<Change>> Client::watch_prefix(std::string_view prefix,
                                           const WatchOptions& options) const {
-    return detail::watch<Change>(engine_, {{"prefix", detail::blob(prefix)}}, options);
+    return detail::watch<Change>(engine_, {.key = prefix, .prefix = true}, options);
 }
 
 Call<Stream<Change>> Client::watch_range(std::string_view start, std::string_view end,
                                          const WatchOptions& options) const {
-    return detail::watch<Change>(
-        engine_, {{"start", detail::blob(start)}, {"end", detail::blob(end)}}, options);
+    return detail::watch<Change>(engine_, {.key = start, .range = true, .end = end}, options);
 }
 
 Call<Stream<Change>> Client::watch_range(const KeyRange& keys, const WatchOptions& options) const {
-    return detail::watch<Change>(engine_, detail::range_fields(keys), options);
+    return detail::watch<Change>(engine_, detail::watch_of(keys), options);
 }
 
 Call<Stream<VersionedChange>> Client::watch_versioned(const KeyRange& keys,
                                                       const WatchOptions& options) const {
-    return detail::watch<VersionedChange>(engine_, detail::range_fields(keys), options);
+    return detail::watch<VersionedChange>(engine_, detail::watch_of(keys), options);
 }
 
 Call<Lease> Client::lease(Milliseconds ttl) const {
@@ -427,11 +407,10 @@ Call<LeaseId> Client::grant_lease(Milliseconds ttl, Timeout timeout) const {
 }
 
 Call<LeaseId> Client::grant_lease_with_id(LeaseId id, Milliseconds ttl, Timeout timeout) const {
-    Value::Map fields{{"op", "LEASE"},
-                      {"ttl_ms", ttl.count()},
-                      {"lease_id", id},
-                      {"needs_version", std::uint64_t{kKnowsKeyVersions}}};
-    return detail::call(engine_, {std::move(fields), engine_->time_for(timeout)},
+    detail::Body body = detail::needing_version(
+        kKnowsKeyVersions, client::GrantLease{.ttl_ms = detail::on_wire(ttl), .chosen = id});
+    if (id == 0) body.add(Field::lease_id, id);  // The node refuses it, instead of choosing an id.
+    return detail::call(engine_, {std::move(body), engine_->time_for(timeout)},
                         [](const detail::Reply& reply) { return reply[Field::lease].number(); });
 }
 
@@ -441,9 +420,7 @@ Call<Milliseconds> Client::renew_lease(LeaseId lease, Timeout timeout) const {
 
 Call<std::vector<LeaseId>> Client::renew_leases(const std::vector<LeaseId>& leases,
                                                 Timeout timeout) const {
-    Value::Map fields{{"op", "RENEW"}};
-    fields.emplace_back("leases", Value::List(leases.begin(), leases.end()));
-    return detail::call(engine_, {std::move(fields), engine_->time_for(timeout)},
+    return detail::call(engine_, {client::RenewMany{leases}, engine_->time_for(timeout)},
                         detail::read_gone_leases);
 }
 
@@ -452,9 +429,9 @@ Call<DeletedKeys> Client::revoke_lease(LeaseId lease, Timeout timeout) const {
 }
 
 Call<LeaseList> Client::leases(LeaseId after, Timeout timeout) const {
-    Value::Map fields{{"op", "LEASES"}, {"after", detail::if_given(after)}, {"all_ids", true}};
-    return detail::call(engine_, {std::move(fields), engine_->time_for(timeout)},
-                        detail::read_leases);
+    return detail::call(
+        engine_, {client::ListLeases{.after = after, .all_ids = true}, engine_->time_for(timeout)},
+        detail::read_leases);
 }
 
 Call<std::vector<std::string>> Client::lease_keys(LeaseId lease, const KeyRange& keys,
@@ -463,28 +440,26 @@ Call<std::vector<std::string>> Client::lease_keys(LeaseId lease, const KeyRange&
 }
 
 Call<LeaseId> Client::restore_lease(const SavedLease& saved, Timeout timeout) const {
-    Value::Map fields{{"op", "LEASE"},
-                      {"lease", saved.lease},
-                      {"ttl_ms", saved.ttl.count()},
-                      {"left_ms", saved.left.count()},
-                      {"owner", detail::if_given(saved.owner)}};
-    detail::guard_version(fields);
-    return detail::call(engine_, {std::move(fields), engine_->time_for(timeout)},
+    const client::GrantLease grant{.ttl_ms = detail::on_wire(saved.ttl),
+                                   .lease = saved.lease,
+                                   .left_ms = detail::on_wire(saved.left),
+                                   .owner = saved.owner};
+    detail::Body body = detail::needing_version(kKnowsBounds, grant);
+    if (grant.lease == 0) body.add(Field::lease_id, grant.lease);  // As in grant_lease_with_id().
+    return detail::call(engine_, {std::move(body), engine_->time_for(timeout)},
                         [](const detail::Reply& reply) { return reply[Field::lease].number(); });
 }
 
 Call<Revision> Client::configure(std::string_view name, std::optional<std::uint64_t> value,
                                  Timeout timeout) const {
-    Value::Map fields{{"op", "CONFIG"}, {"name", name}};
-    if (value) fields.emplace_back("value", *value);
-    return detail::call(engine_, {std::move(fields), engine_->time_for(timeout)},
+    return detail::call(engine_, {client::Configure{name, value}, engine_->time_for(timeout)},
                         detail::read_revision);
 }
 
 Call<Revision> Client::skip_revisions(Revision above, Timeout timeout) const {
-    Value::Map fields{{"op", "INCARNATE"}, {"above", above}, {"skip_only", true}};
-    detail::guard_version(fields);
-    return detail::call(engine_, {std::move(fields), engine_->time_for(timeout)},
+    const client::Incarnate skip{.above = LogIndex(above), .skip_only = true};
+    return detail::call(engine_,
+                        {detail::needing_version(kKnowsBounds, skip), engine_->time_for(timeout)},
                         detail::read_revision);
 }
 

@@ -24,9 +24,8 @@ public:
         const auto finish = [this, sent = steady_now()](Outcome<Reply>&& reply) {
             on_granted(reply, sent);
         };
-        core_.calls.start(
-            {{{"op", "LEASE"}, {"ttl_ms", ttl_.count()}}, state_.engine->time_for({})},
-            while_alive(alive_, finish));
+        core_.calls.start({client::GrantLease{on_wire(ttl_)}, state_.engine->time_for({})},
+                          while_alive(alive_, finish));
     }
 
 private:
@@ -36,10 +35,9 @@ private:
         state_.loss = {Code::lease_expired,
                        "lease " + std::to_string(state_.id) + " was lost in use",
                        Executed::unknown};
-        renewal_.emplace(
-            core_.loop, core_.calls, static_cast<Renewal::Listener&>(*this),
-            Renewal::Terms{Body(Value::Map{{"op", "RENEW"}, {"lease", state_.id}}), state_.gone,
-                           bounded(ttl_), state_.engine->time_for({}).time});
+        renewal_.emplace(core_.loop, core_.calls, static_cast<Renewal::Listener&>(*this),
+                         Renewal::Terms{client::RenewOne{state_.id}, state_.gone, bounded(ttl_),
+                                        state_.engine->time_for({}).time});
         if (renewal_->begin(sent)) return acquired();
         stop(Failure{Code::lease_expired,
                      "granting the lease took longer than it lasts: raise its ttl"});
@@ -59,18 +57,17 @@ private:
 };
 
 Call<LeaseId> grant_lease(const SharedEngine& engine, Milliseconds ttl, Timeout timeout) {
-    return call(engine, {{{"op", "LEASE"}, {"ttl_ms", ttl.count()}}, engine->time_for(timeout)},
+    return call(engine, {client::GrantLease{on_wire(ttl)}, engine->time_for(timeout)},
                 [](const Reply& reply) { return reply[Field::lease].number(); });
 }
 
 Call<Milliseconds> renew_lease(const SharedEngine& engine, LeaseId lease, Timeout timeout) {
-    return call(engine, {{{"op", "RENEW"}, {"lease", lease}}, engine->time_for(timeout)},
+    return call(engine, {client::RenewOne{lease}, engine->time_for(timeout)},
                 [](const Reply& reply) { return Milliseconds(reply[Field::ttl_ms].number()); });
 }
 
 Call<DeletedKeys> revoke_lease(const SharedEngine& engine, LeaseId lease, Timeout timeout) {
-    return call(engine, {{{"op", "REVOKE"}, {"lease", lease}}, engine->time_for(timeout)},
-                read_deleted_keys);
+    return call(engine, {client::Revoke{lease}, engine->time_for(timeout)}, read_deleted_keys);
 }
 
 namespace {
@@ -86,10 +83,9 @@ struct LeaseKeysListing {
 };
 
 void list_remaining_keys(const std::shared_ptr<LeaseKeysListing>& listing) {
-    Value::Map fields = range_request("LEASES", listing->rest);
-    fields.emplace_back("lease", listing->lease);
-    fields.emplace_back("needs_version", std::uint64_t{kKnowsKeyVersions});
-    call(listing->engine, {std::move(fields), listing->engine->time_for(listing->timeout)},
+    const client::ListLeases list{.lease = listing->lease, .span = on_wire(listing->rest)};
+    call(listing->engine,
+         {needing_version(kKnowsKeyVersions, list), listing->engine->time_for(listing->timeout)},
          read_lease_keys)
         .then([listing](Outcome<LeaseKeysPage> page) {
             if (!page) return listing->done(page.failure());

@@ -4,7 +4,6 @@
 // Owns: how far it has come. Must not know: sockets, retries.
 #include "clients/cpp/src/activities.hpp"
 #include "clients/cpp/src/feed.hpp"
-#include "clients/cpp/src/version_guard.hpp"
 
 namespace raftbus::v1::detail {
 namespace {
@@ -42,18 +41,16 @@ public:
 
     void produce() override {
         if (std::exchange(fetching_, true)) return;
-        Value::Map fields{{"op", "SCAN"},
-                          {as_prefix_ ? "prefix" : "start", blob(start_)},
-                          {"end", end_ ? blob(*end_) : Value()},
-                          {"no_end", if_true(!as_prefix_ && !end_)},
-                          {"limit", options_.page_size},
-                          {"keys_only", options_.keys_only},
-                          {"reverse", if_true(options_.reverse)},
-                          {"at", if_given(options_.at)},
-                          {"with_version", if_true(kVersioned)},
-                          {"consistency", to_value(options_.consistency)}};
-        guard_version(fields);
-        Request request(std::move(fields), engine_->time_for(options_.timeout));
+        client::Scan scan{.keys = client::Range{start_, end_},
+                          .limit = options_.page_size,
+                          .keys_only = options_.keys_only,
+                          .consistency = on_wire(options_.consistency),
+                          .reverse = options_.reverse,
+                          .as_of = LogIndex(options_.at),
+                          .with_version = kVersioned};
+        if (as_prefix_) scan.keys = client::Prefix{start_};
+        Request request(kVersioned ? needing_version(kKnowsKeyVersions, scan) : scan,
+                        engine_->time_for(options_.timeout));
         request.favourite = favourite_;
         call(engine_, std::move(request), &read)
             .then([this, alive = weak_from_this()](Outcome<Fetched> page) {
@@ -98,8 +95,7 @@ private:
 
     void retry_with_end() {
         fetching_ = true;
-        call(engine_, {Value::Map{{"op", "STATUS"}}, engine_->time_for(options_.timeout)},
-             end_for_older_node)
+        call(engine_, {client::Status{}, engine_->time_for(options_.timeout)}, end_for_older_node)
             .then([this, alive = weak_from_this()](Outcome<std::string> end) {
                 const auto self = alive.lock();
                 if (!self) return;

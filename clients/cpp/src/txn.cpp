@@ -11,48 +11,45 @@ using detail::blob;
 namespace {
 
 // A node rejects a field that occurs twice, so setting a flag again changes nothing.
-Op with_flag(Op op, const char* name) {
-    if (op.fields[name].empty()) std::get<Value::Map>(op.fields.data).emplace_back(name, true);
+Op with_flag(Op op, Field name) {
+    if (op.fields[name].empty())
+        std::get<Value::Map>(op.fields.data).emplace_back(to_string(name), true);
     return op;
 }
 
-Op with_expiry(Value::Map fields, std::optional<Milliseconds> ttl, LeaseId lease) {
-    if (ttl) fields.emplace_back("ttl_ms", ttl->count());
-    if (lease != 0) fields.emplace_back("lease", lease);
-    return {std::move(fields)};
+// The public types keep their fields as a Value.
+Op step_of(const detail::Body& step) {
+    return {step.to_value()};
 }
 
-Value::Map scan_step(const KeyRange& keys, bool keys_only, bool reverse) {
-    Value::Map fields = detail::range_request("SCAN", keys);
-    fields.emplace_back("keys_only", keys_only);
-    fields.emplace_back("reverse", reverse);
-    return fields;
+When when_of(const client::TxnCondition& condition) {
+    return {detail::Body(condition).to_value()};
 }
 
 }  // namespace
 
 When When::value(std::string_view key, std::string_view value) {
-    return {Value::Map{{"key", blob(key)}, {"value", blob(value)}}};
+    return when_of({.key = key, .value = value});
 }
 
 When When::revision(std::string_view key, Revision revision) {
-    return {Value::Map{{"key", blob(key)}, {"revision", revision}}};
+    return when_of({.key = key, .revision = revision});
 }
 
 When When::present(std::string_view key, bool present) {
-    return {Value::Map{{"key", blob(key)}, {"present", present}}};
+    return when_of({.key = key, .present = present});
 }
 
 When When::unchanged(std::string_view prefix, Revision since) {
-    return {Value::Map{{"prefix", blob(prefix)}, {"unchanged_since", since}}};
+    return when_of({.key = prefix, .unchanged_since = since});
 }
 
 When When::count(std::string_view prefix, std::uint64_t count) {
-    return {Value::Map{{"prefix", blob(prefix)}, {"count", count}}};
+    return when_of({.key = prefix, .count = count});
 }
 
 When When::alive(LeaseId lease) {
-    return {Value::Map{{"lease", lease}}};
+    return when_of({.lease = lease});
 }
 
 When When::compare(std::string_view key, std::string_view property, std::string_view relation,
@@ -77,124 +74,120 @@ When When::compare_range(const KeyRange& keys, std::string_view property, std::s
 
 Op Op::set(std::string_view key, std::string_view value, std::optional<Milliseconds> ttl,
            LeaseId lease) {
-    return with_expiry({{"op", "SET"}, {"key", blob(key)}, {"value", blob(value)}}, ttl, lease);
+    return step_of(detail::set_of(key, value, ttl, lease));
 }
 
 Op Op::set_keep_ttl(std::string_view key, std::string_view value) {
-    return with_flag(set(key, value), "keep_ttl");
+    return with_flag(set(key, value), Field::keep_ttl);
 }
 
 Op Op::swap(std::string_view key, std::string_view value, std::optional<Milliseconds> ttl,
             LeaseId lease) {
-    return with_flag(set(key, value, ttl, lease), "prev");
+    return with_flag(set(key, value, ttl, lease), Field::prev);
 }
 
 Op Op::set_sequential(std::string_view prefix, std::string_view value,
                       std::optional<Milliseconds> ttl, LeaseId lease) {
-    return with_flag(set(prefix, value, ttl, lease), "sequence");
+    return with_flag(set(prefix, value, ttl, lease), Field::sequence);
 }
 
 Op Op::increment(std::string_view key, std::int64_t by) {
-    return {Value::Map{{"op", "INCREMENT"}, {"key", blob(key)}, {"by", by}}};
+    return step_of(client::Increment{key, by});
 }
 
 Op Op::append(std::string_view key, std::string_view value) {
-    return {Value::Map{{"op", "APPEND"}, {"key", blob(key)}, {"value", blob(value)}}};
+    return step_of(client::Append{key, value});
 }
 
 Op Op::erase(std::string_view key) {
-    return {Value::Map{{"op", "DELETE"}, {"key", blob(key)}}};
+    return step_of(client::Delete{key});
 }
 
 Op Op::take(std::string_view key) {
-    return with_flag(erase(key), "prev");
+    return with_flag(erase(key), Field::prev);
 }
 
 Op Op::erase_prefix(std::string_view prefix) {
-    return {Value::Map{{"op", "DELETE"}, {"prefix", blob(prefix)}}};
+    return erase_range(KeyRange::prefix(prefix));
 }
 
 Op Op::erase_range(std::string_view start, std::string_view end) {
-    return {Value::Map{{"op", "DELETE"}, {"start", blob(start)}, {"end", blob(end)}}};
+    return erase_range(KeyRange::between(start, end));
 }
 
 Op Op::count(std::string_view prefix) {
-    return {Value::Map{{"op", "COUNT"}, {"prefix", blob(prefix)}}};
+    return count_range(KeyRange::prefix(prefix));
 }
 
 Op Op::count_range(std::string_view start, std::string_view end) {
-    return {Value::Map{{"op", "COUNT"}, {"start", blob(start)}, {"end", blob(end)}}};
+    return count_range(KeyRange::between(start, end));
 }
 
 Op Op::get(std::string_view key) {
-    return {Value::Map{{"op", "GET"}, {"key", blob(key)}}};
+    return step_of(client::Get{key});
 }
 
 Op Op::scan(std::string_view prefix, std::uint64_t limit, bool keys_only, bool reverse) {
-    return {Value::Map{{"op", "SCAN"},
-                       {"prefix", blob(prefix)},
-                       {"limit", limit},
-                       {"keys_only", keys_only},
-                       {"reverse", reverse}}};
+    return scan_range(KeyRange::prefix(prefix), limit, keys_only, reverse);
 }
 
 Op Op::scan_range(std::string_view start, std::string_view end, std::uint64_t limit, bool keys_only,
                   bool reverse) {
-    return {Value::Map{{"op", "SCAN"},
-                       {"start", blob(start)},
-                       {"end", blob(end)},
-                       {"limit", limit},
-                       {"keys_only", keys_only},
-                       {"reverse", reverse}}};
+    return scan_range(KeyRange::between(start, end), limit, keys_only, reverse);
 }
 
 Op Op::erase_range(const KeyRange& keys) {
-    return {detail::range_request("DELETE", keys)};
+    return step_of(client::DeleteRange{detail::on_wire(keys)});
 }
 
 Op Op::count_range(const KeyRange& keys) {
-    return {detail::range_request("COUNT", keys)};
+    return step_of(client::Count{{.keys = detail::on_wire(keys)}});
 }
 
 Op Op::scan_range(const KeyRange& keys, std::uint64_t limit, bool keys_only, bool reverse) {
-    Value::Map fields = scan_step(keys, keys_only, reverse);
-    fields.emplace_back("limit", limit);
-    return {std::move(fields)};
+    return step_of(client::Scan{
+        .keys = detail::on_wire(keys), .limit = limit, .keys_only = keys_only, .reverse = reverse});
 }
 
 Op Op::scan_whole(const KeyRange& keys, bool keys_only, bool reverse) {
-    return with_flag({scan_step(keys, keys_only, reverse)}, "whole");
+    return step_of(client::Scan{
+        .keys = detail::on_wire(keys), .keys_only = keys_only, .reverse = reverse, .whole = true});
 }
 
 Op Op::set_keep_value(std::string_view key, std::optional<Milliseconds> ttl, LeaseId lease) {
-    return with_expiry({{"op", "SET"}, {"key", blob(key)}, {"keep_value", true}}, ttl, lease);
+    client::Set set = detail::set_of(key, {}, ttl, lease);
+    set.keep_value = true;
+    return step_of(set);
 }
 
 Op Op::ttl(std::string_view key) {
-    return with_flag(get(key), "with_ttl");
+    return with_flag(get(key), Field::with_ttl);
 }
 
 Op Op::txn(const Txn& nested) {
-    return {Value::Map{
-        {"op", "TXN"}, {"if", nested.conditions}, {"then", nested.if_so}, {"else", nested.if_not}}};
+    return {Value::Map{{"op", client::kInfo<client::Txn>.name},
+                       {"if", nested.conditions},
+                       {"then", nested.if_so},
+                       {"else", nested.if_not}}};
 }
 
 Op Op::if_existing() const {
-    return with_flag(*this, "existing");
+    return with_flag(*this, Field::existing);
 }
 
 Op Op::keeping_ttl() const {
-    return with_flag(*this, "keep_ttl");
+    return with_flag(*this, Field::keep_ttl);
 }
 
 Op Op::with_previous() const {
-    return with_flag(*this, "prev");
+    return with_flag(*this, Field::prev);
 }
 
 Op Op::with_version() const {
     // A GET takes either `with_ttl` or `with_version`.
     if (fields[Field::with_ttl].is_true()) return *this;
-    if (fields[Field::op].text() != "TXN") return with_flag(*this, "with_version");
+    if (fields[Field::op].text() != client::kInfo<client::Txn>.name)
+        return with_flag(*this, Field::with_version);
     // A node passes the flag on to the steps only from the outermost transaction.
     Op nested = *this;
     for (auto& [name, branch] : std::get<Value::Map>(nested.fields.data)) {

@@ -6,7 +6,6 @@
 
 #include "clients/cpp/src/activities.hpp"
 #include "clients/cpp/src/feed.hpp"
-#include "clients/cpp/src/version_guard.hpp"
 
 namespace raftbus::v1::detail {
 namespace {
@@ -68,18 +67,19 @@ private:
 }  // namespace
 
 template <class T>
-Call<Stream<T>> watch(const SharedEngine& engine, const Value::Map& keys,
+Call<Stream<T>> watch(const SharedEngine& engine, const client::Watch& keys,
                       const WatchOptions& options) {
+    client::Watch wanted = keys;
+    wanted.progress_ms = 1'000;
     // With keepalive_ms a node stops sending to a program whose callback blocks.
-    Value::Map fields{
-        {"op", "WATCH"}, {"timeout_ms", 2000}, {"progress_ms", 1000}, {"keepalive_ms", 5000}};
-    fields.insert(fields.end(), keys.begin(), keys.end());
-    if (options.previous) fields.emplace_back("prev", true);
+    wanted.keepalive_ms = 5'000;
     if (options.only != WatchOptions::Only::all)
-        fields.emplace_back("only", options.only == WatchOptions::Only::set ? "set" : "delete");
-    if (std::is_same_v<T, VersionedChange>) fields.emplace_back("with_version", true);
-    guard_version(fields);
-    const Body request(std::move(fields));
+        wanted.only =
+            options.only == WatchOptions::Only::set ? WatchOnly::sets : WatchOnly::deletes;
+    wanted.previous = options.previous;
+    wanted.with_version = std::is_same_v<T, VersionedChange>;
+    Body request = wanted.with_version ? needing_version(kKnowsKeyVersions, wanted) : wanted;
+    request.add(Field::timeout_ms, 2'000U);
     return Call<Stream<T>>([=](typename Watcher<T>::Begun begun) {
         engine->post([=](Core* core) {
             if (core == nullptr) return begun(closed_failure());
@@ -88,8 +88,8 @@ Call<Stream<T>> watch(const SharedEngine& engine, const Value::Map& keys,
     });
 }
 
-template Call<Stream<Change>> watch(const SharedEngine&, const Value::Map&, const WatchOptions&);
-template Call<Stream<VersionedChange>> watch(const SharedEngine&, const Value::Map&,
+template Call<Stream<Change>> watch(const SharedEngine&, const client::Watch&, const WatchOptions&);
+template Call<Stream<VersionedChange>> watch(const SharedEngine&, const client::Watch&,
                                              const WatchOptions&);
 
 }  // namespace raftbus::v1::detail

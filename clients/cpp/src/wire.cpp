@@ -72,9 +72,31 @@ Duration bounded(Milliseconds time) {
     return std::clamp<Milliseconds>(time, {}, std::chrono::days(365));
 }
 
-Value to_value(Consistency consistency) {
-    if (consistency == Consistency::linearizable) return {};  // the default
-    return consistency == Consistency::lease ? "lease" : "local";
+client::Consistency on_wire(Consistency consistency) {
+    if (consistency == Consistency::linearizable) return client::Consistency::linearizable;
+    return consistency == Consistency::lease ? client::Consistency::lease
+                                             : client::Consistency::local;
+}
+
+std::uint64_t on_wire(Milliseconds time) {
+    return static_cast<std::uint64_t>(time.count());
+}
+
+client::KeySpan on_wire(const KeyRange& keys) {
+    if (keys.is_prefix()) return client::Prefix{keys.start()};
+    return client::Range{keys.start(), keys.end()};
+}
+
+client::Set set_of(std::string_view key, std::string_view value, std::optional<Milliseconds> ttl,
+                   LeaseId lease) {
+    client::Set set{.key = key, .value = value, .lease = lease};
+    if (ttl) set.ttl_ms = on_wire(*ttl);
+    return set;
+}
+
+Body needing_version(std::uint32_t version, Body request) {
+    request.add(Field::needs_version, version);
+    return request;
 }
 
 std::optional<std::string> end_of(const KeyRange& keys) {
@@ -87,13 +109,9 @@ Value::Map bound_fields(const KeyRange& keys) {
     return {{"start", blob(keys.start())}, {"end", blob(*end)}};
 }
 
-Value::Map range_fields(const KeyRange& keys) {
-    if (keys.is_prefix()) return {{"prefix", blob(keys.start())}};
-    return bound_fields(keys);
-}
-
 Value::Map range_request(std::string_view op, const KeyRange& keys) {
-    Value::Map fields = range_fields(keys);
+    Value::Map fields =
+        keys.is_prefix() ? Value::Map{{"prefix", blob(keys.start())}} : bound_fields(keys);
     fields.emplace(fields.begin(), "op", op);
     return fields;
 }

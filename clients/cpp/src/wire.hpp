@@ -18,22 +18,22 @@ inline Value blob(std::string_view bytes) {
 // From 0 to a year, so that no sum of times overflows.
 Duration bounded(Milliseconds time);
 
-Value to_value(Consistency consistency);
-// Nil for 0, and for false: the field counts as not given.
-inline Value if_given(std::uint64_t number) {
-    return number != 0 ? Value(number) : Value();
-}
-inline Value if_true(bool truth) {
-    return truth ? Value(true) : Value();
-}
+client::Consistency on_wire(Consistency consistency);
+// A negative time becomes a number that every node refuses.
+std::uint64_t on_wire(Milliseconds time);
+// These two results point into the arguments.
+client::KeySpan on_wire(const KeyRange& keys);
+client::Set set_of(std::string_view key, std::string_view value, std::optional<Milliseconds> ttl,
+                   LeaseId lease);
+// Makes an older cluster refuse the request, because its nodes would ignore a field.
+Body needing_version(std::uint32_t version, Body request);
 
 // Returns the least key above the range, or nullopt if the range includes the last key.
 std::optional<std::string> end_of(const KeyRange& keys);
 // Returns the fields `start`, and `end` or `no_end`.
 Value::Map bound_fields(const KeyRange& keys);
-// As bound_fields(), but a prefix becomes the field `prefix`, which all cluster versions accept.
-Value::Map range_fields(const KeyRange& keys);
-// Returns range_fields() after the field `op`.
+// Begins a request that a user of the C functions completes. A prefix becomes the field `prefix`,
+// which all cluster versions accept.
 Value::Map range_request(std::string_view op, const KeyRange& keys);
 
 Revision read_revision(const Reply& reply);

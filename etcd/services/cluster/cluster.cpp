@@ -136,11 +136,14 @@ void answer_alarm_request(Exchange& exchange, const AlarmRequest& request) {
     });
 }
 
+RpcStatus bad_transferee() {
+    return etcd_error(Code::failed_precondition, "bad leader transferee");
+}
+
 void transfer_leadership(Exchange& exchange, std::uint64_t target) {
-    exchange.try_to({{Field::op, "ELECT"}, {Field::node, target}}, [&exchange, target](
-                                                                       const ValueView& reply) {
-        if (failed_with(reply, "BAD_REQUEST"))
-            return exchange.finish(etcd_error(Code::failed_precondition, "bad leader transferee"));
+    if (!std::in_range<NodeId::rep>(target)) return exchange.finish(bad_transferee());
+    exchange.try_to(client::Elect{NodeId(target)}, [&exchange, target](const ValueView& reply) {
+        if (failed_with(reply, ErrorCode::bad_request)) return exchange.finish(bad_transferee());
         if (!succeeded(reply)) return exchange.finish(status_of(reply));
         if (reply[Field::leader].number() != target)
             return exchange.finish(etcd_error(Code::unavailable, "leader changed"));

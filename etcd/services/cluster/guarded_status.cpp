@@ -17,13 +17,13 @@ void with_status_for_root(Exchange& exchange, const std::string& name, const OnR
         // This request also fails if the user has been deleted in the meantime.
         with_guarded_status(exchange, Audience::users, then);
     };
-    exchange.ask_as_node({{Field::op, "KEYS"}, {Field::name, name}}, check);
+    exchange.ask_as_node(client::Keys{name}, check);
 }
 
 }  // namespace
 
 void with_guarded_status(Exchange& exchange, Audience audience, OnReply then) {
-    exchange.ask({{Field::op, "STATUS"}},
+    exchange.ask(client::Status{},
                  [&exchange, audience, then = std::move(then)](const ValueView& status) {
                      exchange.translator().on_status(status);
                      if (!status[Field::login_required].is_true()) return then(status);

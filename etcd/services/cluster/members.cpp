@@ -119,9 +119,13 @@ void before_change_of(Exchange& exchange, std::uint64_t id, OnReply then) {
     });
 }
 
-// Returns the fields of ADD or UPDATE for these URLs, or ends the call.
-std::optional<NativeRequest> fields_for(Exchange& exchange, const ValueView& status,
-                                        std::uint64_t id, const std::vector<Text>& given) {
+struct PeerAddress {
+    std::string endpoint, urls;
+};
+
+// Returns the address that these URLs give to the member, or ends the call.
+std::optional<PeerAddress> peer_address_for(Exchange& exchange, const ValueView& status,
+                                            std::uint64_t id, const std::vector<Text>& given) {
     const auto refuse = [&](const RpcStatus& reason) {
         exchange.finish(reason);
         return std::nullopt;
@@ -141,9 +145,7 @@ std::optional<NativeRequest> fields_for(Exchange& exchange, const ValueView& sta
             if (member[Field::node].number() != id &&
                 std::ranges::count(*urls, used.address, &Url::address) > 0)
                 return refuse(etcd_error(Code::failed_precondition, "Peer URLs already exists"));
-    return NativeRequest{{Field::node, id},
-                         {Field::peer, urls->front().peer_endpoint()},
-                         {Field::peer_urls, list_of(*urls)}};
+    return PeerAddress{urls->front().peer_endpoint(), list_of(*urls)};
 }
 
 std::uint64_t unused_id(const ValueView& status) {
@@ -155,7 +157,7 @@ std::uint64_t unused_id(const ValueView& status) {
 
 // The leader answers UNSUPPORTED if the new voters would have no quorum.
 void reply_with_members(Exchange& exchange, const ValueView& reply) {
-    if (failed_with(reply, "UNSUPPORTED"))
+    if (failed_with(reply, ErrorCode::unsupported))
         return exchange.finish(etcd_error(Code::unavailable, "unhealthy cluster"));
     if (!succeeded(reply)) return exchange.finish(status_of(reply));
     exchange.reply(list_in(exchange, reply));
@@ -189,7 +191,7 @@ void promote_learner(Exchange& exchange, std::uint64_t id, int polls) {
                 etcd_error(Code::failed_precondition, "can only promote a learner member"));
         if (member[Field::name].empty()) return exchange.finish(learner_not_ready());
         if (is_unreachable(status, id)) return try_again();
-        exchange.try_to({{Field::op, "PROMOTE"}, {Field::node, id}},
+        exchange.try_to(client::Promote{NodeId(id)},
                         [&exchange, try_again](const ValueView& reply) {
                             if (is_throttled(reply)) return try_again();
                             reply_with_members(exchange, reply);
@@ -224,11 +226,13 @@ void serve_member_list(Exchange& exchange, const MemberListRequest& request) {
 void serve_member_add(Exchange& exchange, const MemberAddRequest& request) {
     before_change(exchange, [&exchange, request](const ValueView& status) {
         const std::uint64_t id = unused_id(status);
-        std::optional<NativeRequest> add = fields_for(exchange, status, id, request.peer_urls);
-        if (!add) return;
-        add->add(Field::op, "ADD");
-        add->add(Field::learner, request.is_learner);
-        exchange.ask(std::move(*add), [&exchange, id](const ValueView& reply) {
+        const auto peer = peer_address_for(exchange, status, id, request.peer_urls);
+        if (!peer) return;
+        const client::Add add{.node = NodeId(id),
+                              .peer = peer->endpoint,
+                              .learner = request.is_learner,
+                              .peer_urls = peer->urls};
+        exchange.ask(add, [&exchange, id](const ValueView& reply) {
             exchange.reply(MemberAddResponse{exchange.header(),
                                              member_of(exchange, member_in(reply, id)),
                                              list_in(exchange, reply).members});
@@ -242,18 +246,18 @@ void serve_member_remove(Exchange& exchange, const MemberRequest& request) {
             return exchange.finish(
                 etcd_error(Code::failed_precondition,
                            "re-configuration failed due to not enough started members"));
-        exchange.try_to({{Field::op, "REMOVE"}, {Field::node, id}},
+        exchange.try_to(client::Remove{NodeId(id)},
                         std::bind_front(reply_with_members, std::ref(exchange)));
     });
 }
 
 void serve_member_update(Exchange& exchange, const MemberRequest& request) {
     before_change_of(exchange, request.id, [&exchange, request](const ValueView& status) {
-        auto update = fields_for(exchange, status, request.id, request.peer_urls);
-        if (!update) return;
-        update->add(Field::op, "UPDATE");
-        exchange.try_to(std::move(*update),
-                        std::bind_front(reply_with_members, std::ref(exchange)));
+        const auto peer = peer_address_for(exchange, status, request.id, request.peer_urls);
+        if (!peer) return;
+        const client::Update update{
+            .node = NodeId(request.id), .peer = peer->endpoint, .peer_urls = peer->urls};
+        exchange.try_to(update, std::bind_front(reply_with_members, std::ref(exchange)));
     });
 }
 

@@ -16,16 +16,21 @@ using CallStatus = embedded::Node::Status;
 // All waiting calls share the request for a session, so it has its own timeout.
 constexpr Duration kSessionAttemptTime = 1s;
 
-const char* name_of_consistency(embedded::Node::Consistency consistency) {
+client::Consistency native_consistency(embedded::Node::Consistency consistency) {
     switch (consistency) {
         case embedded::Node::Consistency::lease:
-            return "lease";
+            return client::Consistency::lease;
         case embedded::Node::Consistency::local:
-            return "local";
+            return client::Consistency::local;
         case embedded::Node::Consistency::linearizable:
             break;
     }
-    return "linearizable";
+    return client::Consistency::linearizable;
+}
+
+NativeRequest request_for(const LocalCall& call) {
+    if (call.writes) return client::ApplyToMachine{call.value};
+    return client::QueryMachine{call.value, native_consistency(call.consistency)};
 }
 
 LocalCall::Result refusal_in(const v1::detail::Reply& reply) {
@@ -34,13 +39,17 @@ LocalCall::Result refusal_in(const v1::detail::Reply& reply) {
 }
 
 bool is_temporary(const LocalCall::Result& failure) {
-    return client::retry_after(failure.error) == client::RetryWhen::soon;
+    return client::retry_after(client::error_named(failure.error)) == client::RetryWhen::soon;
 }
 
 }  // namespace
 
 LocalCall::Result not_executed(std::string error, std::string message) {
     return {CallStatus::not_executed, std::move(message), std::move(error)};
+}
+
+LocalCall::Result not_executed(client::ErrorCode error, std::string message) {
+    return not_executed(std::string(to_string(error)), std::move(message));
 }
 
 LocalCall::Result node_has_stopped() {
@@ -55,9 +64,9 @@ void LocalCalls::start(LocalCall call) {
     if (draining_) return call.done(node_has_stopped());
     if (!health_.error.empty()) return call.done(not_executed(health_.error, health_.message));
     if (call.value.size() > kValueBytesMax)
-        return call.done(not_executed("TOO_LARGE", "the request has " +
-                                                       std::to_string(call.value.size()) +
-                                                       " bytes; the limit is 16 MiB"));
+        return call.done(not_executed(client::ErrorCode::too_large,
+                                      "the request has " + std::to_string(call.value.size()) +
+                                          " bytes; the limit is 16 MiB"));
     const std::uint64_t id = ++last_id_;
     Pending& pending = pending_.try_emplace(id, loop_, std::move(call)).first->second;
     pending.id = id;
@@ -75,20 +84,16 @@ void LocalCalls::attempt(Pending& pending) {
     if (call.writes && pending.session == 0) pending.session = session_;
     pending.awaits_session = call.writes && pending.session == 0;
     if (pending.awaits_session) {
-        if (pending.failure.error == "BUSY")
-            pending.failure = not_executed("TIMEOUT", "no session could be opened in time");
+        if (client::error_named(pending.failure.error) == client::ErrorCode::busy)
+            pending.failure =
+                not_executed(client::ErrorCode::timeout, "no session could be opened in time");
         if (session_request_ != 0) return;
-        v1::detail::Body body = v1::detail::Body::of("SESSION");
+        v1::detail::Body body = client::OpenSession{};
         session_request_ = ++last_id_;
         return send(body, session_request_, kSessionAttemptTime);
     }
-    v1::detail::Body body =
-        v1::detail::Body::of(call.writes ? "APPLY" : "QUERY", call.value.size());
-    body.add(Field::value, Binary{call.value});
-    if (call.writes)
-        body.add(Field::session, pending.session).add(Field::seq, pending.number);
-    else
-        body.add_value(Field::consistency, name_of_consistency(call.consistency));
+    v1::detail::Body body = request_for(call);
+    if (call.writes) body.add(Field::session, pending.session).add(Field::seq, pending.number);
     // An attempt gets all the time, because the next one would queue behind it.
     const Duration left = call.deadline - steady_now();
     pending.in_flight = true;
@@ -139,7 +144,7 @@ void LocalCalls::on_reply(Pending& pending, const Reply& reply) {
     const LocalCall::Result failure = refusal_in(reply);
     if (!pending.doubtful && overload_named(reply[Field::reason].text()) != Incident::Reason::none)
         return fail(pending, failure);
-    if (failure.error != "SESSION_EXPIRED")
+    if (client::error_named(failure.error) != client::ErrorCode::session_expired)
         return retry_or_fail(pending, failure, is_temporary(failure));
     if (session_ == std::exchange(pending.session, 0)) session_ = 0;
     // The next session would not know of an earlier attempt.
@@ -160,7 +165,7 @@ void LocalCalls::on_deadline(Pending& pending) {
     constexpr Duration kReplyTime = 250ms;
     if (!pending.in_flight) return fail(pending, pending.failure);
     pending.deadline.start(kReplyTime, [this, &pending] {
-        fail(pending, not_executed("TIMEOUT", "the node did not answer in time"));
+        fail(pending, not_executed(client::ErrorCode::timeout, "the node did not answer in time"));
     });
 }
 

@@ -11,6 +11,7 @@
 #include "bus/client_port/local_clients.hpp"
 #include "clients/cpp/core/body.hpp"
 #include "clients/cpp/core/window.hpp"
+#include "messages/protocol/errors.hpp"
 
 namespace raftbus::cli {
 
@@ -26,6 +27,7 @@ struct LocalCall {
 
 // Returns the result of a call that has changed nothing.
 LocalCall::Result not_executed(std::string error, std::string message);
+LocalCall::Result not_executed(client::ErrorCode error, std::string message);
 LocalCall::Result node_has_stopped();
 
 // A client of the node's own gateway, which forwards commands to the leader. Every attempt of a
@@ -63,7 +65,8 @@ private:
         bool doubtful = false;  // An earlier attempt may have been executed.
         Duration pause = std::chrono::milliseconds(2);  // The time before the next attempt.
         // The result if the deadline passes now.
-        LocalCall::Result failure = not_executed("BUSY", "too many earlier calls are waiting");
+        LocalCall::Result failure =
+            not_executed(client::ErrorCode::busy, "too many earlier calls are waiting");
         v1::detail::Timer deadline, retry;
     };
 
