@@ -6,6 +6,7 @@
 
 #include <msgpack.hpp>
 #include <sstream>
+#include <stdexcept>
 #include <string>
 #include <string_view>
 
@@ -46,10 +47,8 @@ inline constexpr Limits kLimits{.key_bytes_max = 8, .value_bytes_max = 16, .leas
 template <class Kind>
 Kind taken(const std::string& body, const Limits& limits = kLimits) {
     const Decoded decoded = decode_request(body, limits);
-    if (const auto* failure = std::get_if<Failure>(&decoded.outcome)) {
-        ADD_FAILURE() << failure->message;
-        return {};
-    }
+    if (const auto* failure = std::get_if<Failure>(&decoded.outcome))
+        throw std::invalid_argument(failure->message);
     return std::get<Kind>(std::get<Request>(decoded.outcome).operation);
 }
 
