@@ -10,6 +10,7 @@
 #include <memory>
 
 #include "net/certificate_names.hpp"
+#include "net/pem_file.hpp"
 
 namespace raftbus::net {
 namespace {
@@ -128,9 +129,9 @@ ChainVerdict verify_chain(X509_STORE_CTX* check, Purpose purpose) {
 
 std::vector<std::string> weak_keys_in(const std::string& path, int security_level) {
     pem_password_cb* const refuse_password = [](char*, int, int, void*) { return 0; };
-    const std::unique_ptr<BIO, decltype(&BIO_free)> file(BIO_new_file(path.c_str(), "r"), BIO_free);
+    const PemText file = read_pem_text(path);
     std::vector<std::string> weak;
-    while (file) {
+    for (;;) {
         const std::unique_ptr<X509, decltype(&X509_free)> certificate(
             PEM_read_bio_X509(file.get(), nullptr, refuse_password, nullptr), X509_free);
         if (!certificate) break;

@@ -8,6 +8,8 @@
 #include <memory>
 #include <vector>
 
+#include "net/pem_file.hpp"
+
 namespace raftbus::net {
 namespace {
 
@@ -19,21 +21,21 @@ std::string bytes_of_serial(const ASN1_INTEGER* serial) {
 }
 
 // Returns no list at all if one of them is damaged.
-std::vector<OwnedList> lists_in(BIO* file) {
+std::vector<OwnedList> lists_in(BIO* text, BIO* file) {
     // OpenSSL would otherwise ask the terminal for the password of an encrypted file.
     pem_password_cb* const refuse_password = [](char*, int, int, void*) { return 0; };
     std::vector<OwnedList> lists;
-    while (X509_CRL* const list = PEM_read_bio_X509_CRL(file, nullptr, refuse_password, nullptr))
+    while (X509_CRL* const list = PEM_read_bio_X509_CRL(text, nullptr, refuse_password, nullptr))
         lists.emplace_back(list, X509_CRL_free);
     if (ERR_GET_REASON(ERR_peek_last_error()) != PEM_R_NO_START_LINE) return {};
-    if (!lists.empty() || BIO_seek(file, 0) < 0) return lists;
+    if (!lists.empty()) return lists;
     if (X509_CRL* const list = d2i_X509_CRL_bio(file, nullptr))
         lists.emplace_back(list, X509_CRL_free);
     return lists;
 }
 
-std::optional<std::set<std::string>> serials_in(BIO* file) {
-    const std::vector<OwnedList> lists = lists_in(file);
+std::optional<std::set<std::string>> serials_in(BIO* text, BIO* file) {
+    const std::vector<OwnedList> lists = lists_in(text, file);
     if (lists.empty()) return std::nullopt;
     std::set<std::string> serials;
     for (const OwnedList& list : lists) {
@@ -54,9 +56,11 @@ Status RevocationList::refresh() {
                       about.st_ctim.tv_nsec};
     if (stamp_ != stamp) {
         ERR_set_mark();  // The errors of parsing must not reach the caller's handshake.
+        const PemText text = read_pem_text(path_);
+        const bool readable = BIO_ctrl_pending(text.get()) > 0;
         const std::unique_ptr<BIO, decltype(&BIO_free)> file(
-            exists ? BIO_new_file(path_.c_str(), "rb") : nullptr, BIO_free);
-        serials_ = file ? serials_in(file.get()) : std::nullopt;
+            exists && readable ? BIO_new_file(path_.c_str(), "rb") : nullptr, BIO_free);
+        serials_ = file ? serials_in(text.get(), file.get()) : std::nullopt;
         stamp_ = file ? std::optional(stamp) : std::nullopt;
         ERR_pop_to_mark();
     }

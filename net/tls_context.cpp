@@ -13,6 +13,7 @@
 
 #include "net/certificate_chain.hpp"
 #include "net/certificate_names.hpp"
+#include "net/pem_file.hpp"
 
 namespace raftbus::net {
 namespace {
@@ -223,9 +224,7 @@ std::string TlsContext::fault_of_purpose(const SSL_CTX* context) const {
 
 Status TlsContext::load_files(SSL_CTX* context) const {
     if (role_ == TlsRole::relay_client && files_.certificate.empty()) return Done{};
-    // OpenSSL would otherwise ask the terminal for the password of an encrypted key.
-    SSL_CTX_set_default_passwd_cb(context, [](char*, int, int, void*) { return 0; });
-    if (SSL_CTX_use_certificate_chain_file(context, files_.certificate.c_str()) != 1)
+    if (!load_pem_chain(context, files_.certificate))
         return unusable_certificate(files_.certificate, context);
     // A relay may have no peers, so it only refuses to replace a fit certificate by an unfit one.
     if (role_ == TlsRole::http_server || (context_ && fault_of_purpose().empty()))
@@ -235,8 +234,7 @@ Status TlsContext::load_files(SSL_CTX* context) const {
     // At the start there is no better certificate, and the node's other ports must still open.
     if (context_ && X509_cmp_current_time(X509_get0_notAfter(own)) < 0)
         return Error{files_.certificate + " has expired"};
-    if (SSL_CTX_use_PrivateKey_file(context, files_.key.c_str(), SSL_FILETYPE_PEM) != 1 ||
-        SSL_CTX_check_private_key(context) != 1)
+    if (!load_pem_key(context, files_.key) || SSL_CTX_check_private_key(context) != 1)
         return unusable(files_.key, "the unencrypted private key of " + files_.certificate);
     return Done{};
 }
@@ -251,7 +249,7 @@ Status TlsContext::load_authorities(SSL_CTX* context) {
     }
     if (files_.authority.empty())
         SSL_CTX_set_default_verify_paths(context);
-    else if (SSL_CTX_load_verify_file(context, files_.authority.c_str()) != 1)
+    else if (!load_pem_authorities(context, files_.authority))
         return unusable(files_.authority, "the authorities of client certificates in PEM format");
     // After the start, a faulty list refuses handshakes, but does not hold back new certificates.
     if (!context_ && !files_.revocations.empty())

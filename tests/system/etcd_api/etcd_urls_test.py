@@ -120,6 +120,18 @@ class ClientCertificates(WithMembers):
             subprocess.run(["openssl", *words], cwd=self.directory, capture_output=True, check=True)
         return self.directory / "revoked"
 
+    def test_pem_files_may_have_blank_lines(self):
+        flags, (certificate, key) = [], self.certificate("server")
+        for flag, path in (("cert", certificate), ("key", key), ("trusted-ca", self.authority()),
+                           ("client-crl", self.revoke("eve"))):
+            with open(path, encoding="ascii") as file:
+                (self.directory / flag).write_text(file.read().replace("\n", "\r\n \r\n"))
+            flags += [f"--{flag}-file", self.directory / flag]
+        member = self.member(*flags)
+        member.url, member.tls = with_tls(member.url), self.context(self.certificate("ann"))
+        self.start(member)
+        self.assertNotEqual(fetch(f"{member.url}/version", self.context(self.certificate("eve")))[0], 200)
+
     def test_a_revocation_list_counts_at_once_and_a_damaged_one_admits_nobody(self):
         revoked, (certificate, key) = self.revoke("eve"), self.certificate("server")
         flags = "--cert-file", certificate, "--key-file", key, "--client-crl-file", revoked
