@@ -5,6 +5,8 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cmath>
+#include <cstdlib>
 
 #include "node/drop_in/yaml_file.hpp"
 #include "toolkit/display.hpp"
@@ -70,6 +72,30 @@ std::string flag_name_of(const YamlEntry& entry) {
     if (entry.section == "client-transport-security") return restricts ? "client-cert-" + key : key;
     if (entry.section == "socket-options") return "socket-" + key;
     return entry.section.empty() ? key : entry.section + "." + key;
+}
+
+// Converts the spellings that only YAML has. Helm writes a large integer as 8.589934592e+09.
+std::string flag_value_of(const Flag& flag, const YamlEntry& entry) {
+    const std::string word = to_lower_case(entry.value);
+    if (flag.is_switch() && (word == "y" || word == "n")) return word == "y" ? "true" : "false";
+    if (!flag.is_typed() || word.find_first_of(".ex") == std::string::npos) return entry.value;
+    char* end = nullptr;
+    const double number = std::strtod(word.c_str(), &end);
+    return *end == '\0' && number == std::floor(number) ? fmt::format("{:.0f}", number)
+                                                        : entry.value;
+}
+
+// etcd ignores the case of a key, whereas earlier releases have ignored a key with capitals. Either
+// reading of a key that selects the data directory could therefore start a member without its data.
+void lower_case_of_key(YamlEntry& entry, const std::string& where) {
+    const std::string key = to_lower_case(entry.key);
+    if (key != entry.key && entry.section.empty() && (key == "data-dir" || key == "name"))
+        throw Failure(Exit::refused, where + " has capital letters",
+                      "write " + key +
+                          " as etcd reads it; if an earlier release of raftbus has run with this "
+                          "file, remove the line instead");
+    entry.key = key;
+    entry.section = to_lower_case(entry.section);
 }
 
 }  // namespace
@@ -163,14 +189,19 @@ void FlagValues::read_variables(const Environment& environment) {
 
 // etcd ignores unknown keys. A misspelt key in a section on TLS could leave a port open.
 void FlagValues::read_yaml(const std::string& path) {
-    for (const YamlEntry& entry : read_yaml_file(path)) {
-        const std::string name = flag_name_of(entry);
+    std::vector<YamlEntry> entries = read_yaml_file(path);
+    // etcd reads the settings of TLS only in their sections, so the sections take precedence.
+    std::ranges::stable_partition(entries,
+                                  [](const YamlEntry& one) { return one.section.empty(); });
+    for (YamlEntry& entry : entries) {
         const std::string where = fmt::format("{} in {}, line {},", entry.key, path, entry.line);
+        lower_case_of_key(entry, where);
+        const std::string name = flag_name_of(entry);
         const Flag* const flag = find_flag(name);
         if (flag != nullptr && flag->is_typed() && entry.is_quoted && entry.value.empty())
             refuse_empty(where);
         if (flag != nullptr && name != "help" && name != "version")
-            set(*flag, entry.value, where);
+            set(*flag, flag_value_of(*flag, entry), where);
         else if (entry.value.empty())
             continue;
         else if (name.ends_with("-transport-security") || entry.section.ends_with("-security"))

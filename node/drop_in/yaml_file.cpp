@@ -16,6 +16,7 @@ namespace {
 // Aliases can repeat a part of the file any number of times, so the limit also applies to the
 // result.
 constexpr std::size_t kYamlBytesMax = 64 << 10;
+constexpr int kYamlMergesMax = 100;  // A mapping can merge itself.
 
 // Owns the first document of a file.
 class YamlDocument {
@@ -55,13 +56,24 @@ private:
         for (const yaml_node_pair_t& pair : std::span(pairs.start, pairs.top)) {
             const yaml_node_t &key = node(pair.key), &value = node(pair.value);
             const std::string name = scalar(key);
-            if (name.empty() || name == "<<") fail(key.start_mark, "expected the name of a flag");
-            if (value.type == YAML_MAPPING_NODE && section.empty())
+            if (name.empty()) fail(key.start_mark, "expected the name of a flag");
+            if (name == "<<")
+                merge(value, section, all);
+            else if (value.type == YAML_MAPPING_NODE && section.empty())
                 add(value, name, all);
             else
                 all.push_back(
                     {section, name, text_of(value), key.start_mark.line + 1, is_quoted(value)});
         }
+    }
+
+    // In a list of mappings, the first one takes precedence, so it is added last.
+    void merge(const yaml_node_t& value, const std::string& section, std::vector<YamlEntry>& all) {
+        if (++merges_ > kYamlMergesMax) fail(value.start_mark, "the file has too many merges (<<)");
+        if (value.type != YAML_SEQUENCE_NODE) return add(value, section, all);
+        const auto& items = value.data.sequence.items;
+        for (const int* item = items.top; item != items.start; --item)
+            merge(node(item[-1]), section, all);
     }
 
     static bool is_quoted(const yaml_node_t& value) {
@@ -92,6 +104,7 @@ private:
     const std::string path_;
     yaml_document_t document_{};
     std::size_t bytes_ = 0;  // The size of all scalars that were read.
+    int merges_ = 0;
 };
 
 }  // namespace

@@ -104,12 +104,23 @@ class Sources(WithMembers):
         member.logs("--name and its variable have no effect")
         member.logs("line 6, is unknown")
 
+    def test_the_file_may_use_the_spellings_that_etcd_reads(self):
+        member = self.with_file("<<: [{name: first}, {name: second, max-txn-ops: 0x400}]\nenable-grpc-gateway: y\n"
+                                "Quota-Backend-Bytes: 8.589934592e+09\n"
+                                "Client-Transport-Security: {auto-tls: n}\nauto-tls: true\n")
+        member.wait()
+        self.assertEqual([one["name"] for one in member.members().values()], ["first"])
+        self.assertRegex(member.tool("config"), r"txn-parts-max +3072 ")
+        with json_client(member) as client:
+            eventually(lambda: client.done("maintenance/status").get("dbSizeQuota") == 2**33, "the quota counts")
+
     def test_a_faulty_file_is_refused(self):
         for text, refusal in (("name: [a\n", "line 5"), ("name: a\n\tb: c\n", "line 5"),
                               ("name: &a [*a]\n", "expected a single value"), ("#" * 70_000, "exceeds 64 KiB"),
                               ("peer-transport-security:\n  cert-fiel: x\n", "is not a supported setting of TLS"),
                               ("client-transport-security:\n  auto-tls: true\n", "no client URL has TLS"),
                               ("client-transport-security:\n  client-cert-auth: ''\n", "has an empty value"),
+                              ("Data-Dir: other\n", "has capital letters"), ("<<: &a {<<: *a}\n", "too many merges"),
                               ("force-new-cluster: perhaps\n", "is neither true nor false")):
             self.assertIn(refusal, self.with_file(text).refusal())
 
