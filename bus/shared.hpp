@@ -52,9 +52,14 @@ struct BusCounters {
     Counter client_received, client_malformed, client_unsent;
 
     BusCounts read() const {
-        return {peer_sent.value(),        peer_unsent.value(),    peer_received.value(),
-                peer_refused.value(),     peer_malformed.value(), client_received.value(),
-                client_malformed.value(), client_unsent.value()};
+        return {.peer_sent = peer_sent.value(),
+                .peer_unsent = peer_unsent.value(),
+                .peer_received = peer_received.value(),
+                .peer_refused = peer_refused.value(),
+                .peer_malformed = peer_malformed.value(),
+                .client_received = client_received.value(),
+                .client_malformed = client_malformed.value(),
+                .client_unsent = client_unsent.value()};
     }
 };
 

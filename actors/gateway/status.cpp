@@ -191,12 +191,19 @@ void GatewayStatus::tell_bus(const Asked& asked, const client::StatusReply& stat
     client::append_reply(packed, {}, keys.has_file() ? without_digests(status) : status);
     context_.tell(
         ActorName::bus,
-        GatewayReport{
-            asked.for_bus->ask, SharedBytes::own(std::move(packed)), replies_.tally().all(),
-            asked.replicator->followers, asked.for_bus->watches, asked.election->leader_changes,
-            asked.replicator->end, asked.state->counts, in_flight_.busiest(),
-            keys.has_file() ? next_expiry(keys.keyring(), context_.wall_time()) : WallTime(),
-            !keys.has_file() || keys.recent()});
+        GatewayReport{.ask = asked.for_bus->ask,
+                      .status = SharedBytes::own(std::move(packed)),
+                      .requests = replies_.tally().all(),
+                      .followers = asked.replicator->followers,
+                      .watches = asked.for_bus->watches,
+                      .leader_changes = asked.election->leader_changes,
+                      .end = asked.replicator->end,
+                      .counts = asked.state->counts,
+                      .busiest = in_flight_.busiest(),
+                      .credential_expiry = keys.has_file()
+                                               ? next_expiry(keys.keyring(), context_.wall_time())
+                                               : WallTime(),
+                      .shows_keys = !keys.has_file() || keys.recent()});
 }
 
 std::vector<client::MemberInfo> GatewayStatus::described(const std::vector<Member>& members) const {

@@ -238,7 +238,12 @@ struct QueryMaker {
                             history.get.as_of, history.offset};
     }
     Query operator()(const client::ListLeases& list) {
-        LeaseQuery query{LeaseForm::list, {}, 0, list.after, list.limit, list.all_ids};
+        LeaseQuery query{.form = LeaseForm::list,
+                         .leases = {},
+                         .owner = 0,
+                         .after = list.after,
+                         .limit = list.limit,
+                         .all_ids = list.all_ids};
         query.with_version = list.with_version;
         if (list.lease) query.leases = {list.lease};
         if (list.span)

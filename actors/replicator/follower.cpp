@@ -74,9 +74,18 @@ void Follower::on(const Heartbeat& heartbeat, NodeId leader, const Offer& offer)
     if (std::exchange(answered_, heartbeat.round) == heartbeat.round) return;
     const LogRoom room = log_.room();
     const auto drift = offer.promised > 0s ? std::optional(offer.drift) : std::nullopt;
-    reply(HeartbeatReply{term_, heartbeat.round, matched_, acknowledged(), offer.priority, disk_,
-                         log_.state_wanted(), offer.promised, log_.state_overloaded(),
-                         room.nearly_full, room.room, drift});
+    reply(HeartbeatReply{.term = term_,
+                         .round = heartbeat.round,
+                         .last = matched_,
+                         .matched = acknowledged(),
+                         .priority = offer.priority,
+                         .disk = disk_,
+                         .state_wanted = log_.state_wanted(),
+                         .promised = offer.promised,
+                         .overloaded = log_.state_overloaded(),
+                         .nearly_full = room.nearly_full,
+                         .room = room.room,
+                         .drift = drift});
 }
 
 // ---- snapshots

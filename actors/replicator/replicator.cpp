@@ -63,10 +63,15 @@ void Replicator::on(const Fence& fence, const Envelope&) {
     // A node whose state is being replaced cannot lead meanwhile.
     const bool fit = log_.storage_answers(options_.storage_stall) && !log_.installing();
     const bool forgetful = rebuilding() || !fit_to_vote();
-    context_.tell(
-        ActorName::election,
-        Fenced{fence.term, LogStatus{log_.last(), log_.configuration(), since_leader, fit, removed_,
-                                     forgetful, diverged_, log_.short_of_space()}});
+    context_.tell(ActorName::election,
+                  Fenced{fence.term, LogStatus{.last = log_.last(),
+                                               .configuration = log_.configuration(),
+                                               .since_leader = since_leader,
+                                               .storage_answers = fit,
+                                               .removed = removed_,
+                                               .forgetful = forgetful,
+                                               .diverged = diverged_,
+                                               .nearly_full = log_.short_of_space()}});
 }
 
 // Design rule 3.
@@ -500,28 +505,29 @@ void Replicator::on(const AskReport& ask, const Envelope& envelope) {
         for (const auto& [node, peer] : leader->peers())
             followers.push_back({node, peer.match(), peer.credit(options_.in_flight_bytes_max)});
     }
-    context_.send(
-        envelope.from,
-        ReplicatorReport{ask.ask,
-                         log_.tail().first_on_disk(),
-                         log_.last().index,
-                         log_.commit(),
-                         configuration.everybody(),
-                         log_.storage_answers(options_.storage_stall),
-                         member,
-                         log_.committed_configuration().configuration.version,
-                         log_.short_of_space(),
-                         cluster,
-                         committed.incarnation.id,
-                         !removed_ && has_wrong_directory(),
-                         leader_commit_,
-                         std::move(followers),
-                         log_.end_report(),
-                         heard ? std::optional(context_.now() - *heard) : std::nullopt,
-                         std::max(promise_.remaining(), Duration()),
-                         configuration.epoch,
-                         configuration.removed.empty() ? NodeId() : configuration.removed.back(),
-                         leads() ? leading()->alarms() : following().alarms()});
+    context_.send(envelope.from,
+                  ReplicatorReport{
+                      .ask = ask.ask,
+                      .first = log_.tail().first_on_disk(),
+                      .last = log_.last().index,
+                      .commit = log_.commit(),
+                      .members = configuration.everybody(),
+                      .storage_answers = log_.storage_answers(options_.storage_stall),
+                      .member = member,
+                      .version = log_.committed_configuration().configuration.version,
+                      .storage_full = log_.short_of_space(),
+                      .cluster = cluster,
+                      .incarnation = committed.incarnation.id,
+                      .kept_out = !removed_ && has_wrong_directory(),
+                      .leader_commit = leader_commit_,
+                      .followers = std::move(followers),
+                      .end = log_.end_report(),
+                      .leader_age = heard ? std::optional(context_.now() - *heard) : std::nullopt,
+                      .promised = std::max(promise_.remaining(), Duration()),
+                      .epoch = configuration.epoch,
+                      .highest_removed =
+                          configuration.removed.empty() ? NodeId() : configuration.removed.back(),
+                      .alarms = leads() ? leading()->alarms() : following().alarms()});
 }
 
 LogIndex Replicator::matched() const {

@@ -116,8 +116,12 @@ void StateMachine::report_applied() {
 Applied StateMachine::progress(bool overloaded) {
     const KvParts& parts = state_.parts();
     const KvProgress& now = parts.progress;
-    Applied applied{now.applied.index, now.clock,  parts.due(),
-                    now.digest,        overloaded, parts.key_versions};
+    Applied applied{.index = now.applied.index,
+                    .clock = now.clock,
+                    .due = parts.due(),
+                    .digest = now.digest,
+                    .overloaded = overloaded,
+                    .needs_ticks = parts.key_versions};
     if (machine_) machine_->complete(applied);
     return applied;
 }
@@ -249,25 +253,25 @@ StateReport StateMachine::report() const {
     quotas.convert_mark(context_.self().node);  // The state has a mark only before kKnowsAlarms.
     report.alarms = quotas.alarms();
     if (const Quota* backend = quotas.backend()) report.backend_quota = *backend;
-    report.counts = {parts.sessions.size(),
-                     parts.expiries.size(),
-                     state_.flushed().index,
-                     incoming_.size(),
-                     incoming_.received(),
-                     parts.leases.ids().size(),
-                     std::max(parts.floor, parts.history.first(report.applied)),
-                     parts.history.log().bytes(),
-                     parts.history.cut(),
-                     reads_.keys_loaded() + prefetcher_.keys_loaded(),
-                     state_.lookups().blocking(),
-                     parts.quotas.fullest(&Quota::keys, &Quota::keys_max),
-                     parts.quotas.fullest(&Quota::bytes, &Quota::bytes_max),
-                     archive_.writer().gaps(),
-                     archive_.writer().lag(),
-                     flusher_.times(),
-                     parts.machine.counts(),
-                     parts.keys_set,
-                     parts.keys_deleted};
+    report.counts = {.sessions = parts.sessions.size(),
+                     .expiring = parts.expiries.size(),
+                     .flushed = state_.flushed().index,
+                     .snapshot_bytes = incoming_.size(),
+                     .snapshot_received = incoming_.received(),
+                     .leases = parts.leases.ids().size(),
+                     .history_first = std::max(parts.floor, parts.history.first(report.applied)),
+                     .history_bytes = parts.history.log().bytes(),
+                     .history_cut = parts.history.cut(),
+                     .background_lookups = reads_.keys_loaded() + prefetcher_.keys_loaded(),
+                     .blocking_lookups = state_.lookups().blocking(),
+                     .quota_keys_used = parts.quotas.fullest(&Quota::keys, &Quota::keys_max),
+                     .quota_bytes_used = parts.quotas.fullest(&Quota::bytes, &Quota::bytes_max),
+                     .archive_gaps = archive_.writer().gaps(),
+                     .archive_lag = archive_.writer().lag(),
+                     .flush_times = flusher_.times(),
+                     .machine = parts.machine.counts(),
+                     .keys_set = parts.keys_set,
+                     .keys_deleted = parts.keys_deleted};
     report.counts.last_change = parts.last_change.revision();
     report.counts.changes = parts.key_versions ? parts.last_change.count() : 0;
     return report;

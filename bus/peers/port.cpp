@@ -148,14 +148,14 @@ void PeerPort::refuse(RefusalCause cause, const Preamble& preamble, Moment now) 
                                            admission_.spoken(), shared_.config.link.terms);
     // Answers are as rare as lines in the log, or two nodes could keep each other busy.
     if (!complaints_.say(LogLevel::error, key, text, now)) return;
-    const PeerRefusal refusal{cause,
-                              shared_.config.id,
-                              admission_.speaks().newest,
-                              shared_.config.cluster,
-                              admission_.committed(),
-                              admission_.speaks().oldest,
-                              admission_.spoken(),
-                              admission_.formed()};
+    const PeerRefusal refusal{.cause = cause,
+                              .by = shared_.config.id,
+                              .version = admission_.speaks().newest,
+                              .cluster = shared_.config.cluster,
+                              .index = admission_.committed(),
+                              .oldest = admission_.speaks().oldest,
+                              .spoken = admission_.spoken(),
+                              .formed = admission_.formed()};
     Frames answer;
     answer.push_back(std::move(frames_[0]));
     answer.push_back(copied_frame(encode_refusal(refusal)));

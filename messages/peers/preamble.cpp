@@ -101,14 +101,15 @@ Result<PeerRefusal> decode_refusal(std::string_view bytes) {
     const auto cluster = array.text(4);
     if (array.text(0) != kRefusalMagic || !cause || !by || !version || !cluster)
         return Error{"not a refusal"};
-    return PeerRefusal{static_cast<RefusalCause>(*cause),
-                       NodeId(static_cast<std::uint32_t>(*by)),
-                       static_cast<std::uint32_t>(*version),
-                       std::string(*cluster),
-                       LogIndex(array.number(5, UINT64_MAX).value_or(0)),
-                       static_cast<std::uint32_t>(array.number(6, *version).value_or(0)),
-                       static_cast<std::uint32_t>(array.number(7, UINT32_MAX).value_or(1)),
-                       array.number(8, UINT64_MAX).value_or(0)};
+    return PeerRefusal{
+        .cause = static_cast<RefusalCause>(*cause),
+        .by = NodeId(static_cast<std::uint32_t>(*by)),
+        .version = static_cast<std::uint32_t>(*version),
+        .cluster = std::string(*cluster),
+        .index = LogIndex(array.number(5, UINT64_MAX).value_or(0)),
+        .oldest = static_cast<std::uint32_t>(array.number(6, *version).value_or(0)),
+        .spoken = static_cast<std::uint32_t>(array.number(7, UINT32_MAX).value_or(1)),
+        .formed = array.number(8, UINT64_MAX).value_or(0)};
 }
 
 }  // namespace raftbus

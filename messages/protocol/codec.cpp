@@ -207,7 +207,12 @@ private:
     Get read(As<Get>) {
         if (fields_.has(Field::keys) && !fields_.has(Field::key)) return get_of_list();
         const bool with_ttl = flag(Field::with_ttl);
-        const Get get{key(), consistency(), as_of(), with_ttl, with_version(), flag(Field::pin)};
+        const Get get{.key = key(),
+                      .consistency = consistency(),
+                      .as_of = as_of(),
+                      .with_ttl = with_ttl,
+                      .with_version = with_version(),
+                      .pin = flag(Field::pin)};
         if (with_ttl && get.with_version)
             bad("GET takes either 'with_ttl' or 'with_version', not both");
         if (with_ttl && get.as_of)
@@ -506,12 +511,12 @@ private:
                 WallTime(static_cast<std::int64_t>(std::min(number(Field::epoch), kIndexEnd)))};
     }
     Update read(As<Update>) {
-        const Update update{member(),
-                            fields_.text(Field::peer).value_or(""),
-                            fields_.text(Field::client).value_or(""),
-                            fields_.text(Field::name).value_or(""),
-                            fields_.text(Field::peer_urls).value_or(""),
-                            fields_.text(Field::client_urls).value_or("")};
+        const Update update{.node = member(),
+                            .peer = fields_.text(Field::peer).value_or(""),
+                            .client = fields_.text(Field::client).value_or(""),
+                            .name = fields_.text(Field::name).value_or(""),
+                            .peer_urls = fields_.text(Field::peer_urls).value_or(""),
+                            .client_urls = fields_.text(Field::client_urls).value_or("")};
         if (update.peer.empty() && update.client.empty() && !update.has_labels())
             missing("'peer' or 'client' (str), the node's new endpoint: tcp://HOST:PORT");
         return update;

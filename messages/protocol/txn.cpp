@@ -169,13 +169,14 @@ private:
         const auto key = fields.bytes(Field::key, limits_.key_bytes_max);
         const auto prefix = fields.bytes(Field::prefix, limits_.key_bytes_max);
         const auto present = test("present", MsgpackKind::boolean);
-        const TxnCondition condition{key.value_or(prefix.value_or("")),
-                                     fields.bytes(Field::value, limits_.value_bytes_max),
-                                     test("revision", MsgpackKind::unsigned_integer),
-                                     present ? std::optional(*present != 0) : std::nullopt,
-                                     test("unchanged_since", MsgpackKind::unsigned_integer),
-                                     test("count", MsgpackKind::unsigned_integer),
-                                     fields.number(Field::lease)};
+        const TxnCondition condition{
+            .key = key.value_or(prefix.value_or("")),
+            .value = fields.bytes(Field::value, limits_.value_bytes_max),
+            .revision = test("revision", MsgpackKind::unsigned_integer),
+            .present = present ? std::optional(*present != 0) : std::nullopt,
+            .unchanged_since = test("unchanged_since", MsgpackKind::unsigned_integer),
+            .count = test("count", MsgpackKind::unsigned_integer),
+            .lease = fields.number(Field::lease)};
         if (const char* fault = fault_in(condition, key.has_value(), prefix.has_value()))
             fields.fail(ErrorCode::bad_request, fault);
         pass_on(fields);

@@ -75,11 +75,19 @@ public:
         if (!value) return wrong("its header is damaged");
         const auto text = [&](const char* name) { return std::string((*value)[name].text()); };
         const auto number = [&](const char* name) { return (*value)[name].number(); };
-        const BackupHead head{
-            text("cluster"), number("node"),    number("revision"),          number("term"),
-            text("digest"),  number("time_us"), number("made_ms"),           number("size"),
-            text("version"), number("at"),      (*value)["local"].is_true(), text("cluster_name"),
-            number("epoch")};
+        const BackupHead head{.cluster = text("cluster"),
+                              .node = number("node"),
+                              .revision = number("revision"),
+                              .term = number("term"),
+                              .digest = text("digest"),
+                              .time_us = number("time_us"),
+                              .made_ms = number("made_ms"),
+                              .size = number("size"),
+                              .version = text("version"),
+                              .at = number("at"),
+                              .local = (*value)["local"].is_true(),
+                              .cluster_name = text("cluster_name"),
+                              .epoch = number("epoch")};
         left_ = head.size;
         return head;
     }

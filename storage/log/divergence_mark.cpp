@@ -38,8 +38,14 @@ std::optional<Divergence> load_divergence(Disk& disk) {
         if (next != end) ++next;
     }
     const auto [index, digest, expected, by_majority, of_machine, from, to, in_reply] = numbers;
-    const Divergence diverged{LogIndex(index), digest,         expected,     by_majority != 0,
-                              of_machine != 0, LogIndex(from), LogIndex(to), in_reply != 0};
+    const Divergence diverged{.index = LogIndex(index),
+                              .digest = digest,
+                              .expected = expected,
+                              .by_majority = by_majority != 0,
+                              .of_machine = of_machine != 0,
+                              .from = LogIndex(from),
+                              .to = LogIndex(to),
+                              .in_reply = in_reply != 0};
     return line == divergence_line(diverged) ? diverged : Divergence();
 }
 

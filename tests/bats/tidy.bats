@@ -134,6 +134,12 @@ includes() {
             bus/metrics/load_meter.hpp observe/page/{calls,faults,feed,gatherer,server,site,trends}.hpp cli/running/demo.cpp node/library/{private_logging.cpp,embedded/{call_thread.hpp,callback_thread.hpp,exit_hook.cpp,late_callbacks.hpp,running_node.?pp}} node/machine/call_watch.?pp
 }
 
+# ---- types
+
+@test "a message with more than five values names its fields" {
+    files {messages,storage,actors,bus,etcd,recording,node}/'*.?pp' | xargs python3 tests/bats/positional.py 2>&1 | none
+}
+
 # ---- sizes
 
 @test "each class has one .cpp file and at most 30 data members" {

@@ -26,7 +26,7 @@ mutate(follower_survives_fence actors/replicator/replicator.cpp
 mutate(older_term_admitted actors/replicator/replicator.cpp
     REPLACE [[context_.send(envelope.from, NewerTerm{fence_});]] BY [[return true;]])
 mutate(fence_reports_commit actors/replicator/replicator.cpp
-    AFTER [[LogStatus{]] REPLACE [[log_.last()]]
+    AFTER [[LogStatus{.last =]] REPLACE [[log_.last()]]
     BY [[EntryId{log_.commit(), log_.tail().term_at(log_.commit()).value_or(Term())}]])
 mutate(speaks_then_saves actors/election/election.cpp
     REPLACE [[hard_state_.vote = candidate;]] BY [[hard_state_.vote = candidate; reply(task, true);]])
@@ -47,7 +47,7 @@ mutate(applies_uncommitted actors/replicator/raft_log.cpp
 mutate(loss_not_noticed actors/replicator/leader/peer_progress.cpp
     REPLACE [[last < sent_before_it_]] BY false)
 mutate(loss_hidden actors/replicator/follower.cpp
-    AFTER [[term_, heartbeat.round,]] REPLACE matched_ BY [[log_.last().index]])
+    AFTER [[.round = heartbeat.round, .last =]] REPLACE matched_ BY [[log_.last().index]])
 mutate(conflict_repeated actors/replicator/log_tail.cpp
     REPLACE [[before_first_.term > probe.term]] BY false)
 
@@ -328,7 +328,7 @@ mutate(count_has_later_revision actors/gateway/reads.cpp
 mutate(slow_reads_block_others actors/gateway/reads.cpp
     REPLACE [[later.place = Place::slow;]])
 mutate(retried_lock_withdrawn etcd/services/locks.cpp
-    REPLACE [[{.if_revision = created_}]] BY [[{}]])
+    AFTER [[.if_revision =]] REPLACE created_ BY [[std::optional<std::uint64_t>()]])
 
 # ---- limits
 

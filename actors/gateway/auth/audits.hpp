@@ -20,9 +20,12 @@ public:
             return busy(key, "too many pages of the audit are being read");
         const LogIndex from = std::clamp(audit.from, LogIndex(1), LogIndex(kIndexEnd));
         asked_[++last_ask_] = {key, from};
-        context_.tell(ActorName::state_machine,
-                      ReadAudit{last_ask_, from, SharedBytes::copy(audit.key),
-                                SharedBytes::copy(audit.by), audit.offset, audit.refused});
+        context_.tell(ActorName::state_machine, ReadAudit{.ask = last_ask_,
+                                                          .from = from,
+                                                          .key = SharedBytes::copy(audit.key),
+                                                          .by = SharedBytes::copy(audit.by),
+                                                          .offset = audit.offset,
+                                                          .refused = audit.refused});
     }
 
     void on_read(const AuditRead& page) {

@@ -93,8 +93,12 @@ void DigestCheck::tell(NodeId node, const Said& said, const Verdict& verdict, bo
     if (told != told_.end() && told->second == verdict) return;
     told_[node] = verdict;
     context_.send({node, ActorName::state_machine},
-                  DigestVerdict{question_->index, verdict.expected, verdict.by_majority,
-                                verdict.holder, same && !said.diverged, of_machine_});
+                  DigestVerdict{.index = question_->index,
+                                .expected = verdict.expected,
+                                .by_majority = verdict.by_majority,
+                                .holder = verdict.holder,
+                                .upheld = same && !said.diverged,
+                                .of_machine = of_machine_});
 }
 
 }  // namespace raftbus

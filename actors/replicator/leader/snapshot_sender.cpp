@@ -147,9 +147,13 @@ void SnapshotSender::drained() {
 
 void SnapshotSender::read(NodeId peer, Feed& feed) {
     feed.reading = true;
-    context_.tell(ActorName::state_machine, ReadSnapshot{peer, feed.at_least, feed.snapshot.id,
-                                                         feed.next, options_.snapshot_piece_bytes,
-                                                         feed.declines >= kDeclinesWithHistory});
+    context_.tell(ActorName::state_machine,
+                  ReadSnapshot{.peer = peer,
+                               .at_least = feed.at_least,
+                               .id = feed.snapshot.id,
+                               .offset = feed.next,
+                               .bytes_max = options_.snapshot_piece_bytes,
+                               .without_history = feed.declines >= kDeclinesWithHistory});
 }
 
 void SnapshotSender::on(const SnapshotRead& read) {
