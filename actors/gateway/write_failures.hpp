@@ -217,10 +217,14 @@ inline Failure maybe_executed(ErrorCode code, std::string message) {
 }
 
 // The deadline has passed, and a proposal of the write may be in the log.
-inline Failure maybe_committed() {
-    return maybe_executed(
+// `backlog` is the stage that is working through a backlog, or `none`. If there is such a stage, a
+// client sends its retry to this node, where the retry adds no work.
+inline Failure maybe_committed(Incident::Reason backlog) {
+    Failure failure = maybe_executed(
         ErrorCode::timeout,
         "the write was not confirmed before its deadline, and may still take effect");
+    failure.reason = backlog;
+    return failure;
 }
 
 // This node installed a snapshot in place of the entry that the write may be in.

@@ -106,7 +106,7 @@ void GatewayWrites::add(RequestKey key, Command command, std::uint64_t expensive
 void GatewayWrites::pace(RequestKey key, const Command& command, WritePacer::Cost cost) {
     WritePacer& pacer = command.kind == CommandKind::apply ? pacers_.machine : pacers_.keys;
     const Moment now = context_.now();
-    if (pacer.admits(key, cost, now) || bypasses_pacer(command.kind))
+    if (pacer.admits(key, cost) || bypasses_pacer(command.kind))
         return pacer.proposed(propose(key, command), cost, now);
     if (pacer.refuses(key, now)) return replies_.give(key, refusal_by(pacer));
     in_flight_.set_batch(key, kPaced);
@@ -431,12 +431,13 @@ void GatewayWrites::give_answer(RequestKey key, const Transacted& transacted) {
 
 client::Failure GatewayWrites::expired(const InFlightRequest& request) {
     if (!request.batch) return write_failures::reply_late();
-    if (request.batch == kJoined) return write_failures::maybe_committed();
-    if (request.batch == kPaced) {
-        if (!leader_.leader) return write_failures::not_taken();
-        return refusal_by(request.op == client::kOp<client::ApplyToMachine> ? pacers_.machine
-                                                                            : pacers_.keys);
-    }
+    const WritePacer& own =
+        request.op == client::kOp<client::ApplyToMachine> ? pacers_.machine : pacers_.keys;
+    const Incident::Reason backlog =
+        own.makes_progress(context_.now()) ? own.bottleneck() : Incident::Reason::none;
+    if (request.batch == kJoined) return write_failures::maybe_committed(backlog);
+    if (request.batch == kPaced)
+        return leader_.leader ? refusal_by(own) : write_failures::not_taken();
     const ProposalNumber proposed = proposals_.proposed(request.batch);
     for (WritePacer* pacer : pacers()) pacer->abandoned(request.batch, proposed);
     pacers_.stale = true;
@@ -445,7 +446,7 @@ client::Failure GatewayWrites::expired(const InFlightRequest& request) {
         if (overdue.term == leader_.term) overdue_.add(overdue, context_.now());
     }
     proposals_.expired(request.batch);
-    if (proposed) return write_failures::maybe_committed();
+    if (proposed) return write_failures::maybe_committed(backlog);
     return write_failures::not_taken();
 }
 

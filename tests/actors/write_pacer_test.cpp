@@ -36,7 +36,7 @@ struct SharedDisk {
     void arrive(Gateway& at) {
         const RequestKey key =
             at.in_flight.add({.route = SharedBytes::copy("client"), .deadline = now + 3s});
-        if (at.pacer.admits(key, kCost, now)) return propose(at, key);
+        if (at.pacer.admits(key, kCost)) return propose(at, key);
         if (at.pacer.refuses(key, now)) return refuse(at, key);
         at.pacer.hold({key, {}, kCost});
         release(at);

@@ -74,7 +74,7 @@ mutate(proposals_forgotten actors/replicator/replicator.cpp
 mutate(retried_blindly actors/gateway/proposals.cpp
     AFTER [[.term <]] REPLACE [[ready.term]] BY [[ready.term.next()]])
 mutate(unknown_called_failed actors/gateway/writes.cpp
-    REPLACE [[if (proposed) return write_failures::maybe_committed();]])
+    REPLACE [[if (proposed) return write_failures::maybe_committed(backlog);]])
 
 # ---- the log on disk
 

@@ -7,14 +7,15 @@
 namespace raftbus {
 namespace {
 
-constexpr Duration kCongestionLasts = std::chrono::seconds(2);
+constexpr int kGrowthMax = 8;
 
 // Returns the window that takes `wanted`, given that `load` took `took`. A window grows only as far
-// as it is used, and a small load that was quick does not shrink it.
+// as it is used, and a small load that was quick does not shrink it. Under a `steady` backlog, it
+// grows slowly, because one quick result is then more likely an outlier than a new capacity.
 std::uint64_t resized_window(std::uint64_t window, std::uint64_t load, Duration took,
-                             Duration wanted) {
-    constexpr int kGrowthMax = 8;
-    const auto time = static_cast<std::uint64_t>(std::max(took, wanted / kGrowthMax).count());
+                             Duration wanted, bool steady) {
+    const Duration shortest = steady ? wanted * 2 / 3 : wanted / kGrowthMax;
+    const auto time = static_cast<std::uint64_t>(std::max(took, shortest).count());
     const std::uint64_t fitting =
         (load * static_cast<std::uint64_t>(wanted.count()) + time - 1) / time;
     return took > wanted ? fitting : std::max(window, fitting);
@@ -47,11 +48,10 @@ bool WritePacer::refuses(RequestKey key, Moment now) {
 std::optional<WritePacer::Write> WritePacer::release(Moment now) {
     std::string last = waiting_.last_connection();
     std::optional<Write> write =
-        waiting_.take_next(in_flight_, [&](const Write& next) { return fits(next.cost, now); });
-    if (write && write->cost.steps == 0 && now >= congested_until_)
+        waiting_.take_next(in_flight_, [&](const Write& next) { return fits(next.cost); });
+    if (write && write->cost.steps == 0 && !awaits_bytes_)
         waiting_.continue_after(std::move(last));  // It was free.
-    awaits_bytes_ = holds_writes() && !has_room_for_bytes(now);
-    if (awaits_bytes_) congested_until_ = now + kCongestionLasts;
+    awaits_bytes_ = holds_writes() && (write ? awaits_bytes_ : sum_.bytes >= byte_window_);
     if (holds_writes()) forecast_.contended(now);
     return write;
 }
@@ -66,6 +66,7 @@ void WritePacer::begin_batch(BatchNumber batch, Moment now) {
     CHECK(proposed_.empty() || proposed_.back().batch < batch);
     if (sum_.steps == 0 && now - last_step_applied_ > kSlow)
         step_window_ = std::min(step_window_, kWindowMin);
+    if (now - byte_window_used_ > late()) byte_window_ = std::min(byte_window_, kFirstBytes);
     if (proposed_.empty() && now - last_applied_ > kSlow) forecast_ = {};
     proposed_.push_back({.batch = batch, .at = now, .applied = applied_});
 }
@@ -102,14 +103,15 @@ void WritePacer::finish(const std::function<bool(BatchNumber)>& pending, Ended h
     CHECK(proposed_.empty() == (sum_.writes == 0), "the sum counts every batch");
     if (applied == 0) return;
     last_applied_ = now;
-    forecast_.applied(applied, latency, now);
+    forecast_.served(applied, latency, now);
 }
 
 void WritePacer::adapt_steps(const Proposed& done, Moment now) {
     const Duration applying = now - done.at - done.committing;
     last_step_applied_ = now;
     if (target_ == Target::machine)
-        step_window_ = resized_window(step_window_, done.ahead.steps, applying, kSlow);
+        step_window_ =
+            resized_window(step_window_, done.ahead.steps, applying, kSlow, forecast_.steady());
     else
         step_window_ =
             std::clamp(applying > kSlow ? step_window_ / 2 : step_window_ + done.own.steps,
@@ -125,16 +127,13 @@ void WritePacer::adapt_bytes(const Proposed& done, Moment now) {
                           done.ahead.bytes - done.ahead.bytes / done.ahead.writes <= kBytesMin &&
                           applied_.distance_from(done.applied) <= kSharesMax * done.ahead.writes;
     if ((smallest && took > late()) || took < unloaded_latency_) unloaded_latency_ = took;
-    if (took > late()) congested_until_ = now + kCongestionLasts;
-    byte_window_ =
-        now < congested_until_
-            ? std::max(kBytesMin, resized_window(byte_window_, done.ahead.bytes, took, late()))
-            : resized_window(kFirstBytes, done.ahead.bytes, took, late());
+    byte_window_ = std::max(kBytesMin, resized_window(byte_window_, done.ahead.bytes, took, late(),
+                                                      forecast_.steady()));
+    if (2 * done.ahead.bytes * kGrowthMax >= byte_window_) byte_window_used_ = now;
 }
 
 void WritePacer::on_leader_changed(Moment now) {
     forecast_ = {};
-    // The window of bytes stays in force, or all waiting writes would enter the log at once.
     for (Proposed& one : proposed_) {
         one.at = now;
         one.committing = {};

@@ -5,7 +5,8 @@
 // about kSlow of work is proposed at a time, as measured by two windows:
 // - Expensive steps are small to send and slow to apply, such as an APPEND or a command of a user's
 //   machine. Their window follows the time of applying, so that slow syncs do not shrink batches.
-// - The window of bytes follows the whole latency, and is in force only while proposals are slow.
+// - The window of bytes follows the whole latency. As in TCP, it grows only while it is used, so a
+//   sudden burst cannot fill the log before the speed of the disks is known.
 // Writes beyond a window wait here, and so do the later writes of their connection, which keeps the
 // order. Connections take turns.
 //
@@ -17,8 +18,8 @@
 #include <optional>
 #include <vector>
 
-#include "actors/gateway/requests/backlog_forecast.hpp"
 #include "actors/gateway/requests/connection_queue.hpp"
+#include "messages/backlog_forecast.hpp"
 #include "messages/incident.hpp"
 
 namespace raftbus {
@@ -56,10 +57,11 @@ public:
     }
     // Returns the stage that limits a steady backlog, or `none` if there is no such backlog.
     Incident::Reason bottleneck() const;
+    bool makes_progress(Moment now) const { return now - last_applied_ <= 2 * late(); }
 
     // Returns true if a new write may be proposed at once.
-    bool admits(RequestKey key, Cost cost, Moment now) const {
-        return fits(cost, now) && (waiting_.empty() || may_pass(key, cost));
+    bool admits(RequestKey key, Cost cost) const {
+        return fits(cost) && (waiting_.empty() || may_pass(key, cost));
     }
     // Decides whether a write that was not admitted is refused. Otherwise, call hold().
     bool refuses(RequestKey key, Moment now);
@@ -112,13 +114,9 @@ private:
         RAFTBUS_STATE(batch, at, applied, own, ahead, committing, abandoned);
     };
 
-    bool fits(Cost cost, Moment now) const {
+    bool fits(Cost cost) const {
         return (cost.steps == 0 || sum_.steps == 0 || sum_.steps + cost.steps <= step_window_) &&
-               has_room_for_bytes(now);
-    }
-    bool has_room_for_bytes(Moment now) const {
-        return sum_.bytes < byte_window_ ||
-               (now >= congested_until_ && oldest_age(now) <= late() / 4);
+               sum_.bytes < byte_window_;
     }
     Duration late() const { return kSlow + unloaded_latency_; }
     bool may_pass(RequestKey key, Cost cost) const;
@@ -134,14 +132,14 @@ private:
     std::uint64_t step_window_;
     std::uint64_t byte_window_ = kFirstBytes;
     bool awaits_bytes_ = false;    // The next waiting write has found the window of bytes full.
-    Moment congested_until_;       // The window of bytes stays in force until then.
+    Moment byte_window_used_;      // The last time at which a load needed that window.
     Duration unloaded_latency_{};  // The part of the latency that no smaller window removes.
     LogIndex applied_;
     Moment last_applied_, last_step_applied_;
     bool commit_dominates_ = false;  // The last batch has mostly waited for its commit.
     BacklogForecast forecast_;
     RAFTBUS_STATE(waiting_, proposed_, sum_, step_window_, byte_window_, awaits_bytes_,
-                  congested_until_, unloaded_latency_, applied_, last_applied_, last_step_applied_,
+                  byte_window_used_, unloaded_latency_, applied_, last_applied_, last_step_applied_,
                   commit_dominates_, forecast_);
 };
 
