@@ -13,6 +13,7 @@ namespace {
 
 // The other calls of the port wait while one page is converted.
 constexpr std::int64_t kPageKeysMax = 4'096;
+constexpr std::int64_t kFirstPageKeys = 32;
 
 // The functions that wait for its native replies keep a read alive.
 class RangeRead : public std::enable_shared_from_this<RangeRead> {
@@ -92,11 +93,18 @@ private:
 
     bool stops_at_limit() const { return request_.limit > 0 && selection_.follows_keys(); }
 
+    // A large list that has to wait discards its keys. While others wait, a read therefore begins
+    // with small pages, which show cheaply whether the list is large.
+    std::int64_t page_keys_max() const {
+        if (!hooks_.refusable || !exchange_.is_behind_lists()) return kPageKeysMax;
+        return std::clamp(2 * selection_.count(), kFirstPageKeys, kPageKeysMax);
+    }
+
     void ask_page() {
         const std::int64_t wanted =
             stops_at_limit() ? request_.limit - selection_.count() : kPageKeysMax;
         client::Scan scan = scan_of(rest_.key, rest_.range_end);
-        scan.limit = native_number(std::min(wanted, kPageKeysMax));
+        scan.limit = native_number(std::min(wanted, page_keys_max()));
         scan.keys_only = !selection_.needs_values();
         scan.reverse = selection_.reversed();
         ask(scan, &RangeRead::on_page);
@@ -173,7 +181,8 @@ private:
             memory_.set(bytes);
         else
             exchange_.await_lists([&exchange = exchange_, request = request_, then = then_,
-                                   hooks = hooks_] { read_range(exchange, request, then, hooks); });
+                                   hooks = hooks_] { read_range(exchange, request, then, hooks); },
+                                  hooks_.refusable);
         return fits && exchange_.open();
     }
 
@@ -261,7 +270,7 @@ void serve_range(Exchange& exchange, RangeRequest request) {
                                     RangeRequest fixed, const ResponseHeader& read) {
         send_long_range(exchange, std::move(fixed), store_header(exchange, revision, read));
     };
-    RangeHooks hooks{.on_too_large = reply_in_parts};
+    RangeHooks hooks{.on_too_large = reply_in_parts, .refusable = true};
     if (exchange.call().format == Format::protobuf)
         hooks.on_encoded = [&exchange, revision = request.revision](const RangeResponse& read,
                                                                     EncodedKeys& keys) {

@@ -28,6 +28,8 @@ struct RangeHooks {
     // The read is one of several that the call makes at one revision. It keeps that revision for
     // the others, and a compaction does not fail it.
     bool pinned = false;
+    // The read is all that the call does, so the call may be refused under overload.
+    bool refusable = false;
 };
 
 // Passes the response to `then`, or finishes the exchange with an error.

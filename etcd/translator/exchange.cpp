@@ -169,14 +169,13 @@ bool Exchange::enter_lists() {
     return ticket_ != nullptr;
 }
 
-void Exchange::await_lists(std::function<void()> then) {
+void Exchange::await_lists(std::function<void()> then, bool refusable) {
     on_admitted_ = std::move(then);
-    translator_.lists().wait(weak_from_this());
     supervise();
+    translator_.lists().wait(*this, refusable ? deadline_ : std::nullopt, translator_.now());
 }
 
 void Exchange::on_admitted(ListQueue::Ticket ticket) {
-    if (!open()) return;
     ticket_ = std::move(ticket);
     std::exchange(on_admitted_, nullptr)();
 }

@@ -136,7 +136,10 @@ public:
     void leave_lists() { ticket_.reset(); }
     // These two methods call `then` once the call has entered the lists, and once the client has
     // read most of what was sent. Only one function may wait at a time.
-    void await_lists(std::function<void()> then);
+    // A `refusable` call has had no effect, and ends early if it would miss its deadline.
+    void await_lists(std::function<void()> then, bool refusable = false);
+    // Returns true if enter_lists() would fail because other calls are waiting.
+    bool is_behind_lists() const { return !ticket_ && translator_.lists().has_waiting(); }
     void await_reader(std::function<void()> then);
     // Calls `then` once a stream may read its next page: the client has read most of what was sent,
     // the responses of all streams are within their share, and the call has entered the lists.

@@ -79,9 +79,7 @@ void Translator::advance(Moment now) {
     native_.end_turn();
     while (!timers_.empty() && timers_.begin()->first <= now_)
         timers_.extract(timers_.begin()).mapped()();
-    while (lists_.due())
-        if (auto [exchange, ticket] = lists_.admit(); exchange)
-            exchange->on_admitted(std::move(ticket));
+    lists_.admit_due(now_);
     meters_.memory_bytes.store(budget_.used(), std::memory_order_relaxed);
 }
 
