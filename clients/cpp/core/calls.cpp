@@ -23,6 +23,8 @@ const Value* field_of(const Value::Map& fields, std::string_view name) {
 
 Request::Kind kind_of(std::string_view op) {
     if (op == client::kInfo<client::QueryMachine>.name) return Request::Kind::query;
+    if (op == client::kInfo<client::Scan>.name || op == client::kInfo<client::Count>.name)
+        return Request::Kind::scan;
     if (op == "NOOP") return Request::Kind::write;  // A node accepts this spelling too.
     const auto& rows = client::kOperations.rows;
     const auto* row = std::ranges::find(rows, op, &client::OpInfo::name);
@@ -62,6 +64,10 @@ void mark_earlier_doubt(Failure& refusal) {
     if (auto* fields = std::get_if<Value::Map>(&refusal.reply.data))
         for (auto& [name, value] : *fields)
             if (name == "executed") value = "unknown";
+}
+
+Failure window_crowded() {
+    return {Code::busy, "too many earlier calls of this client are waiting"};
 }
 
 }  // namespace
@@ -104,13 +110,18 @@ void Calls::start(Request&& request, Finish&& finish) {
         call.patience = kLongestPatience;  // and it would hold up a window
         return attempt(call);
     }
-    Window& window = call.request.kind == Request::Kind::write ? writes_ : reads_;
+    const bool scans = call.request.kind == Request::Kind::scan;
+    Window& window = scans ? scans_ : call.request.reads() ? reads_ : writes_;
     call.window = &window;
-    const std::uint64_t number = call.number =
-        window.enter(bytes, [this, &call] { attempt(call); });
-    window.admit();
-    if (window.admitted(number)) return;  // and `call` may have ended
-    await_admission(call, call.request.timeout.time);
+    call.in_window.bytes = scans ? Window::kScanBytes : bytes;
+    call.in_window.began = call.began;
+    call.in_window.deadline = call.deadline;
+    if (window.enter(call.in_window)) return attempt(call);
+    call.in_window.turn = [this, &call] {
+        if (call.in_window.number == 0) return this->finish(call, window_crowded());
+        attempt(call);
+    };
+    await_admission(call);
 }
 
 // Extends the deadline first. Only a call that is delayed needs this.
@@ -120,11 +131,11 @@ Duration Calls::time_left(Pending& call) const {
     return call.deadline - steady_now();
 }
 
-void Calls::await_admission(Pending& call, Duration left) {
-    if (left <= 0s)
-        return finish(call,
-                      Failure{Code::busy, "too many earlier calls of this client are waiting"});
-    call.timer.start(left, [this, &call] { await_admission(call, time_left(call)); });
+void Calls::await_admission(Pending& call) {
+    const Duration left = time_left(call);
+    if (left <= 0s) return finish(call, window_crowded());
+    call.in_window.deadline = call.deadline;
+    call.timer.start(left, [this, &call] { await_admission(call); });
 }
 
 bool Calls::in_doubt() const {
@@ -145,6 +156,7 @@ void Calls::close() {
     }
     writes_.clear();
     reads_.clear();
+    scans_.clear();
     opener_ = nullptr;
 }
 
@@ -160,7 +172,7 @@ void Calls::attempt(Pending& call) {
     if (call.session == 0) call.session = session_;
     if (call.session != 0)
         return ask(call, *link,
-                   body.add(Field::session, call.session).add(Field::seq, call.number));
+                   body.add(Field::session, call.session).add(Field::seq, call.in_window.number));
     if (opener_ != nullptr) return await_session(call);
     opener_ = &call;
     Body opening = client::OpenSession{};
@@ -214,6 +226,7 @@ void Calls::on_reply(Pending& call, Outcome<Reply>&& reply) {
         *call.request.last = {link.endpoint(), steady_now() - call.sent, opening, !link.up(),
                               !reply && reply.failure().executed == Executed::no};
     if (call.request.favourite) *call.request.favourite = reply ? link.endpoint() : "";
+    if (reply && call.window != nullptr) call.window->succeeded(call.sent);
     if (reply && !opening) return finish(call, std::move(reply));
     if (reply) {
         session_ = reply.value()[Field::session].number();
@@ -229,14 +242,20 @@ void Calls::on_reply(Pending& call, Outcome<Reply>&& reply) {
     // After a refusal for overload, the next node gets all the remaining time, and decides.
     const bool overload =
         overload_named(failure.reply[Field::reason].text()) != Incident::Reason::none;
-    if (std::exchange(call.met_overload, overload) && overload && !call.doubtful)
+    if (failure.executed == Executed::unknown && !opening) {
+        call.doubtful = !call.request.reads();
+        // Only at this node, the retry joins the attempt.
+        if (overload && call.request.at.empty())
+            call.request.favourite = std::make_shared<std::string>(link.endpoint());
+    }
+    if (std::exchange(call.met_overload, overload) && overload && !call.doubtful) {
+        if (call.window != nullptr) call.window->missed(call.in_window);
         return give_up(call, failure);
+    }
     // Each attempt counts from the first key again.
     if (failure.code == Code::timeout &&
         call.request.body.op() == client::kInfo<client::Count>.name)
         call.patience = kLongestPatience;
-    if (failure.executed == Executed::unknown && !opening)
-        call.doubtful = call.request.kind != Request::Kind::read;
     on_failure(call, failure);
 }
 
@@ -286,7 +305,7 @@ bool Calls::may_repeat(Pending& call, const Failure& failure) {
 
 void Calls::finish(Pending& call, Outcome<Reply>&& outcome) {
     Window* window = call.window;
-    if (window != nullptr) window->leave(call.number);
+    if (window != nullptr) window->leave(call.in_window);
     call.finish(std::move(outcome));
     pending_.erase(call.place);
     if (window != nullptr) window->admit();

@@ -29,6 +29,7 @@ struct Request {
     enum class Kind {
         write,
         read,
+        scan,        // a read of many keys, which must not delay other reads such as renewals
         query,       // a read that runs the user's code, which may be slow or crash its node
         repeatable,  // a second execution does no harm, and one may take long
         once         // sent again only if it certainly was not executed
@@ -42,7 +43,7 @@ struct Request {
     // A user has written the fields. `endpoint` is in ZeroMQ's form; empty: any node.
     Request(Value::Map fields, TimeLimit timeout, std::string endpoint = {});
 
-    bool reads() const { return kind == Kind::read || kind == Kind::query; }
+    bool reads() const { return kind == Kind::read || kind == Kind::scan || kind == Kind::query; }
 
     Kind kind;
     bool in_session;              // false for a write, too, if its caller numbers it
@@ -82,7 +83,7 @@ private:
         Moment deadline;  // It never moves to an earlier time.
         std::pmr::list<Pending>::iterator place;
         Window* window = nullptr;
-        std::uint64_t number = 0;          // in its window, and in the session
+        Window::Place in_window;           // Its number is also that in the session.
         std::uint64_t session = 0;         // that it was last sent in
         bool doubtful = false;             // an attempt may have been executed
         bool met_overload = false;         // The last attempt was refused for overload.
@@ -95,7 +96,7 @@ private:
     };
 
     Duration time_left(Pending& call) const;
-    void await_admission(Pending& call, Duration left);
+    void await_admission(Pending& call);
     void attempt(Pending& call);
     void await_link(Pending& call);
     void await_session(Pending& call);
@@ -110,7 +111,7 @@ private:
 
     Loop& loop_;
     Nodes& nodes_;
-    Window writes_, reads_;
+    Window writes_, reads_, scans_;
     std::pmr::list<Pending> pending_{loop_.memory()};
     std::uint64_t session_ = 0;
     const Pending* opener_ = nullptr;  // its exchange asks for a session

@@ -6,13 +6,15 @@ import { pack, type Link } from "./link.js";
 import { PASSING, type Nodes } from "./nodes.js";
 import { ABORTED, failure, RaftbusError, type Fields } from "./values.js";
 import { now, sleep } from "./waiter.js";
-import { Window } from "./window.js";
+import { SCAN_BYTES, Window, type Place } from "./window.js";
 
 export const WRITES = new Set(["SET", "DELETE", "NO-OP", "NOOP", "TXN", "INCREMENT", "APPEND",
   "LEASE", "REVOKE", "QUOTA", "CONFIG", "COMPACT", "APPLY", "LOAD"]);
 // A renewal is repeated like a read; one that has failed may have lengthened its lease all the same.
 export const READS = new Set(["GET", "SCAN", "COUNT", "HISTORY", "RENEW", "LEASES", "QUOTAS",
   "STATUS", "HEARTBEAT", "LOG", "MEMBERS", "KEYS", "AUDIT", "QUERY"]);
+// These have their own window, so that they delay no renewal.
+const SCANS = new Set(["SCAN", "COUNT"]);
 // A node that is slow with these is not waited for.
 const QUICK = new Set([...WRITES, ...READS, "SESSION"]);
 export const REPEATABLE = new Set([...QUICK, "SNAPSHOT", "ADD", "REMOVE", "PROMOTE", "DEMOTE", "UPDATE"]);
@@ -73,6 +75,7 @@ const dropped = new FinalizationRegistry<Nodes>((nodes) => nodes.close());
 export class Calls {
   #writes = new Window();
   #reads = new Window();
+  #scans = new Window();
   #session?: number;
   #opening = false;
 
@@ -99,19 +102,27 @@ export class Calls {
     }
     // A slow op would hold up a window.
     if (!QUICK.has(request.op)) return this.#persist({ ...call, patience: Math.min(ms, 600_000) });
-    const window = WRITES.has(request.op) ? this.#writes : this.#reads;
-    const [number, turn] = window.enter(size);
+    const scans = SCANS.has(request.op);
+    const window = WRITES.has(request.op) ? this.#writes : scans ? this.#scans : this.#reads;
+    const place: Place = { size: scans ? SCAN_BYTES : size, began, deadline: call.deadline };
+    window.enter(place);
     try {
-      if (number > window.admitted) await turn.wait(ms, signal);
-      if (number > window.admitted && call.outlastsFailover) {
-        await turn.wait(Math.max(this.#timeLeft(call), 0), signal);
+      // The deadline may be extended during the first wait.
+      for (let waits = 0; place.turn && waits < 2; waits++) {
+        const left = Math.max(this.#timeLeft(call), 0);
+        place.deadline = call.deadline;
+        await place.turn.wait(left, signal);
       }
-      if (number > window.admitted) throw new RaftbusError(signal?.aborted ? ABORTED : CROWDED);
+      if (!place.number) throw new RaftbusError(signal?.aborted ? ABORTED : CROWDED);
       call.inSession = WRITES.has(request.op) && request.session == null && request.seq == null;
-      if (call.inSession) request.seq = number;
-      return await this.#persist(call);
+      if (call.inSession) request.seq = place.number;
+      const admitted = now();
+      const reply = await this.#persist(call);
+      window.latency = now() - admitted;
+      return reply;
     } finally {
-      window.leave(number);
+      if (call.metOverload && call.final) window.missed(place);
+      window.leave(place);
     }
   }
 
@@ -179,6 +190,8 @@ export class Calls {
     this.nodes.putLast(link);
     call.patience += (now() - began) / 2; // all nodes may be slow
     const overload = OVERLOAD.has(reply.reason);
+    // Only at this node, the retry joins the attempt.
+    if (overload && reply.executed === "unknown") call.favourite.at = link.endpoint;
     if (overload && call.metOverload && !call.doubtful) call.final = true;
     call.metOverload = overload;
     // Each attempt counts from the first key again.

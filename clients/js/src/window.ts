@@ -2,41 +2,89 @@
 // window: the limit on requests in flight.
 // Owns: their numbers, and whose turn it is. Must not know: what they are.
 
-import { Waiter } from "./waiter.js";
+import { now, Waiter } from "./waiter.js";
 
 const SPAN = 1024; // a session remembers the outcomes of this many numbers
 const BYTES_MAX = 8 << 20;
+// The reply of a scan can be large, so fewer scans are in flight.
+export const SCAN_BYTES = BYTES_MAX / 64;
+const STANDING_WAIT_MS = 500;
+const SHEDDING_LASTS_MS = 2000;
 
-/** Admits requests in order, as long as their numbers stay near the oldest unfinished one. */
+/** One request in a window. */
+export interface Place {
+  size: number;
+  began: number;
+  deadline: number;
+  number?: number; // It is set once the request is admitted.
+  turn?: Waiter; // It is set while the request waits.
+}
+
+/**
+ * Numbers requests in order, as long as their numbers stay near the oldest unfinished one.
+ *
+ * A request that has waited too long is refused, and gets no number. Once requests miss their
+ * deadlines, a long queue adds only latency, so requests with a similar timeout wait only briefly.
+ */
 export class Window {
-  /** The numbers up to this one may be sent. */
-  admitted = 0;
-  #unfinished = new Map<number, { size: number; turn: Waiter }>();
+  /** The milliseconds that the last successful request took after its turn. */
+  latency = 0;
+  #waiting: Place[] = [];
+  #firstWaiting = 0; // Array.shift() takes linear time on a long array.
+  #unfinished = new Set<number>();
   #oldest = 1;
   #newest = 0;
   #bytes = 0;
+  #shedTimeout = 0;
+  #shedUntil = 0;
 
-  /** The request's number, and what is woken at its turn. `leave` has to follow. */
-  enter(size: number): [number, Waiter] {
-    const turn = new Waiter();
-    this.#unfinished.set(++this.#newest, { size, turn });
-    this.#admit();
-    return [this.#newest, turn];
+  /** Sets the place's number, or else its turn. `leave` has to follow. */
+  enter(place: Place): void {
+    if (this.#hasRoom()) return this.#admit(place);
+    place.turn = new Waiter();
+    this.#waiting.push(place);
   }
 
-  leave(number: number): void {
-    if (number <= this.admitted) this.#bytes -= this.#unfinished.get(number)!.size;
-    this.#unfinished.delete(number);
+  leave(place: Place): void {
+    place.turn = undefined;
+    if (place.number && this.#unfinished.delete(place.number)) this.#bytes -= place.size;
     while (this.#oldest <= this.#newest && !this.#unfinished.has(this.#oldest)) this.#oldest++;
-    this.#admit();
+    for (; this.#firstWaiting < this.#waiting.length; this.#firstWaiting++) {
+      const first = this.#waiting[this.#firstWaiting]!;
+      if (!first.turn) continue;
+      if (!this.#hasRoom()) break;
+      if (!this.#refuses(first)) this.#admit(first);
+      first.turn.wake();
+      first.turn = undefined;
+    }
+    if (2 * this.#firstWaiting <= this.#waiting.length) return;
+    this.#waiting = this.#waiting.slice(this.#firstWaiting);
+    this.#firstWaiting = 0;
   }
 
-  #admit(): void {
-    const last = Math.min(this.#newest, this.#oldest + SPAN - 1);
-    while (this.admitted < last && this.#bytes < BYTES_MAX) {
-      const request = this.#unfinished.get(++this.admitted);
-      this.#bytes += request?.size ?? 0;
-      request?.turn.wake();
-    }
+  /** Notes that the backlog was too long for this request. */
+  missed(place: Place): void {
+    this.#shedTimeout = 1.25 * (place.deadline - place.began);
+    this.#shedUntil = now() + SHEDDING_LASTS_MS;
+  }
+
+  #refuses(place: Place): boolean {
+    const time = now();
+    const timeout = place.deadline - place.began;
+    const late = place.deadline - time < Math.min(2 * this.latency, timeout / 4);
+    const shed = time < this.#shedUntil && timeout <= this.#shedTimeout &&
+      time - place.began > STANDING_WAIT_MS;
+    if (late || shed) this.missed(place);
+    return late || shed;
+  }
+
+  #hasRoom(): boolean {
+    return this.#newest + 1 - this.#oldest < SPAN && this.#bytes < BYTES_MAX;
+  }
+
+  #admit(place: Place): void {
+    place.number = ++this.#newest;
+    this.#unfinished.add(place.number);
+    this.#bytes += place.size;
   }
 }

@@ -12,13 +12,14 @@ from ._arguments import to_ms
 from ._link import Link, pack, wait
 from ._nodes import PASSING, Nodes
 from ._values import Error, Fields, failure
-from ._window import Window
+from ._window import SCAN_BYTES, Place, Window
 
 WRITES = {"SET", "DELETE", "NO-OP", "NOOP", "TXN", "INCREMENT", "APPEND", "LEASE", "REVOKE",
           "QUOTA", "CONFIG", "COMPACT", "APPLY", "LOAD"}
 # A renewal is repeated like a read; one that has failed may have lengthened its lease all the same.
 READS = {"GET", "SCAN", "COUNT", "HISTORY", "RENEW", "LEASES", "QUOTAS", "STATUS", "HEARTBEAT",
          "LOG", "MEMBERS", "KEYS", "AUDIT", "QUERY"}
+SCANS = {"SCAN", "COUNT"}  # They have their own window, so that they delay no renewal.
 QUICK = WRITES | READS | {"SESSION"}  # a node that is slow with these is not waited for
 REPEATABLE = QUICK | {"SNAPSHOT", "ADD", "REMOVE", "PROMOTE", "DEMOTE", "UPDATE"}
 # A node reports these only after it has consulted the session, so they are the outcome of every
@@ -81,7 +82,7 @@ class Calls:
 
     def __init__(self, nodes: Nodes) -> None:
         self._nodes = nodes
-        self._writes, self._reads = Window(), Window()
+        self._writes, self._reads, self._scans = Window(), Window(), Window()
         self._session: int | None = None
         self._opening = False
 
@@ -98,18 +99,25 @@ class Calls:
         if op not in QUICK:  # it would hold up a window
             call.patience = min(seconds, 600)
             return await self._persist(call)
-        window = self._writes if op in WRITES else self._reads
-        number, turn = window.enter(size)
+        window = self._writes if op in WRITES else self._scans if op in SCANS else self._reads
+        window.enter(place := Place(SCAN_BYTES if op in SCANS else size, began, call.deadline))
         try:
-            if number > window.admitted:
-                await wait(turn, self._time_left(call))
-            if number > window.admitted:
+            if place.turn:
+                left = self._time_left(call)
+                place.deadline = call.deadline
+                await wait(place.turn, left)
+            if not place.number:
                 raise Error(failure("BUSY", "too many earlier requests of this client are waiting"))
             if op in WRITES and request.get("session") is None and request.get("seq") is None:
-                call.in_session, request["seq"] = True, number
-            return await self._persist(call)
+                call.in_session, request["seq"] = True, place.number
+            admitted = monotonic()
+            reply = await self._persist(call)
+            window.latency = monotonic() - admitted
+            return reply
         finally:
-            window.leave(number)
+            if call.met_overload and call.final:
+                window.missed(place)
+            window.leave(place)
 
     def _time_left(self, call: _Call) -> float:
         """Extends the deadline first. Only a call that is delayed needs this."""
@@ -172,6 +180,8 @@ class Calls:
             self._nodes.put_last(link)
             call.patience += (monotonic() - began) / 2  # all nodes may be slow
             overload = reply.get("reason") in OVERLOAD
+            if overload and reply.get("executed") == "unknown":
+                call.favourite.endpoint = link.endpoint  # Only there, the retry joins this attempt.
             call.final = overload and call.met_overload and not call.doubtful
             call.met_overload = overload
         if reply.get("error") == "TIMEOUT" and request["op"] == "COUNT":

@@ -5,42 +5,81 @@ Owns: their numbers, and whose turn it is. Must not know: what they are.
 """
 
 import asyncio
+from collections import deque
+from dataclasses import dataclass
+from time import monotonic
 
 from ._link import wake
 
 SPAN = 1024  # a session remembers the outcomes of this many numbers
 BYTES_MAX = 8 << 20
+SCAN_BYTES = BYTES_MAX // 64  # The reply of a scan can be large, so fewer scans are in flight.
+STANDING_WAIT, SHEDDING_LASTS = 0.5, 2.0  # seconds
+
+
+@dataclass(slots=True)
+class Place:
+    """One request in a window."""
+    size: int
+    began: float
+    deadline: float
+    number: int = 0  # It is 0 unless the request was admitted.
+    turn: asyncio.Future[None] | None = None  # It is set while the request waits.
 
 
 class Window:
-    """Admits requests in order, as long as their numbers stay near the oldest unfinished one."""
+    """Numbers requests in order, as long as their numbers stay near the oldest unfinished one.
+
+    A request that has waited too long is refused, and gets no number. Once requests miss their
+    deadlines, a long queue adds only latency, so requests with a similar timeout wait only briefly.
+    """
 
     def __init__(self) -> None:
-        self._unfinished: dict[int, tuple[int, asyncio.Future[None]]] = {}
+        self._waiting: deque[Place] = deque()
+        self._unfinished: set[int] = set()
         self._oldest = 1
         self._newest = self._bytes = 0
-        self.admitted = 0  # the numbers up to this one may be sent
+        self._shed_timeout = self._shed_until = 0.0
+        self.latency = 0.0  # the seconds that the last successful request took after its turn
 
-    def enter(self, size: int) -> tuple[int, asyncio.Future[None]]:
-        """The request's number, and what is woken at its turn. `leave` has to follow."""
-        turn: asyncio.Future[None] = asyncio.Future()
-        self._newest += 1
-        self._unfinished[self._newest] = size, turn
-        self._admit()
-        return self._newest, turn
+    def enter(self, place: Place) -> None:
+        """Sets the place's number, or else its turn. `leave` has to follow."""
+        if self._has_room():
+            self._admit(place)
+        else:
+            place.turn = asyncio.Future()
+            self._waiting.append(place)
 
-    def leave(self, number: int) -> None:
-        size, _ = self._unfinished.pop(number)
-        if number <= self.admitted:
-            self._bytes -= size
+    def leave(self, place: Place) -> None:
+        place.turn = None
+        if place.number:
+            self._bytes -= place.size
+            self._unfinished.remove(place.number)
         while self._oldest <= self._newest and self._oldest not in self._unfinished:
             self._oldest += 1
-        self._admit()
+        while self._waiting and (self._has_room() or not self._waiting[0].turn):
+            first = self._waiting.popleft()
+            if first.turn and not self._refuses(first):
+                self._admit(first)
+            wake(first.turn)
 
-    def _admit(self) -> None:
-        last = min(self._newest, self._oldest + SPAN - 1)
-        while self.admitted < last and self._bytes < BYTES_MAX:
-            self.admitted += 1
-            size, turn = self._unfinished.get(self.admitted, (0, None))
-            self._bytes += size
-            wake(turn)
+    def missed(self, place: Place) -> None:
+        """Notes that the backlog was too long for this request."""
+        self._shed_timeout = 1.25 * (place.deadline - place.began)
+        self._shed_until = monotonic() + SHEDDING_LASTS
+
+    def _refuses(self, place: Place) -> bool:
+        now, timeout = monotonic(), place.deadline - place.began
+        late = place.deadline - now < min(2 * self.latency, timeout / 4)
+        shed = now < self._shed_until and timeout <= self._shed_timeout and now - place.began > STANDING_WAIT
+        if late or shed:
+            self.missed(place)
+        return late or shed
+
+    def _has_room(self) -> bool:
+        return self._newest + 1 - self._oldest < SPAN and self._bytes < BYTES_MAX
+
+    def _admit(self, place: Place) -> None:
+        place.number = self._newest = self._newest + 1
+        self._unfinished.add(place.number)
+        self._bytes += place.size
