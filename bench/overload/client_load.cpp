@@ -12,6 +12,7 @@ int main(int count, char** words) {
     }
     const std::string op = words[1], value = words[2];
     raftbus::Value::Map request{{"op", op}, {op == "SCAN" ? "prefix" : "value", value}};
+    if (op == "SCAN") request.emplace_back("limit", 10'000);
     if (op == "SET") request.emplace_back("key", "load");
     const std::chrono::milliseconds timeout(std::stol(words[5]));
     const auto client = raftbus::Client::open().value();

@@ -9,11 +9,12 @@ import raftbus
 
 
 async def offer(op: str, value: str, rate: float, calls: int, timeout: float) -> None:
-    fields = {"SCAN": {"prefix": value}, "SET": {"key": "load", "value": value}, "APPLY": {"value": value}}[op]
+    requests: dict[str, dict[str, object]] = {
+        "SCAN": {"prefix": value, "limit": 10_000}, "SET": {"key": "load", "value": value}, "APPLY": {"value": value}}
 
     async def call(due: float) -> None:
         try:
-            await client.request(op, timeout, None, **fields)
+            await client.request(op, timeout, None, **requests[op])
             outcome = "ok"
         except raftbus.Error as error:
             outcome = error.executed

@@ -94,12 +94,12 @@ def start_etcd(cluster: Cluster) -> None:
 
 
 def fill_list(endpoint: str) -> None:
-    """Writes 2,000 keys of 256 bytes."""
+    """Writes 10,000 keys of 256 bytes."""
     def write(first: int) -> bool:
         puts = "".join(f"put list/{number} {'v' * 256}\n" for number in range(first, first + 125))
         return subprocess.run(["etcdctl", "--endpoints", endpoint, "txn"], input=f"\n{puts}\n\n", text=True,
                               capture_output=True, check=False).returncode == 0
-    for first in range(0, 2000, 125):
+    for first in range(0, 10_000, 125):
         eventually(lambda: write(first), "the keys of the list are written")
 
 
