@@ -341,8 +341,7 @@ Stream<Page> Client::pages_range(const KeyRange& keys, const ScanOptions& option
 
 Call<Counted> Client::count_range(const KeyRange& keys, const ReadOptions& options) const {
     const client::Count count{detail::scan_of(keys, options)};
-    return detail::call(engine_, detail::read_request(*engine_, count, options),
-                        detail::read_counted);
+    return detail::call(engine_, {count, engine_->time_for(options.timeout)}, detail::read_counted);
 }
 
 Call<DeletedKeys> Client::erase_range(const KeyRange& keys, Timeout timeout) const {
