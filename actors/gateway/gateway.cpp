@@ -193,7 +193,11 @@ bool Gateway::needs_leader(const client::Operation& operation) const {
 Moment Gateway::deadline_of(const client::Decoded& decoded) const {
     const auto* request = std::get_if<client::Request>(&decoded.outcome);
     if (!request || !request->timeout_ms) return context_.now() + options_.timeout_default;
-    const auto max = static_cast<std::uint64_t>(options_.timeout_max / 1ms);
+    constexpr Duration kWholeRangeTimeoutMax = 24h;
+    const bool walks_range = std::holds_alternative<client::Count>(request->operation) ||
+                             std::holds_alternative<client::DeleteRange>(request->operation);
+    const auto max = static_cast<std::uint64_t>(
+        (walks_range ? kWholeRangeTimeoutMax : options_.timeout_max) / 1ms);
     return context_.now() + std::chrono::milliseconds(std::min(*request->timeout_ms, max));
 }
 

@@ -29,6 +29,7 @@ public:
     void start() {
         if (request_.range_end.empty())
             return ask(with_view(client::Get{.key = rest_.key}), &RangeRead::on_key);
+        exchange_.allow_long_work();
         request_.count_only ? ask_count() : ask_page();
     }
 

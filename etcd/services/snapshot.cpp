@@ -115,6 +115,7 @@ private:
 
     void on_revision(std::uint64_t revision) {
         revision_ = revision;
+        exchange_.allow_long_work();
         const Bytes zero(1, '\0');
         pin_ = RevisionPin::start(exchange_, {static_cast<std::int64_t>(revision), zero, zero});
         exchange_.ask(client::Keys{}, [self = shared_from_this()](const ValueView& reply) {

@@ -119,6 +119,7 @@ void serve_put(Exchange& exchange, const PutRequest& put) {
 // A DELETE on its own may be a long deletion, which other requests can pass.
 void serve_delete_range(Exchange& exchange, const DeleteRangeRequest& erase) {
     if (const auto fault = fault_in(erase)) return exchange.finish(*fault);
+    if (!erase.range_end.empty()) exchange.allow_long_work();
     exchange.try_to(deletion_of(erase), [&exchange, erase](const ValueView& reply) {
         if (needs_scan(erase) && failed_because(reply, Incident::Reason::transaction_limit))
             return delete_large_range(exchange, erase);

@@ -10,9 +10,12 @@ namespace {
 using namespace std::chrono_literals;
 
 // A native request may take as long as the client waits, within these bounds.
-constexpr Duration kNativeTimeoutDefault = 7s, kNativeTimeoutMax = 60s;
+constexpr Duration kNativeTimeoutDefault = 7s, kNativeTimeoutMax = 24h;
+constexpr Duration kLongWorkPoll = 250ms;
 // A request that a limit has refused is repeated after this time.
 constexpr Duration kThrottledRetry = 100ms;
+// A call without a deadline repeats such a request for this long.
+constexpr Duration kThrottledMax = 60s;
 constexpr Duration kBudgetPoll = 20ms;
 // The gateway has one limit for the events of all clients, so paused ones delay all others.
 constexpr Duration kPauseMax = 2s;
@@ -263,7 +266,7 @@ void Exchange::fail(const ValueView& reply) {
 void Exchange::try_to(NativeRequest request, OnReply on_reply, OnReply on_any_reply) {
     if (admitted_ && call_.method->shape != Shape::both_stream)
         persist(std::move(request), std::move(on_reply), std::move(on_any_reply),
-                deadline_.value_or(translator_.now() + kNativeTimeoutMax));
+                deadline_.value_or(translator_.now() + kThrottledMax));
     else
         send_native(std::move(request), std::move(on_reply), std::move(on_any_reply));
 }
@@ -279,11 +282,36 @@ void Exchange::persist(NativeRequest request, OnReply on_reply, OnReply on_any_r
     send_native(std::move(request), std::move(retry), std::move(on_any_reply));
 }
 
+// Without a deadline, a call waits as long as in etcd.
+Duration Exchange::default_timeout() const {
+    return std::max<Duration>(kNativeTimeoutDefault,
+                              5s + 2 * translator_.options().election_timeout);
+}
+
+// Returns the handler for a request that may outlast the default timeout.
+OnReply Exchange::track_long_request(OnReply on_reply) {
+    if (long_work_->requests++ == 0) long_work_->since = translator_.now();
+    if (!std::exchange(long_work_->polled, true)) poll_long_work();
+    return [this, on_reply = std::move(on_reply)](const ValueView& reply) {
+        --long_work_->requests;
+        on_reply(reply);
+    };
+}
+
+void Exchange::poll_long_work() {
+    run_after(kLongWorkPoll, [this] {
+        const bool late =
+            long_work_->requests > 0 && translator_.now() - long_work_->since >= default_timeout();
+        const bool cut_off =
+            !translator_.serves() ||
+            translator_.view().leaderless_for() >= 2 * translator_.options().election_timeout;
+        if (late && cut_off) return finish(etcd_error(Code::unavailable, "request timed out"));
+        poll_long_work();
+    });
+}
+
 NativeField Exchange::native_timeout(Duration least) const {
-    // Without a deadline, a call waits as long as in etcd.
-    const Duration usual =
-        std::max<Duration>(kNativeTimeoutDefault, 5s + 2 * translator_.options().election_timeout);
-    const Duration left = deadline_ ? *deadline_ - translator_.now() : usual;
+    const Duration left = deadline_ ? *deadline_ - translator_.now() : default_timeout();
     const Duration timeout = std::clamp(left, least, kNativeTimeoutMax);
     return {Field::timeout_ms, static_cast<std::uint64_t>(timeout / 1ms)};
 }
@@ -291,7 +319,12 @@ NativeField Exchange::native_timeout(Duration least) const {
 // A reply that is needed after the end of the call must not end with the call's deadline.
 void Exchange::send_native(NativeRequest request, OnReply on_reply, OnReply on_any_reply) {
     if (is_overdue()) return finish(deadline_exceeded());
-    request.add({native_timeout(on_any_reply ? kNativeTimeoutDefault : Duration(1ms))});
+    Duration least = on_any_reply ? kNativeTimeoutDefault : Duration(1ms);
+    if (long_work_ && !translator_.view().leaderless_for()) {
+        least = kNativeTimeoutMax;
+        on_reply = track_long_request(std::move(on_reply));
+    }
+    request.add({native_timeout(least)});
     on_reply = while_open(std::move(on_reply));
     if (on_any_reply)
         on_reply = [first = std::move(on_any_reply),

@@ -117,6 +117,11 @@ public:
     void ask(NativeRequest request, OnReply on_success, OnReply on_any_reply = {});
     // Sends a native request, and passes on a failure too.
     void try_to(NativeRequest request, OnReply on_reply, OnReply on_any_reply = {});
+    // The further requests of the call may take a time that grows with the store. Without a
+    // deadline, they time out only on a node that has no leader or does not serve.
+    void allow_long_work() {
+        if (!deadline_ && !long_work_) long_work_ = LongWork{};
+    }
     // Finishes the exchange as ask() does after this failure.
     void fail(const ValueView& reply);
     // These two methods ask in the name of the node, so they need no permission. The second one
@@ -162,6 +167,9 @@ public:
 private:
     void deliver(std::string_view request);
     void supervise();
+    Duration default_timeout() const;
+    OnReply track_long_request(OnReply on_reply);
+    void poll_long_work();
     NativeField native_timeout(Duration least) const;
     void persist(NativeRequest request, OnReply on_reply, OnReply on_any_reply, Moment until);
     void send_native(NativeRequest request, OnReply on_reply, OnReply on_any_reply);
@@ -177,6 +185,12 @@ private:
     Responder* responder_;  // It is null once the exchange has ended.
     const Moment begun_;
     std::optional<Moment> deadline_;
+    struct LongWork {
+        std::uint32_t requests = 0;  // The number of unanswered requests with a long timeout.
+        Moment since = {};           // That number has last risen from 0 at this time.
+        bool polled = false;         // The timer of poll_long_work() runs.
+    };
+    std::optional<LongWork> long_work_;  // See allow_long_work().
     bool started_ = false, requests_ended_ = false, supervised_ = false;
     bool admitted_ = false;  // A native request of the call has succeeded.
     // What the trace shows of the latest request, through the native requests that it has caused.

@@ -78,6 +78,17 @@ TEST(Gateway, ATimeoutAboveTheLimitIsCapped) {
     expect_failure(node.reply(), "NO_LEADER", "no");
 }
 
+TEST(Gateway, ACountAndARangeDeletionMayExceedTheLimitOfTimeouts) {
+    for (const char* op : {"COUNT", "DELETE"}) {
+        GatewayScene node({.timeout_max = 1s});
+        node.ask(Json{{"op", op}, {"prefix", "a"}, {"timeout_ms", 3'000}});
+        node.pass(2s);
+        EXPECT_GT(node.gateway.in_flight().bytes(), 0u) << op;
+        node.pass(1s);
+        EXPECT_EQ(node.gateway.in_flight().bytes(), 0u) << op;
+    }
+}
+
 // ---- stop
 
 TEST(GatewayStop, WithNothingInFlightItIsDoneAtOnce) {
