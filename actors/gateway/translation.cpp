@@ -195,6 +195,7 @@ RangeQuery range_query_of(const client::Scan& scan, const GatewayOptions& option
     query.scan.keys_only = scan.keys_only;
     query.scan.reverse = scan.reverse;
     query.scan.with_version = scan.with_version;
+    query.scan.with_size = scan.with_size;
     query.pin = scan.pin;
     return query;
 }

@@ -34,6 +34,17 @@ void DatabaseWriter::add_key(const KeyView& key) {
     });
 }
 
+void DatabaseWriter::measure_key(const KeyView& key, std::size_t value_bytes) {
+    CHECK(!keys_ended_ && key.value.empty());
+    constexpr std::uint32_t kValueField = 5;
+    protobuf::SizeCounter counter{protobuf::encoded_size(key) + value_bytes};
+    if (value_bytes > 0)
+        protobuf::write_head(counter, kValueField, protozero::pbf_wire_type::length_delimited,
+                             value_bytes);
+    bolt_.add(name_of_revision(revision_, keys_++), counter.size,
+              [](std::string&) { CHECK(false, "a written key needs its value"); });
+}
+
 void DatabaseWriter::end_keys() {
     if (!std::exchange(keys_ended_, true)) bolt_.begin_bucket(kLeaseBucket);
 }

@@ -21,6 +21,8 @@ public:
 
     // Each key is added once, and before the first lease.
     void add_key(const KeyView& key);
+    // In the mode `measure`, this method may replace add_key(). The key's own value is empty.
+    void measure_key(const KeyView& key, std::size_t value_bytes);
     // The ids ascend as unsigned numbers.
     void add_lease(const LeaseRecord& lease);
     BoltLayout finish(AuthRecords auth);

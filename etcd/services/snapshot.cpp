@@ -40,9 +40,9 @@ struct SnapshotPage {
 
 // The start of the file depends on its end, so the stream makes two passes: the first one measures
 // the file from the sizes of its entries, and the second one sends it. The first pages of keys stay
-// in memory between the passes, as far as the port's budget allows; the others are read again.
-// Each step handles one page of keys or leases, and waits for the reader and for that budget. The
-// waiting functions keep the stream alive.
+// in memory between the passes, as far as the port's budget allows; for the others, the first pass
+// reads only the sizes of the values. Each step handles one page of keys or leases, and waits for
+// the reader and for that budget. The waiting functions keep the stream alive.
 class SnapshotStream : public std::enable_shared_from_this<SnapshotStream> {
 public:
     explicit SnapshotStream(Exchange& exchange)
@@ -185,13 +185,27 @@ private:
             kept_memory_.set(kept_memory_.bytes() - page.memory());
             return write_keys(page);
         }
+        const bool sizes_only = !layout_ && !keeps_pages_;
         ask(client::Scan{.keys = client::Range{next_key_},
-                         .limit = page_keys_,
+                         .limit = sizes_only ? kPageItems : page_keys_,
+                         .keys_only = sizes_only,
                          .consistency = client::Consistency::local,
                          .as_of = LogIndex(revision_),
                          .with_version = true,
-                         .pin = true},
-            &SnapshotStream::on_keys);
+                         .pin = true,
+                         .with_size = sizes_only},
+            sizes_only ? &SnapshotStream::on_sizes : &SnapshotStream::on_keys);
+    }
+    void on_sizes(const ValueView& reply) {
+        constexpr int kSizePosition = 6;
+        const std::span<const ValueView> items = reply[Field::items].list();
+        for (const ValueView& item : items) {
+            const KeyView key = key_value_of<std::string_view>(item);
+            note_lease_of(key);
+            writer_->measure_key(key, item[kSizePosition].number());
+        }
+        if (!items.empty()) next_key_ = Bytes(items.back()[0].text()) + '\0';
+        end_page(reply[Field::more].is_true());
     }
     void on_keys(const ValueView& reply) {
         SnapshotPage page{exchange_.translator().native().current_reply()};
@@ -210,20 +224,26 @@ private:
     }
     // The leases were listed after the revision. A key whose lease had ended by then gets a lease
     // that expires at once, because etcd would otherwise keep the key for ever.
+    void note_lease_of(const KeyView& key) {
+        if (key.lease != 0)
+            leases_.try_emplace(static_cast<std::uint64_t>(key.lease), kTtlOfEndedLease);
+    }
     void write_keys(const SnapshotPage& page) {
         const std::vector<KeyView>& keys = page.keys;
         std::uint64_t bytes = 1;
         for (const KeyView& key : keys) {
             bytes += key.key.size() + key.value.size();
-            if (key.lease != 0)
-                leases_.try_emplace(static_cast<std::uint64_t>(key.lease), kTtlOfEndedLease);
+            note_lease_of(key);
             writer_->add_key(key);
             if (writer_->finished_bytes() >= kSendBytes && !send_finished()) return;
         }
         page_keys_ = std::clamp<std::uint64_t>(keys.size() * kPageBytes / bytes, 1, kPageItems);
         if (!keys.empty()) next_key_ = Bytes(keys.back().key) + '\0';
+        end_page(page.more);
+    }
+    void end_page(bool more) {
         if (!charge_leases() || !send_finished()) return;
-        next(page.more ? &SnapshotStream::ask_keys : &SnapshotStream::write_leases);
+        next(more ? &SnapshotStream::ask_keys : &SnapshotStream::write_leases);
     }
 
     void write_leases() {

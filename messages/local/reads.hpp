@@ -37,9 +37,13 @@ struct Item {
     SharedBytes value;
     std::uint64_t revision = 0;
     KeyOrigin origin = {};
-    std::uint64_t lease = 0;  // 0: none
-    std::size_t fields_in_use() const { return origin == KeyOrigin() && lease == 0 ? 3 : 5; }
-    RAFTBUS_FIELDS(Item, key, value, revision, origin, lease);
+    std::uint64_t lease = 0;        // 0: none
+    std::uint64_t value_bytes = 0;  // The size of the omitted value, if a scan has `with_size`.
+    std::size_t fields_in_use() const {
+        if (value_bytes > 0) return 6;
+        return origin == KeyOrigin() && lease == 0 ? 3 : 5;
+    }
+    RAFTBUS_FIELDS(Item, key, value, revision, origin, lease, value_bytes);
 };
 
 // A query with `with_version` also reads the origins and leases of its keys. Its answer repeats the
@@ -62,8 +66,9 @@ struct ScanQuery {
     bool count_values = false;  // with keys_only: values count against bytes_max all the same
     bool reverse = false;       // from the end of the range
     bool with_version = false;
+    bool with_size = false;  // It is set only together with keys_only and with_version.
     RAFTBUS_FIELDS(ScanQuery, start, end, limit, bytes_max, keys_only, count_values, reverse,
-                   with_version);
+                   with_version, with_size);
 };
 // The order of a sorted scan, and the keys that come first among those that it has passed.
 struct SortedKeys {

@@ -254,6 +254,11 @@ private:
         if (scan.whole && &request_ == &fields_)
             bad("'whole' is for a SCAN in a transaction: read a range in pages otherwise");
         if (fields_.has(Field::sort) && op_ == "SCAN") scan.sort = sort_of(scan);
+        scan.with_size = flag(Field::with_size);
+        if (scan.with_size &&
+            (!scan.keys_only || !scan.with_version || scan.sort || &request_ != &fields_))
+            bad("'with_size' needs 'keys_only' and 'with_version', and works neither with 'sort' "
+                "nor in a transaction");
         return scan;
     }
     SortBy sort_of(const Scan& scan) {

@@ -131,7 +131,8 @@ public:
     void write(Items items) {
         packer_.pack_array(static_cast<std::uint32_t>(items.of.items.size()));
         for (const Item& item : items.of.items) {
-            packer_.pack_array(3 + (items.of.with_version ? VersionFields::kCount : 0));
+            packer_.pack_array(
+                3 + (items.of.with_version ? VersionFields::kCount + (item.value_bytes > 0) : 0));
             write(item.key);
             write(item.value);
             write(item.revision);
@@ -141,6 +142,7 @@ public:
                 item.revision == 0 ? KeyOrigin() : item.origin.resolved(item.revision);
             for (const std::uint64_t number : {origin.created, origin.version, item.lease})
                 write(number);
+            if (item.value_bytes > 0) write(item.value_bytes);
         }
     }
     MapWriter& fields_of(const std::optional<VersionFields>& key) {

@@ -140,6 +140,7 @@ struct Scan {
     std::optional<SortBy> sort = {};  // Without it, the keys are in byte order.
     bool pin = false;                 // As in Get.
     bool up_to_limit = false;         // `whole` applies only to the first `limit` keys.
+    bool with_size = false;           // The items have the sizes of their omitted values.
     bool filters() const { return min_revision > 0 || max_revision < UINT64_MAX; }
 };
 struct Count {

@@ -139,6 +139,7 @@ void encode_into(FieldWriter out, const Scan& scan) {
     add_selection(out, scan);
     if (!scan.whole || scan.up_to_limit) out.add(Field::limit, scan.limit);
     add_flag(out, Field::keys_only, scan.keys_only);
+    add_flag(out, Field::with_size, scan.with_size);
     add_flag(out, Field::reverse, scan.reverse);
     add_flag(out, Field::whole, scan.whole);
     if (scan.sort) add_choice(out, Field::sort, kSortByNames, *scan.sort);

@@ -242,7 +242,12 @@ private:
 
     Item item_of(std::string_view key, const ImageSearch::Image& image) {
         work_.spend(Work::kItem + image.value.size() / Work::kBytes);
-        return {SharedBytes::copy(key), image.value, image.revision, image.origin, image.lease};
+        return {.key = SharedBytes::copy(key),
+                .value = image.value,
+                .revision = image.revision,
+                .origin = image.origin,
+                .lease = image.lease,
+                .value_bytes = query_.scan.with_size ? image.value_bytes : 0};
     }
 
     bool add(Item item) {

@@ -16,7 +16,8 @@ constexpr std::size_t kOwnMemoryFromBytes = 8 << 10;
 bool ScanCollector::add(std::string_view key, std::string_view value, std::uint64_t revision,
                         std::uint64_t unread, KeyOrigin origin) {
     const bool counts = !query_.keys_only || query_.count_values;
-    const std::uint64_t bytes = key.size() + (counts ? value.size() + unread : 0);
+    const std::uint64_t value_bytes = value.size() + unread;
+    const std::uint64_t bytes = key.size() + (counts ? value_bytes : 0);
     if (query_.keys_only) value = {};
     const bool fits = answer_.bytes_read + bytes <= query_.bytes_max;
     if (size() >= query_.limit || (!fits && !empty())) {
@@ -24,8 +25,11 @@ bool ScanCollector::add(std::string_view key, std::string_view value, std::uint6
         return false;
     }
     answer_.bytes_read += bytes;
-    answer_.items.push_back(
-        {keep(key), keep(value), revision, query_.with_version ? origin : KeyOrigin()});
+    answer_.items.push_back({.key = keep(key),
+                             .value = keep(value),
+                             .revision = revision,
+                             .origin = query_.with_version ? origin : KeyOrigin(),
+                             .value_bytes = query_.with_size ? value_bytes : 0});
     return true;
 }
 

@@ -342,7 +342,7 @@ mutate(table_forgets_origin storage/kv/layers.cpp
     REPLACE [[table_.set(key, value, revision, expires_at, origin)]]
     BY [[table_.set(key, value, revision, expires_at)]])
 mutate(past_forgets_origin storage/kv/past_reads.cpp
-    AFTER [[SharedBytes::copy(key), image.value, image.revision,]] REPLACE image.origin BY [[KeyOrigin()]])
+    AFTER [[.origin =]] REPLACE image.origin BY [[KeyOrigin()]])
 mutate(nested_fails_outer storage/kv/commands/transaction_execution.cpp
     REPLACE [[verdicts_[condition.group] = '0';]] BY [[verdicts_[0] = '0';]])
 mutate(sort_keeps_first_keys storage/kv/past_reads.cpp

@@ -131,6 +131,7 @@ ImageSearch::Image ImageSearch::image_of(const ChangeRecord& change) const {
     const KvFound before = change.before.value_or(KvFound());
     const std::string_view value = query_.keys_only ? "" : before.value;
     Image image{SharedBytes::copy(value), before.revision, before.origin, before.lease};
+    image.value_bytes = change.unread_before ? change.unread_before->ref.size : before.size();
     if (change.unread_before && !query_.keys_only)
         image.unread = std::make_shared<HistoryValue>(*change.unread_before);
     return image;
