@@ -218,7 +218,8 @@ std::optional<ScanAnswer> LayerScanner::scan_within(const KvTable& newest, const
         for (Item& item : result.answer->items)
             if (const ValueRef* large =
                     item.value.empty() ? values_.index().find(item.key.view()) : nullptr)
-                item.value = values_.read(*large);
+                item.value =
+                    result.answer->more ? values_.read_in_bulk(*large) : values_.read(*large);
     if (result.lost_at) {
         wanted_ = std::make_shared<Search>(
             Search{KeyInterval::of(query), KeyInterval::of(query), query.reverse});

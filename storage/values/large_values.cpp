@@ -122,9 +122,17 @@ SharedBytes LargeValues::read(const ValueRef& ref) {
     if (!wanted_) wanted_ = std::make_shared<ValueFetch>(files_);
     const auto memory = std::make_shared_for_overwrite<char[]>(ref.size);
     wanted_->reads_.push_back({ref, memory.get()});
+    wanted_->in_bulk_.push_back(false);
     wanted_->pins_.try_emplace(ref.place.file, index_.files().at(ref.place.file).pin);
     wanted_->bytes_ += ref.size;
     return wanted_->values_.emplace_back(memory, std::string_view(memory.get(), ref.size));
+}
+
+SharedBytes LargeValues::read_in_bulk(const ValueRef& ref) {
+    const std::size_t before = wanted();
+    SharedBytes value = read(ref);
+    if (wanted() > before) wanted_->in_bulk_.back() = true;
+    return value;
 }
 
 void LargeValues::read_ahead(std::string_view key) {
@@ -138,6 +146,7 @@ void LargeValues::end_fetch(ValueFetch& fetch) {
     const bool all_fit =
         live_.has_room_for(fetch.bytes_ + fetch.reads_.size() * LiveValueCache::kOverheadBytes);
     for (std::size_t i = 0; i < fetch.reads_.size(); ++i) {
+        if (!all_fit && fetch.in_bulk_[i]) continue;
         if (!all_fit) cache_.add(fetch.reads_[i].ref.place, fetch.values_[i]);
         live_.add(fetch.reads_[i].ref.place, fetch.values_[i]);
     }

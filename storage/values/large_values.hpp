@@ -38,6 +38,7 @@ private:
     const std::shared_ptr<ValueFiles> files_;
     std::vector<ValueRead> reads_;
     std::vector<SharedBytes> values_;  // the memory of each read
+    std::vector<bool> in_bulk_;        // For each read, whether read_in_bulk() has requested it.
     FilePins pins_;
     std::uint64_t bytes_ = 0;
 };
@@ -96,6 +97,8 @@ public:
 
     // The value; or, if wanted() has grown, memory that the next fetch will fill with it.
     SharedBytes read(const ValueRef& ref);
+    // Like read(), for a scan of several pages. The value displaces no other one from the caches.
+    SharedBytes read_in_bulk(const ValueRef& ref);
     bool on_disk_only(std::string_view key) const {
         const ValueRef* ref = index_.find(key);
         return ref && !cached(*ref);

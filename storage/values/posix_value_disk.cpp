@@ -40,9 +40,15 @@ public:
         return files;
     }
 
-    // Asks the disk for all of them before it waits for the first.
+    // Takes what the page cache has, and asks the disk for all other values before it waits for the
+    // first.
     void read(std::span<ValueRead> reads) override {
-        if (reads.size() > 1) each_file(reads, request);
+        if (reads.size() > 1)
+            each_file(reads, [](int fd, std::span<ValueRead> of_file) {
+                while (!of_file.empty() && read_cached(fd, of_file.front()))
+                    of_file = of_file.subspan(1);
+                request(fd, of_file);
+            });
         each_file(reads, [](int fd, std::span<ValueRead> of_file) {
             for (ValueRead& one : of_file) complete(fd, one);
         });
@@ -91,14 +97,15 @@ private:
         return std::filesystem::space(directory_, unknown).available;
     }
 
-    // None if it is missing or unreadable. In this order, because a segment may be retired
-    // meanwhile.
+    // None if it is missing or unreadable. Most files have left the log, and a segment may be
+    // retired between two attempts.
     posix::Fd open(FileNumber file) const {
-        int fd = -1;
-        if (file < kFirstOwnFile)
-            fd = ::open(path(segment_name(file)).c_str(), O_RDONLY | O_CLOEXEC);
         const std::string name = path(value_file_name(file));
-        if (fd < 0) fd = ::open(name.c_str(), O_RDONLY | O_CLOEXEC);
+        int fd = ::open(name.c_str(), O_RDONLY | O_CLOEXEC);
+        if (fd < 0 && file < kFirstOwnFile) {
+            fd = ::open(path(segment_name(file)).c_str(), O_RDONLY | O_CLOEXEC);
+            if (fd < 0) fd = ::open(name.c_str(), O_RDONLY | O_CLOEXEC);
+        }
         if (fd < 0 && errno != ENOENT && errno != EIO) posix::fail("cannot open", name, errno);
         return posix::Fd(fd);
     }
@@ -112,13 +119,15 @@ private:
         return header && *header && (*header)->id.number == file;
     }
 
+    // Skips the files whose reads are complete. The reads of one file are completed in order.
     template <class Use>
     void each_file(std::span<ValueRead> reads, Use use) const {
         while (!reads.empty()) {
             const FileNumber file = reads.front().ref.place.file;
             std::size_t count = 1;
             while (count < reads.size() && reads[count].ref.place.file == file) ++count;
-            if (const posix::Fd fd = open(file)) use(fd.get(), reads.first(count));
+            if (const ValueRead& last = reads[count - 1]; last.got < last.ref.size)
+                if (const posix::Fd fd = open(file)) use(fd.get(), reads.first(count));
             reads = reads.subspan(count);
         }
     }
@@ -133,6 +142,14 @@ private:
                                 static_cast<off_t>(std::min(kAdvisedAtOnce, end - begin)),
                                 POSIX_FADV_WILLNEED);
         }
+    }
+
+    // Returns false unless the whole value was in the page cache.
+    static bool read_cached(int fd, ValueRead& read) {
+        const iovec whole{read.into, read.ref.size};
+        const ssize_t got = ::preadv2(fd, &whole, 1, off_t{read.ref.place.offset}, RWF_NOWAIT);
+        if (got > 0) read.got = static_cast<std::uint32_t>(got);
+        return read.got == read.ref.size;
     }
 
     static void complete(int fd, ValueRead& read) {

@@ -28,8 +28,17 @@ struct HashResponse {
 void hash_keys(Exchange& exchange, std::int64_t revision, std::function<void(HashResponse)> then) {
     // The seed keeps the hash of an empty store from being 0, which would read as a missing field.
     const auto hash = std::make_shared<std::uint32_t>(crc32c("keys"));
-    const auto add = [hash](std::vector<KeyView> keys) {
-        *hash = crc32c(protobuf::encode(RangeChunk{.kvs = std::move(keys)}), *hash);
+    // A small buffer stays in the CPU's cache, unlike the encoding of a whole page.
+    const auto add = [hash](const std::vector<KeyView>& keys) {
+        constexpr std::uint32_t kKvsField = 2;
+        constexpr std::size_t kBufferBytes = 16 << 10;
+        std::string buffer;
+        for (const KeyView& key : keys) {
+            protobuf::append_field(buffer, kKvsField, key, /*present=*/true);
+            if (buffer.size() < kBufferBytes && &key != &keys.back()) continue;
+            *hash = crc32c(buffer, *hash);
+            buffer.clear();
+        }
     };
     const auto end = [&exchange, revision, hash,
                       then = std::move(then)](const RangeResponse& read) {
