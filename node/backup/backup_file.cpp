@@ -169,7 +169,6 @@ std::string local_warning(const BackupHead& head) {
 
 BackupWriter::~BackupWriter() {
     if (!begun_ || to_stdout()) return;
-    file_.close();
     std::error_code ignored;
     fs::remove(path_ + ".part", ignored);
 }
@@ -177,7 +176,9 @@ BackupWriter::~BackupWriter() {
 void BackupWriter::begin(const BackupHead& head) {
     if (!to_stdout()) {
         ::unlink((path_ + ".part").c_str());  // another user may have a leftover open
-        file_ = private_file(path_ + ".part");
+        file_ = posix::Fd(
+            ::open((path_ + ".part").c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+        if (!file_) throw Failure(Exit::refused, with_reason("cannot write " + path_ + ".part"));
     }
     begun_ = true;
     left_ = head.size;
@@ -191,10 +192,13 @@ void BackupWriter::add(std::string_view bytes) {
 }
 
 void BackupWriter::write(std::string_view bytes) {
-    std::ostream& to = to_stdout() ? out_ : file_;
-    if (!to.write(bytes.data(), static_cast<std::streamsize>(bytes.size())))
-        throw Failure(Exit::refused,
-                      with_reason("cannot write " + (to_stdout() ? "the output" : path_)));
+    if (to_stdout()) {
+        if (out_.write(bytes.data(), static_cast<std::streamsize>(bytes.size()))) return;
+        throw Failure(Exit::refused, with_reason("cannot write the output"));
+    }
+    if (const int error = posix::write_steadily(file_.get(), file_bytes_, bytes))
+        throw Failure(Exit::refused, "cannot write " + path_ + ": " + posix::error_text(error));
+    file_bytes_ += bytes.size();
 }
 
 void BackupWriter::finish() {
@@ -205,11 +209,9 @@ void BackupWriter::finish() {
         return;
     }
     const std::string part = path_ + ".part";
-    file_.close();
-    const int fd = ::open(part.c_str(), O_RDONLY | O_CLOEXEC);
-    const bool synced = file_ && fd >= 0 && ::fsync(fd) == 0;
-    if (fd >= 0) ::close(fd);
-    if (!synced) throw Failure(Exit::refused, with_reason("cannot write " + part));
+    if (::fsync(file_.get()) != 0)
+        throw Failure(Exit::refused, with_reason("cannot write " + part));
+    file_ = posix::Fd();
     move_directory(part, path_);
     begun_ = false;
     const fs::path parent = fs::absolute(path_).parent_path();

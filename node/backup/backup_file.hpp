@@ -14,6 +14,7 @@
 
 #include "messages/protocol/value.hpp"
 #include "messages/result.hpp"
+#include "storage/disk/posix_calls.hpp"
 #include "storage/kv/rocksdb/archive.hpp"
 #include "storage/kv/rocksdb/snapshot_files.hpp"
 
@@ -71,7 +72,8 @@ private:
 
     const std::string path_;
     std::ostream& out_;
-    std::ofstream file_;
+    posix::Fd file_;
+    std::uint64_t file_bytes_ = 0;
     bool begun_ = false;
     std::uint64_t left_ = 0;  // of the state
     std::uint32_t crc_ = 0;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "storage/disk/posix_calls.hpp"
 
+#include <fcntl.h>
 #include <limits.h>
 #include <unistd.h>
 
@@ -54,6 +55,21 @@ int write_all(int fd, std::uint64_t offset, std::vector<iovec> parts) {
             parts[next].iov_base = static_cast<char*>(parts[next].iov_base) + left;
             parts[next].iov_len -= left;
         }
+    }
+    return 0;
+}
+
+int write_steadily(int fd, std::uint64_t offset, std::string_view bytes) {
+    constexpr std::uint64_t kStepBytes = 1 << 20;
+    constexpr unsigned kNextWhenDone = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE;
+    while (!bytes.empty()) {
+        const std::string_view part = bytes.substr(0, kStepBytes - offset % kStepBytes);
+        if (const int error = write_all(fd, offset, {to_iovec(part)})) return error;
+        offset += part.size();
+        bytes.remove_prefix(part.size());
+        if (offset % kStepBytes == 0 && ::sync_file_range(fd, 0, 0, kNextWhenDone) != 0 &&
+            errno != ENOSYS)
+            return errno;
     }
     return 0;
 }

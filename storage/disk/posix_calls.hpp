@@ -48,5 +48,9 @@ private:
 iovec to_iovec(std::string_view part);
 // Writes all parts, one after the other, from `offset` on. Returns 0, or the error.
 int write_all(int fd, std::uint64_t offset, std::vector<iovec> parts);
+// Writes a part of a file that is filled from its start, and keeps about one MiB on its way to the
+// disk, so that a sync of the log waits for no more. The caller still syncs the file. Returns 0, or
+// the error.
+int write_steadily(int fd, std::uint64_t offset, std::string_view bytes);
 
 }  // namespace raftbus::posix

@@ -17,8 +17,6 @@
 namespace raftbus {
 namespace {
 
-// Of a new file, what is on its way to the disk at a time: a sync of the log waits for no more.
-constexpr std::size_t kWrittenAtOnce = 1 << 20;
 // Values that are this close are requested from the disk together.
 constexpr std::uint32_t kNeighbours = 16 << 10;
 // Of a longer range, the kernel may read ahead only a part.
@@ -164,12 +162,7 @@ private:
 
     // Both return 0 once the bytes are durable, or the error.
     static int write_steadily(int fd, std::string_view bytes) {
-        constexpr unsigned kNextWhenDone = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE;
-        for (std::size_t at = 0; at < bytes.size(); at += kWrittenAtOnce) {
-            const iovec chunk = posix::to_iovec(bytes.substr(at, kWrittenAtOnce));
-            if (const int error = posix::write_all(fd, at, {chunk})) return error;
-            if (::sync_file_range(fd, 0, 0, kNextWhenDone) != 0 && errno != ENOSYS) return errno;
-        }
+        if (const int error = posix::write_steadily(fd, 0, bytes)) return error;
         return ::fdatasync(fd) == 0 ? 0 : errno;
     }
     static int write_gently(int fd, std::string_view bytes) {

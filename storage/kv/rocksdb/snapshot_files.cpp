@@ -215,22 +215,19 @@ bool DirectoryIntake::fill(std::string_view& bytes) {
     }
     const Part& part = parts_[part_];
     const std::string path = directory_ + "/" + part.name;
-    if (!file_.is_open()) {
-        file_.open(path, std::ios::binary | std::ios::trunc);
+    if (!file_) {
+        file_ = posix::Fd(::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0640));
         if (!file_ && is_shortage(errno)) return false;
         if (!file_) cannot("make", path, errno);
     }
     const std::size_t count = std::min<std::uint64_t>(bytes.size(), part.size - written_);
-    errno = 0;
-    file_.write(bytes.data(), static_cast<std::streamsize>(count));
-    if (file_ && written_ + count == part.size) file_.close();
-    if (!file_) {
-        if (is_shortage(errno)) return false;
-        cannot("write", path, errno);
-    }
+    const int error = posix::write_steadily(file_.get(), written_, bytes.substr(0, count));
+    if (is_shortage(error)) return false;
+    if (error != 0) cannot("write", path, error);
     bytes.remove_prefix(count);
     written_ += count;
     if (written_ < part.size) return true;
+    file_ = posix::Fd();
     written_ = 0;
     ++part_;
     return true;

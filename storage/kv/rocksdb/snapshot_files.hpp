@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "messages/result.hpp"
+#include "storage/disk/posix_calls.hpp"
 #include "storage/kv/snapshot.hpp"
 
 namespace raftbus {
@@ -94,7 +95,7 @@ private:
     std::vector<Part> parts_;
     std::size_t part_ = 0;       // the file that is being written
     std::uint64_t written_ = 0;  // bytes of it
-    std::ofstream file_;
+    posix::Fd file_;
 };
 
 }  // namespace raftbus
