@@ -11,9 +11,6 @@
 namespace raftbus::cli {
 namespace {
 
-// A large state takes time to flush.
-constexpr std::chrono::microseconds kBeginPatience = std::chrono::seconds(60);
-
 // A node that has just answered a linearizable read has applied every acknowledged write. Nullopt:
 // there is no quorum, and the user accepts a local backup.
 std::optional<std::string> current_node(Session& session) {
@@ -89,7 +86,8 @@ void fetch_backup(Session& session, const std::function<void(const BackupHead&)>
     const Value status = node.ask(client::Status{});
     if (!current) expect_key_served(node);
     client::Backup request{.local = !current};
-    Client patient({endpoint}, std::max(cluster.timeout(), kBeginPatience), cluster.key());
+    Client patient({endpoint}, std::max(cluster.timeout(), backup_begin_timeout(status)),
+                   cluster.key());
     Value piece = patient.ask(request, Effect::writes);
     request.backup = piece[Field::backup].number();
     const BackupHead head = head_of(piece, status, !current);

@@ -25,6 +25,9 @@ public:
     Restored run() {
         write_settings(plan_.limits_meanwhile);
         for (const std::string& prefix : plan_.replaced_quotas) write_quota(prefix, {});
+        // A quota that is new at the end would scan all its keys within one request's timeout.
+        for (const auto& [prefix, limits] : plan_.quotas)
+            write_quota(prefix, {.bytes_max = kIndexEnd - 1});
         write_leases(true);
         write_keys();
         count_keys();

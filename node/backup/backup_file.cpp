@@ -158,6 +158,12 @@ BackupHead head_of(const Value& piece, const Value& status, bool local) {
             .epoch = status[Field::epoch].number()};
 }
 
+std::chrono::microseconds backup_begin_timeout(const Value& status) {
+    constexpr std::uint64_t kKeysPerSecond = 20'000;
+    return std::chrono::minutes(1) +
+           std::chrono::seconds(status[Field::keys].number() / kKeysPerSecond);
+}
+
 std::string local_warning(const BackupHead& head) {
     return fmt::format(
         "this is the local state of node {}, read without a quorum: acknowledged "

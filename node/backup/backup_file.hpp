@@ -5,6 +5,7 @@
 // not know: how the bytes are requested.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <fstream>
 #include <functional>
@@ -78,6 +79,10 @@ private:
     std::uint64_t left_ = 0;  // of the state
     std::uint32_t crc_ = 0;
 };
+
+// Returns how long the node with this status may take until the first piece of a backup. The node
+// first flushes its state, and sorts the references of all large values.
+std::chrono::microseconds backup_begin_timeout(const Value& status);
 
 // Reads only the header. True if the file has a format of a newer release.
 bool is_newer_backup(const std::string& path);

@@ -19,8 +19,6 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// A large state takes time to flush.
-constexpr Duration kBackupRequestTimeout = 60s;
 // The scheduler reads the wall clock and the directory again after this time.
 constexpr Duration kScheduleCheckEvery = 1min;
 constexpr Duration kBackupRetryMax = 10min;
@@ -143,7 +141,7 @@ Duration BackupScheduler::back_up_if_due() {
         status[Field::uptime_ms].number() < 10'000)
         return 200ms;
     const BackupDirectory directory = directory_for(status);
-    Value piece = ask_patiently(client::Backup{});
+    Value piece = ask_patiently(client::Backup{}, backup_begin_timeout(status));
     const BackupHead head = head_of(piece, status, false);
     if (const std::uint64_t missing = directory.missing_space(head.size); missing > 0)
         retention_.make_room(directory.list(unix_seconds()), missing);
@@ -168,9 +166,8 @@ Duration BackupScheduler::back_up_if_due() {
 }
 
 // Throws Failure for a refusal. The gateway answers every request by its deadline.
-Value BackupScheduler::ask(NativeRequest request) {
-    request.add(
-        {{Field::id, ++last_id_}, {Field::timeout_ms, std::uint64_t(kBackupRequestTimeout / 1ms)}});
+Value BackupScheduler::ask(NativeRequest request, Duration timeout) {
+    request.add({{Field::id, ++last_id_}, {Field::timeout_ms, std::uint64_t(timeout / 1ms)}});
     gateway_.send({}, std::move(request).take());
     gateway_.flush();
     for (;;) {
@@ -189,10 +186,10 @@ Value BackupScheduler::ask(NativeRequest request) {
 }
 
 // Repeats the request while the node has no leader or is busy, for example with another backup.
-Value BackupScheduler::ask_patiently(const NativeRequest& request) {
-    for (const Moment end = steady_now() + kBackupRequestTimeout;; pause(500ms)) {
+Value BackupScheduler::ask_patiently(const NativeRequest& request, Duration timeout) {
+    for (const Moment end = steady_now() + timeout;; pause(500ms)) {
         try {
-            return ask(request);
+            return ask(request, timeout);
         } catch (const Failure& failure) {
             if (!failure.transient() || steady_now() >= end) throw;
         }

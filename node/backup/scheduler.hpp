@@ -49,8 +49,9 @@ private:
     Duration time_until_due();
     Duration note_newest(const BackupDirectory::File& file);
     BackupDirectory directory_for(const Value& status) const;
-    Value ask(NativeRequest request);
-    Value ask_patiently(const NativeRequest& request);
+    static constexpr Duration kRequestTimeout = std::chrono::seconds(60);
+    Value ask(NativeRequest request, Duration timeout = kRequestTimeout);
+    Value ask_patiently(const NativeRequest& request, Duration timeout = kRequestTimeout);
     void pause(Duration longest, bool until_request = false);
 
     const BackupSettings settings_;
