@@ -41,6 +41,15 @@ Visitors::Limits of_each_address(const NodeConfig& config) {
     return {.connections = 64, .handshakes_per_second = 200};
 }
 
+// A new node passes through configurations from before it has joined. Returns true if a member of
+// those had left by then, and a newer one had taken its address.
+bool was_replaced(const Member& old, const std::vector<Member>& at_join) {
+    return std::ranges::count(at_join, old.node, &Member::node) == 0 &&
+           std::ranges::any_of(at_join, [&](const Member& member) {
+               return member.node > old.node && member.peer == old.peer;
+           });
+}
+
 }  // namespace
 
 Bus::Bus(NodeShared& shared, Worker& worker, Context& context, std::function<void()> finished)
@@ -360,6 +369,10 @@ void Bus::on_guest(const Member& guest) {
 
 void Bus::change_links() {
     std::vector<Member> members = targets_.peers;
+    if (targets_.self.empty())
+        std::erase_if(members, [this](const Member& old) {
+            return was_replaced(old, shared_.config.members);
+        });
     members.insert(members.end(), targets_.guests.begin(), targets_.guests.end());
     links_.follow(members, targets_.configured, peer_port_.admission().formed(), targets_.self,
                   context_.now(), worker_.sources());
