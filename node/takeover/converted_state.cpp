@@ -56,6 +56,7 @@ public:
         if (key.mod_revision > kEtcdRevisionMax) refuse_revision();
         loader_.add(key.key, record);
         ++result_.keys;
+        bytes_ += key.key.size() + key.value.size();
         hashed_.clear();
         append_sized(hashed_, key.key);
         for (const std::uint64_t number : {key.create_revision, key.mod_revision, key.version,
@@ -85,6 +86,9 @@ public:
             .configuration = {index, SharedBytes::own(encode_configuration(configuration))}};
         parts_.settings = {{"key-versions", 1, index}};
         parts_.floor = index;
+        // This quota only counts, because the members' flags may differ. The first member that
+        // starts sets its limit or removes it, and need not scan the keys.
+        parts_.quotas.set_backend({.keys = result_.keys, .bytes = bytes_}, NodeId());
         loader_.finish(std::move(parts_));
         return result_;
     }
@@ -128,7 +132,8 @@ private:
     StateLoader loader_;
     InitialParts parts_;
     etcd::database::Sha256 hash_;
-    std::string hashed_;  // It is kept to reuse its memory.
+    std::string hashed_;       // It is kept to reuse its memory.
+    std::uint64_t bytes_ = 0;  // The size of all keys and values.
     ConvertedState result_;
 };
 

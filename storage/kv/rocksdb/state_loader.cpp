@@ -106,6 +106,7 @@ void StateLoader::finish(InitialParts initial) {
     parts.settings = std::move(initial.settings);
     parts.floor = initial.floor;
     parts.keyring = std::move(initial.keyring);
+    parts.quotas = std::move(initial.quotas);
     parts.leases = std::move(initial.leases);
     keys_->end_file();
     leased_keys_->end_file();

@@ -17,6 +17,7 @@
 #include "storage/kv/commands/changes.hpp"
 #include "storage/kv/key_count/key_sample.hpp"
 #include "storage/kv/metadata/leases.hpp"
+#include "storage/kv/metadata/quotas.hpp"
 #include "storage/kv/progress.hpp"
 
 namespace rocksdb {
@@ -31,6 +32,7 @@ struct InitialParts {
     std::vector<SettingValue> settings;
     LogIndex floor;
     auth::Keyring keyring;
+    Quotas quotas;
     Leases leases;  // They have no keys, because the records name their leases.
 };
 
