@@ -9,6 +9,7 @@
 
 #include "messages/peers/converted_cluster.hpp"
 #include "messages/peers/member_advice.hpp"
+#include "node/drop_in/conversion_probes.hpp"
 #include "node/sd_notify.hpp"
 #include "node/takeover/state_choice.hpp"
 #include "node/takeover/takeover.hpp"
@@ -213,6 +214,7 @@ Destination find_destination(const StateReport& own, const EtcdMemberSettings& s
 void switch_from_etcd(const EtcdDirectory& directory, const NodeSettings& settings,
                       const PeerAccess& access, spdlog::logger& log) {
     TakeOver take_over(directory, settings, log);
+    const ConversionProbes probes(*settings.ports.etcd.member);
     MemberOrigin origin{.from_etcd = true};
     OriginResponder responder(access, origin);
     const StateReport& own = take_over.convert();
