@@ -339,6 +339,17 @@ TEST_F(ServingTest, ReadsOneSnapshotUntilItIsTooOld) {
     EXPECT_EQ(third.at(0).offset, 0U) << "begins anew";
 }
 
+TEST_F(ServingTest, AJobRemovesAClosedSnapshot) {
+    apply(1);
+    give(FlushState{1});
+    finish_flush();
+    give(ReadSnapshot{kPeer, LogIndex(1), 0, 0, 10});
+    while (!context.jobs.empty()) context.finish_job(actor);
+    give(ReadSnapshot{});
+    ASSERT_EQ(context.jobs.size(), 1U);
+    context.finish_job(actor);
+}
+
 TEST_F(ServingTest, DuringAnInstallReadsWaitAndOutcomesAreLost) {
     apply(1);
     const SnapshotName name = begin_install(9);

@@ -20,10 +20,11 @@ OpenSnapshot::OpenSnapshot(Context& context, TimerTable& timers, StateJobs& jobs
 
 void OpenSnapshot::make(const SnapshotOptions& options, std::function<void(Made)> done) {
     CHECK(!making(), "one snapshot at a time");
-    close();  // its files have to go before the next one's are made
     of_current_state_ = true;
     making_ = std::make_shared<Job>();
-    auto work = [job = making_, make = state_.begin_snapshot(options)] {
+    auto work = [job = making_, old = std::exchange(snapshot_, nullptr),
+                 make = state_.begin_snapshot(options)]() mutable {
+        old.reset();  // Its files have to go before the next one's are made.
         job->run([&] { job->made = make(); });
     };
     auto end = [this, job = making_, done = std::move(done)] {
@@ -86,6 +87,12 @@ std::shared_ptr<OpenSnapshot::Job> OpenSnapshot::finish(std::shared_ptr<Job>& un
         state_.history().give_up_damaged(*job->history_damage, state_.applied().index);
     if (job->dropped || history_was_damaged_) return nullptr;
     return job->damage.empty() ? job : nullptr;
+}
+
+void OpenSnapshot::close() {
+    if (!snapshot_) return;
+    auto work = [old = std::exchange(snapshot_, nullptr)]() mutable { old.reset(); };
+    jobs_.run({.id = state_job::kLeftovers, .token = StateToken::none(), .work = std::move(work)});
 }
 
 void OpenSnapshot::drop() {

@@ -50,8 +50,8 @@ public:
               std::function<void(std::optional<Piece>)> done);
     bool reading() const { return reading_ != nullptr; }
 
-    // Its files are removed once no job reads them.
-    void close() { snapshot_.reset(); }
+    // A job removes its files, which may be gigabytes that the state has replaced meanwhile.
+    void close();
     // The state is damaged: closes it, and makes the jobs under way fail.
     void drop();
     // Returns true if the last job has failed only because the history was damaged. That part of
