@@ -22,6 +22,7 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
        tests/soak.sh etcd-switch [OBJECTS]
        tests/soak.sh etcd-histories SEEDS FOLDER...
        tests/soak.sh etcd-advice
+       tests/soak.sh node-advice
        tests/soak.sh kubernetes
        tests/soak.sh replay [SECONDS]
        tests/soak.sh refine [SEEDS]
@@ -66,6 +67,7 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
               kubeadm's flags, a dead voter, a damaged member and a kind of certificate. One FOLDER
               needs etcdutl 3.5
   etcd-advice follows the advice of raftbus etcd with static flags, kubeadm's flags and --wal-dir
+  node-advice follows the advice of raftbus node in situations that take long to provoke
   kubernetes  installs, upgrades and scales the Helm chart on a real control plane, and runs its pods
               in namespaces. Needs root, and Debian's bubblewrap, dnsmasq-base and iproute2;
               micromamba installs conda-forge's kubernetes-server and kubernetes-helm in build/
@@ -202,6 +204,11 @@ if [[ ${1:-} == etcd-advice ]]; then
     exec "$python" tests/system/run.py etcd_advice_soak
 fi
 
+if [[ ${1:-} == node-advice ]]; then
+    cd "$top"
+    exec "$python" tests/system/run.py node_advice_soak
+fi
+
 if [[ ${1:-} == etcd-histories ]]; then
     if [[ ! ${2:-} =~ ^([0-9]+\.\.)?[0-9]+$ ]] || (($# < 3)); then
         echo "tests/soak.sh: give the seeds, as in 50 or 7..9, and folders with etcd and etcdctl" >&2
@@ -311,7 +318,7 @@ if [[ ${1:-} == upgrade ]]; then
         [[ $revision != e02126b ]] || RAFTBUS_OLD_ETCD_BIN=$PWD/build/upgrade/$revision/build/raftbus \
             "$python" tests/system/run.py etcd_takeover_test.ConvertedByAnOlderRelease
         [[ $revision != b3a4c2c ]] || RAFTBUS_LENIENT_BIN=$PWD/build/upgrade/$revision/build/raftbus \
-            "$python" tests/system/run.py etcd_peers_upgrade_test
+            "$python" tests/system/run.py etcd_peers_upgrade_test etcd_advice_test.OneMember
     done
     exit
 fi

@@ -92,6 +92,7 @@ join_by_hand() {
 
 @test "up follows changes that were made with raftbus members, even after a crash of all nodes" {
     cluster up
+    raftbus set colour red
     raftbus members remove 3
     raftbus members add 4 "$(address 31)" "$(address 30)"
     # shellcheck disable=SC2046 # one word per process
@@ -101,6 +102,7 @@ join_by_hand() {
     says "n4  clients" "The cluster is ready"
     [[ $output != *"n3  clients"* ]]
     only_running 1 2 4
+    [ "$(raftbus get colour -e "$(address 30)")" = red ]
 }
 
 @test "a node that joined by hand is stopped and started with the others" {
@@ -130,6 +132,18 @@ join_by_hand() {
     run -0 cluster up
     says "running without n2 (paused)"
     [[ $output != *"is ready"* ]]
+}
+
+@test "the advised removal of a member with unknown data keeps the keys" {
+    cluster up 1
+    join_by_hand "$scratch/elsewhere"
+    raftbus set colour red
+    kill -9 "$by_hand"
+    run -1 cluster up
+    bash -c "$(grep 'members remove' <<<"$output")"
+    run -0 cluster up
+    says "The cluster is ready"
+    [ "$(raftbus get colour)" = red ]
 }
 
 @test "clients need no new option after a replacement, even of the first node of a secure cluster" {

@@ -6,14 +6,19 @@ import json
 import re
 import shutil
 
-from backups import bulk_outcomes_test
+from backups import bulk_outcomes_test, moves_test
 from durability import large_values_test, rot_test
-from harness.cluster import eventually
+from etcd_api.etcd_port import JsonClient
+from harness.cluster import Cluster, eventually
 from harness.commands import WithClusters
+from user_machine.machines import COUNTER, MachineClient, run, with_machine
+
+SHORT_REVISION_END = 10**14
 
 
 class Advice(WithClusters):
     relayed = bulk_outcomes_test.Outcomes.relayed
+    mirror = moves_test.Moves.mirror
 
     def setUp(self):
         super().setUp()
@@ -113,3 +118,106 @@ class Advice(WithClusters):
         self.cli(*forth, "--replace")
         for cluster in self.old, self.new:
             self.assertEqual(self.contents(cluster), {b"saved": b"v", b"later": b"v"})
+
+    def test_a_loop_of_mirrors(self):
+        forth = self.mirror(self.old, self.new, "--prefix=p/")
+        back = self.mirror(self.new, self.old, "--prefix=p/")
+        self.done(self.old, "SET", key="p/first", value="v")
+        self.assertIn("if the other mirror has ended, start this one with --replace", back.communicate(timeout=30)[1])
+        forth.terminate()
+        forth.wait()
+        self.done(self.new, "SET", key="p/second", value="v")
+        self.cli(self.old, "mirror", self.new.node(1).client, "--prefix=p/", "--once", "--replace")
+        self.assertEqual(self.contents(self.old), dict.fromkeys([b"saved", b"p/first", b"p/second"], b"v"))
+
+    def test_the_restore_command_of_etcdctl(self):
+        self.refused("use raftbus restore FILE", self.new, "snapshot", "restore", self.file)
+        self.cli(self.new, "restore", self.file)
+        self.assertEqual(self.contents(self.new), self.contents(self.old))
+
+    def test_a_quota_that_is_used_up(self):
+        self.done(self.old, "SET", key="unwanted", value="v")
+        self.cli(self.old, "quota", "set", "", "--keys", 2)
+        for key, remedy in ("first", ["delete", "unwanted"]), ("second", ["quota", "set", "", "--keys", 3]):
+            self.refused("delete keys there, or raise the quota", self.old, "set", key, "v")
+            self.cli(self.old, *remedy)
+            self.cli(self.old, "set", key, "v")
+        self.assertEqual(self.contents(self.old), dict.fromkeys([b"saved", b"first", b"second"], b"v"))
+
+    def test_revisions_that_are_too_long_for_lua(self):
+        self.cli(self.old, "restore", self.file, "--force", "--above", 20 * SHORT_REVISION_END)
+        self.stop(self.old)
+        node = self.old.node(1)
+        node.options = ["--etcd", node.etcd]
+        self.old.start()
+        eventually(lambda: "ready to serve client requests" in node.log.read_text(), node.log_tail)
+        with JsonClient(node.etcd) as client:
+            client.done("kv/put", key="later", value="v")
+        advice = "take a backup, and restore it into a new cluster with --keep-revisions"
+        eventually(lambda: advice in node.log.read_text(), node.log_tail)
+        self.cli(self.old, "backup", self.file, "--force")
+        self.cli(self.new, "restore", self.file, "--keep-revisions")
+        self.assertEqual(self.contents(self.new), {b"saved": b"v", b"later": b"v"})
+        self.assertLess(self.token(self.new), SHORT_REVISION_END)
+
+    def test_a_cluster_that_is_older_than_its_source(self):
+        self.cli(self.new, "restore", self.file, "--above", SHORT_REVISION_END // 2)  # Its epoch moves back.
+        self.assertIn("restore one of its own backups, or pass --above",
+                      self.cli(self.new, "restore", self.file, "--force").stderr)
+        self.cli(self.new, "backup", self.home / "own.rbb")
+        token = self.token(self.new)
+        for words in [self.home / "own.rbb"], [self.file, "--above", token]:
+            replacement = self.cluster()
+            self.cli(replacement, "restore", *words)
+            self.assertEqual(self.contents(replacement), {b"saved": b"v"})
+            self.assertGreater(self.token(replacement), token)
+
+
+class OtherClusters(WithClusters):
+    def test_the_archive_of_a_node_that_stopped_early(self):
+        old, new = Cluster(), self.cluster()
+        for number, node in old.nodes.items():
+            node.options = ["--archive", str(self.home / f"archive{number}")]
+        self.enterContext(old).wait_until_ready()
+        self.cli(old, "backup", self.file)
+        self.cli(old, "set", "deleted", "v")
+        old.wait_until_equal()
+        self.stop(old, 1)
+        self.cli(old, "delete", "deleted")
+        self.cli(old, "set", "later", "v")
+        old.wait_until_equal()
+        self.stop(old, 2)
+        self.assertIn("restore from the archive of another one, into an empty cluster",
+                      self.cli(new, "restore", self.file, "--archive", self.home / "archive1").stderr)
+        empty = self.cluster()
+        self.cli(empty, "restore", self.file, "--archive", self.home / "archive2")
+        self.assertEqual(self.contents(empty), {b"later": b"v"})
+
+    def test_the_backup_of_a_machine(self):
+        archive = ["--archive", str(self.home / "archive")]
+        old, new = (self.enterContext(with_machine(Cluster(1, options))) for options in (archive, []))
+        MachineClient(old).apply("add 5")
+        self.cli(old, "set", "saved", "v")
+        self.cli(old, "backup", self.file)
+        self.cli(old, "set", "lost", "v")
+        self.stop(old)
+        self.assertIn("restore it into a cluster that runs the same program",
+                      self.cli(self.cluster(), "restore", self.file, exits=2).stderr)
+        refusal = run(COUNTER, "restore", self.file, *archive, cluster=new, exits=2)
+        advice = re.search(r"restore with (--at \d+), and without --archive, which loses all later writes", refusal)
+        self.assertTrue(advice, refusal)
+        self.cli(new, "restore", self.file, *advice[1].split())
+        self.assertEqual((MachineClient(new).query("total"), self.contents(new)), ("5", {b"saved": b"v"}))
+
+    def test_a_refusal_that_cluster_version_8_has_stored(self):
+        cluster = Cluster(1)
+        cluster.node(1).hooks = {"RAFTBUS_FAKE_VERSIONS": "1..8"}
+        self.enterContext(cluster).wait_until_ready()
+        self.cli(cluster, "set", "saved", "v")
+        eventually(lambda: cluster.ask(1, "QUOTA", prefix="", keys_max=1)["ok"], "the cluster has its version")
+        write = dict(key="later", value="v", session=self.done(cluster, "SESSION")["session"])
+        _, repeated = (cluster.ask(1, "SET", seq=1, **write) for _ in range(2))
+        self.assertIn("delete keys there, or have it raised", repeated["message"])
+        self.cli(cluster, "quota", "set", "", "--keys", 2)
+        self.done(cluster, "SET", seq=2, **write)
+        self.assertEqual(self.contents(cluster), {b"saved": b"v", b"later": b"v"})

@@ -127,6 +127,17 @@ class Quota(WithMembers):
             self.assertEqual((error_of_put(member, key), alarms_of(member)), (None, []))
         member.logs("--quota-backend-bytes 15000 is not enforced, because the keys and values already have 20000 bytes")
 
+    def test_an_outgrown_quota_is_enforced_after_either_remedy(self):
+        for deleted, quota, kept in ("k1", 15_000, ["k0"]), ("none", 25_000, ["k0", "k1"]):
+            member = self.one()
+            self.assertEqual([error_of_put(member, key) for key in ("k0", "k1")], [None, None])
+            self.restart(member, "--quota-backend-bytes=15000")
+            member.logs("raise the quota or delete keys, and restart a member")
+            member.ctl("del", deleted)
+            self.restart(member, f"--quota-backend-bytes={quota}")
+            self.assertEqual(error_of_put(member, "k2"), NO_SPACE)
+            self.assertEqual(member.ctl("get", "k", "--prefix", "--keys-only").split(), kept)
+
     def test_an_operators_quota_is_left_alone(self):
         member = self.one()
         member.tool("quota", "set", "", "--bytes", "35000")

@@ -40,10 +40,10 @@ class Scene(unittest.TestCase):
         self.write("account", "amount=1000")
         self.assert_one_cluster()
 
-    def begin_switched(self):
+    def begin_switched(self, command=RAFTBUS):
         self.begin(self.etcd)
         self.before_switch = dict(self.written)
-        self.restart_as(RAFTBUS)
+        self.restart_as(command)
         self.write("account", "amount=2000")
         self.assert_one_cluster()
 
@@ -62,6 +62,13 @@ class Scene(unittest.TestCase):
     def write(self, key, value="written", at=None):
         self.ctl("put", key, value, at=at)
         self.written[key] = value
+
+    def leader(self):
+        def leads(member):
+            status = self.members.read("endpoint", "status", at=member)[0]["Status"]
+            return status.get("leader") == status["header"]["member_id"]
+
+        return eventually(lambda: next(filter(leads, self.members.all), None), "a member leads")
 
     def save(self):
         """Returns the writes that the snapshot has."""
@@ -205,6 +212,36 @@ class AtTheSwitch(Scene):
         self.stop()
         self.members.start(RAFTBUS, *self.others)
         self.follow(self.refusal("not in the cluster's list of members"))
+        self.assert_one_cluster()
+
+    def test_a_member_that_etcd_has_removed(self):
+        self.ctl("move-leader", self.members.id_of(self.first), at=self.leader())  # A leader applies its own removal.
+        Operator(self.members, self.first, None, self.last).remove()
+        self.first.process.wait(PATIENCE)
+        self.write("later")
+        self.stop()
+        self.members.start(RAFTBUS, *self.others)
+        self.follow(self.refusal("not in etcd's list of members.*skip its removal"))
+        self.assert_one_cluster()
+
+    def test_a_member_with_more_writes_than_an_older_release_has_converted(self):
+        self.stop()
+        older = {member: member.move_away() for member in self.others}
+        for places in older.values():
+            for path, place in places.items():
+                shutil.copytree(place, path, ignore=shutil.ignore_patterns("*.tmp"))
+        self.members.start(self.etcd)
+        self.ctl("put", "lost", "write", at=self.first)
+        self.stop()
+        for member, places in older.items():
+            member.put_back(places)
+        self.members.start(RAFTBUS, *self.others)
+        self.write("later")
+        self.stop()
+        for member in self.others:
+            (member.data / "raftbus/etcd-choice").unlink()  # That release has not recorded its choice.
+        self.members.start(RAFTBUS, *self.others)
+        self.follow(self.refusal("to give up the writes that only this member has"))
         self.assert_one_cluster()
 
     def test_a_survivor_that_was_killed(self):
@@ -374,6 +411,24 @@ class RefusedByPeers(Scene):
         self.force_and_add_the_others(self.first)
         self.assert_one_cluster()
 
+    def test_a_member_that_was_removed_while_it_was_down(self):
+        self.members.start(RAFTBUS, *self.others)
+        Operator(self.members, self.first, None, self.last).remove()
+        self.members.launch(RAFTBUS, self.first)
+        advice = self.logged(self.first, "refuses this node: .*to run it again")
+        self.assertEqual(self.first.process.wait(PATIENCE), 0)
+        self.follow(advice)
+        self.assert_one_cluster()
+
+    def test_a_survivor_that_has_lost_its_log(self):
+        for segment in self.first.data.glob("raftbus/seg-*"):
+            segment.unlink()
+        self.refusal(f"log files .* are missing.*start an intact member with {FORCE}")
+        self.assertNotIn("raftbus repair", self.first.said())
+        self.refusal(f"(?s)choose another surviving node.*{FORCE} has failed", FORCE)
+        self.force_and_add_the_others(self.last)
+        self.assert_one_cluster()
+
     def test_a_copy_of_a_member(self):
         copy = self.members.new_member("copy")
         shutil.copytree(self.first.data / "raftbus", copy.data / "raftbus")
@@ -388,9 +443,11 @@ class OneMember(Scene):
     SIZE = 1
 
     def test_a_start_fences_the_wal_that_an_older_release_has_left(self):
-        self.begin_switched()
+        older = os.environ.get("RAFTBUS_LENIENT_BIN")  # tests/soak.sh upgrade passes release b3a4c2c.
+        self.begin_switched([older, "etcd"] if older else RAFTBUS)
         self.stop()
-        shutil.rmtree(max(self.first.wal.glob("*.wal")))
+        if not older:
+            shutil.rmtree(max(self.first.wal.glob("*.wal")))
         self.members.start(RAFTBUS)
         self.stop()
         (self.first.data / "member/snap/db.before-raftbus").rename(self.database)
@@ -399,6 +456,21 @@ class OneMember(Scene):
         min(self.first.wal.glob("*.wal")).unlink()
         self.members.start(RAFTBUS)
         self.assert_one_cluster()
+
+    def test_the_return_with_a_directory_that_cannot_be_moved(self):
+        self.begin_switched()
+        self.save()
+        self.stop()
+        volume, self.first.data = self.first.data, self.first.data / "restored"
+        self.first.data.mkdir()
+        for name in "member", "raftbus":
+            (volume / name).rename(self.first.data / name)
+        self.members.restore_as_documented()
+        (self.first.data / "member").rename(volume / "member")
+        self.first.data = volume
+        for command in self.etcd, RAFTBUS:
+            self.restart_as(command)
+            self.assert_one_cluster()
 
     def test_a_key_that_is_too_long(self):
         self.begin(self.etcd)

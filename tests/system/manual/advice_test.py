@@ -10,7 +10,7 @@ from harness.cluster import ROOT
 from manual.advice import advising_messages, advising_sections, count_advice, messages_in
 
 LIST = "tests/system/manual/advice.txt"
-WITH_TESTS, WITH_REASON = ("followed by", "same steps as"), ("no data", "no advice")
+WITH_TESTS, WITH_REASON = ("followed by",), ("no data", "no advice")
 
 
 def read_list():

@@ -8,7 +8,7 @@ from harness.cluster import Cluster, eventually
 from raft.snapshot_test import SMALL, write_many
 
 
-def spoil(cluster, number):
+def spoil(cluster, number, before_the_write=lambda: None):
     """Restarts the node so that it forgets the next write, which this makes. All hold the same before."""
     before = cluster.wait_until_equal()["last"]
     cluster.node(number).kill()
@@ -16,6 +16,7 @@ def spoil(cluster, number):
     cluster.start(number)
     cluster.node(number).hooks = {}
     leader = cluster.wait_until_ready()
+    before_the_write()
     with cluster.client(leader) as client:
         client.done("SET", key=b"forgotten", value=b"x")
 

@@ -44,6 +44,17 @@ class Host(machine_examples_test.Installed):
         self.assertEqual(printed(node), [error] * 3)
         self.assertTrue(node.runs())
 
+    def repair_third(self, cluster, total):
+        """Follows the advice of DIVERGED and DATA_LOST."""
+        node = cluster.node(3)
+        node.kill()
+        cluster.start(1, 2)
+        cluster.wait_until_ready()
+        run(PROGRAM, "repair", node.data, "--force", cluster=cluster)
+        with_machine(cluster, self.program, SCENE="health").start(3)
+        eventually(lambda: cluster.voters(3) == [1, 2, 3], cluster.log_tails)
+        self.assertEqual(cluster.ask(3, "APPLY", value="add", timeout_ms=19_000).get("value"), total)
+
     def test_a_global_node_stops_in_order_after_main(self):
         cluster = self.cluster(1)
         self.assertEqual(self.play(cluster, "count"), ["1200"])
@@ -87,6 +98,7 @@ class Host(machine_examples_test.Installed):
         self.assert_reports(node, "DIVERGED")
         cluster.node(2).kill()
         self.assertEqual(MachineClient(cluster).apply("add"), "2400")
+        self.repair_third(cluster, b"3600")
 
     def test_a_node_reports_the_loss_of_its_data(self):
         cluster = self.cluster(3)
@@ -98,14 +110,19 @@ class Host(machine_examples_test.Installed):
         shutil.rmtree(cluster.node(3).data)
         cluster.start(3)
         self.assert_reports(cluster.node(3), "DATA_LOST")
+        self.repair_third(cluster, b"2400")
 
     def test_a_node_reports_its_removal(self):
         cluster = self.cluster(3)
         cluster.start()
         cluster.wait_until_ready()
+        MachineClient(cluster).apply("add")
         eventually(lambda: cluster.ask(1, "REMOVE", node=3)["ok"], "the node is removed")
         self.assert_reports(cluster.node(3), "REMOVED")
         self.assertEqual(printed(cluster.node(1)), [])
+        cluster.node(3).kill()
+        shutil.rmtree(cluster.node(3).data)
+        self.assertEqual(MachineClient(cluster).apply("add"), "2400")
 
 
 if __name__ == "__main__":
