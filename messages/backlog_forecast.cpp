@@ -31,14 +31,20 @@ void BacklogForecast::served(std::uint64_t requests, Duration latency, Moment no
     if (!began_) return;
     requests_ += requests;
     if (now - *began_ < kPeriodMin) return;
-    if (!contended_) {
-        *this = {};
-        return;
-    }
+    if (!contended_) return interrupted(now);
     if (periods_.size() == kPeriods) periods_.erase(periods_.begin());
     periods_.push_back({std::exchange(requests_, 0), now - *began_, latency});
     began_ = now;
     contended_ = false;
+}
+
+void BacklogForecast::interrupted(Moment now) {
+    if (now >= shedding_until_) {
+        *this = {};
+    } else {
+        began_ = now;
+        requests_ = 0;
+    }
 }
 
 bool BacklogForecast::steady() const {
@@ -60,11 +66,9 @@ bool BacklogForecast::refuses(std::uint64_t ahead, Duration left, Moment now) {
     const bool misses = wait + 2 * latency() > left;
     const bool brief = wait + std::min(latency(), kStandingWait / 2) <= kStandingWait;
     if (!misses && (brief || left > shed_timeout_)) return false;
-    if (left > kStandingWait) {
-        // Calls with the same timeout arrive with slightly different remainders.
-        if (misses) shed_timeout_ = std::max(shed_timeout_, left + left / 4);
-        shedding_until_ = now + kStandingWait;
-    }
+    // Calls with the same timeout arrive with slightly different remainders.
+    if (misses) shed_timeout_ = std::max(shed_timeout_, left + left / 4);
+    shedding_until_ = now + kSheddingLasts;
     return true;
 }
 

@@ -25,11 +25,15 @@ public:
     static constexpr std::size_t kPeriods = 3;
     // While refusals continue, a longer queue would add latency and no throughput.
     static constexpr Duration kStandingWait = std::chrono::seconds(1);
+    // An overload is over when nothing has been refused for this time.
+    static constexpr Duration kSheddingLasts = std::chrono::seconds(2);
 
     // Notes that a request has found no room.
     void contended(Moment now);
     // Notes requests that were served, `latency` after they left the queue.
     void served(std::uint64_t requests, Duration latency, Moment now);
+    // Notes a pause in the backlog. That discards the measurements, unless an overload continues.
+    void interrupted(Moment now);
 
     // Returns true if requests have been waiting while others were served at a steady rate.
     bool steady() const;

@@ -12,7 +12,7 @@ namespace raftbus::etcd {
 void ListQueue::wait(Exchange& exchange, std::optional<Moment> deadline, Moment now) {
     // After a pause, the next lists may have another size.
     if (waiting_.empty() && now - admitted_at_.back() > BacklogForecast::kStandingWait) {
-        forecast_ = {};
+        forecast_.interrupted(now);
         admitted_at_.fill(now);
     }
     forecast_.contended(now);

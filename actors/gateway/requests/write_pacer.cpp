@@ -67,7 +67,7 @@ void WritePacer::begin_batch(BatchNumber batch, Moment now) {
     if (sum_.steps == 0 && now - last_step_applied_ > kSlow)
         step_window_ = std::min(step_window_, kWindowMin);
     if (now - byte_window_used_ > late()) byte_window_ = std::min(byte_window_, kFirstBytes);
-    if (proposed_.empty() && now - last_applied_ > kSlow) forecast_ = {};
+    if (proposed_.empty() && now - last_applied_ > kSlow) forecast_.interrupted(now);
     proposed_.push_back({.batch = batch, .at = now, .applied = applied_});
 }
 
