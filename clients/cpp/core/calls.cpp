@@ -70,6 +70,21 @@ Failure window_crowded() {
     return {Code::busy, "too many earlier calls of this client are waiting"};
 }
 
+bool names_overload(const Failure& failure) {
+    return overload_named(failure.reply[Field::reason].text()) != Incident::Reason::none;
+}
+
+// Under overload only this request moves, because a node needs a steady stream of requests to
+// refuse early. A pending write stays, because only there its retry adds no work.
+void choose_next_node(Request& request, const Link& last, const Failure& failure, Nodes& nodes) {
+    const Link* next = nullptr;
+    if (names_overload(failure) && request.at.empty())
+        next = failure.executed == Executed::unknown ? &last : nodes.pick({}, {last.endpoint()});
+    if (next == nullptr) return nodes.put_last(last);
+    if (!request.favourite) request.favourite = std::make_shared<std::string>();
+    *request.favourite = next->endpoint();
+}
+
 }  // namespace
 
 Request::Request(Body body, TimeLimit timeout)
@@ -235,19 +250,13 @@ void Calls::on_reply(Pending& call, Outcome<Reply>&& reply) {
     }
     const Failure& failure = reply.failure();
     if (is_passing(failure)) {
-        nodes_.put_last(link);
+        choose_next_node(call.request, link, failure, nodes_);
         call.patience += (steady_now() - call.sent) / 2;  // all nodes may be slow
     }
     if (call.request.kind == Request::Kind::query) return on_query_failure(call, link, failure);
     // After a refusal for overload, the next node gets all the remaining time, and decides.
-    const bool overload =
-        overload_named(failure.reply[Field::reason].text()) != Incident::Reason::none;
-    if (failure.executed == Executed::unknown && !opening) {
-        call.doubtful = !call.request.reads();
-        // Only at this node, the retry joins the attempt.
-        if (overload && call.request.at.empty())
-            call.request.favourite = std::make_shared<std::string>(link.endpoint());
-    }
+    const bool overload = names_overload(failure);
+    if (failure.executed == Executed::unknown && !opening) call.doubtful = !call.request.reads();
     if (std::exchange(call.met_overload, overload) && overload && !call.doubtful) {
         if (call.window != nullptr) call.window->missed(call.in_window);
         return give_up(call, failure);

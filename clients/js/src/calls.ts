@@ -187,11 +187,13 @@ export class Calls {
     call.favourite.at = reply.ok ? link.endpoint : undefined;
     if (!PASSING.has(reply.error)) return reply;
     if (call.signal?.aborted) return { ...ABORTED, executed: reply.executed };
-    this.nodes.putLast(link);
     call.patience += (now() - began) / 2; // all nodes may be slow
     const overload = OVERLOAD.has(reply.reason);
-    // Only at this node, the retry joins the attempt.
-    if (overload && reply.executed === "unknown") call.favourite.at = link.endpoint;
+    // Under overload only this call moves, because a node needs a steady stream of requests to
+    // refuse early. A pending write stays, because only there its retry adds no work.
+    if (!overload) this.nodes.putLast(link);
+    else if (reply.executed === "unknown") call.favourite.at = link.endpoint;
+    else call.favourite.at = this.nodes.pick({ avoid: new Set([link]) })?.endpoint;
     if (overload && call.metOverload && !call.doubtful) call.final = true;
     call.metOverload = overload;
     // Each attempt counts from the first key again.

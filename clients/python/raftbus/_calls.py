@@ -177,11 +177,14 @@ class Calls:
         reply = await link.ask({"timeout_ms": to_ms(seconds), **request}, seconds + SLACK)
         call.favourite.endpoint = link.endpoint if reply["ok"] else None
         if reply.get("error") in PASSING:
-            self._nodes.put_last(link)
             call.patience += (monotonic() - began) / 2  # all nodes may be slow
             overload = reply.get("reason") in OVERLOAD
-            if overload and reply.get("executed") == "unknown":
-                call.favourite.endpoint = link.endpoint  # Only there, the retry joins this attempt.
+            # Under overload only this call moves, because a node needs a steady stream of requests
+            # to refuse early. A pending write stays, because only there its retry adds no work.
+            if not overload:
+                self._nodes.put_last(link)
+            elif following := link if reply.get("executed") == "unknown" else self._nodes.pick(avoid=[link]):
+                call.favourite.endpoint = following.endpoint
             call.final = overload and call.met_overload and not call.doubtful
             call.met_overload = overload
         if reply.get("error") == "TIMEOUT" and request["op"] == "COUNT":
