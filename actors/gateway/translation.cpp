@@ -212,7 +212,8 @@ struct QueryMaker {
     [[gnu::noinline]] Query query_of_list(const client::Get& get) const {
         KeysQuery query{{}, options.scan_bytes_max, get.as_of, get.with_version, get.pin};
         const SharedBytes list = SharedBytes::copy(get.list);
-        const std::vector<std::string_view> listed = client::read_keys({.list = list.view()});
+        const std::vector<std::string_view> listed =
+            client::read_keys({.key = get.key, .list = list.view()});
         query.keys.reserve(listed.size());
         for (const std::string_view key : listed) query.keys.push_back(list.part(key));
         return query;
