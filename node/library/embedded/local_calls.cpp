@@ -72,9 +72,15 @@ void LocalCalls::start(LocalCall call) {
     pending.id = id;
     pending.deadline.start_at(pending.call.deadline, [this, &pending] { on_deadline(pending); });
     v1::detail::Window& window = pending.call.writes ? writes_ : reads_;
-    pending.number =
-        window.enter(pending.call.value.size(), [this, &pending] { attempt(pending); });
-    window.admit();
+    pending.place = {.bytes = pending.call.value.size(),
+                     .began = steady_now(),
+                     .deadline = pending.call.deadline};
+    if (window.enter(pending.place)) return attempt(pending);
+    // A refused call ends in a later turn, for the reason that attempt() gives.
+    pending.place.turn = [this, &pending] {
+        if (pending.place.number != 0) return attempt(pending);
+        pending.deadline.start({}, [this, &pending] { on_deadline(pending); });
+    };
 }
 
 // It never ends a call, so the callers' references stay valid.
@@ -93,11 +99,12 @@ void LocalCalls::attempt(Pending& pending) {
         return send(body, session_request_, kSessionAttemptTime);
     }
     v1::detail::Body body = request_for(call);
-    if (call.writes) body.add(Field::session, pending.session).add(Field::seq, pending.number);
+    if (call.writes)
+        body.add(Field::session, pending.session).add(Field::seq, pending.place.number);
     // An attempt gets all the time, because the next one would queue behind it.
-    const Duration left = call.deadline - steady_now();
+    pending.sent = steady_now();
     pending.in_flight = true;
-    send(body, pending.id, left);
+    send(body, pending.id, call.deadline - pending.sent);
 }
 
 void LocalCalls::send(v1::detail::Body& body, std::uint64_t id, Duration timeout) {
@@ -142,8 +149,11 @@ void LocalCalls::on_reply(Pending& pending, const Reply& reply) {
                                 .index = reply[writes ? Field::revision : Field::at].number()});
     pending.doubtful = pending.doubtful || (writes && reply[Field::executed].text() != "no");
     const LocalCall::Result failure = refusal_in(reply);
-    if (!pending.doubtful && overload_named(reply[Field::reason].text()) != Incident::Reason::none)
+    if (!pending.doubtful &&
+        overload_named(reply[Field::reason].text()) != Incident::Reason::none) {
+        writes_.missed(pending.place);
         return fail(pending, failure);
+    }
     if (client::error_named(failure.error) != client::ErrorCode::session_expired)
         return retry_or_fail(pending, failure, is_temporary(failure));
     if (session_ == std::exchange(pending.session, 0)) session_ = 0;
@@ -177,7 +187,8 @@ void LocalCalls::fail(Pending& pending, LocalCall::Result failure) {
 
 void LocalCalls::finish(Pending& pending, LocalCall::Result result) {
     v1::detail::Window& window = pending.call.writes ? writes_ : reads_;
-    window.leave(pending.number);
+    if (result) window.succeeded(pending.sent);
+    window.leave(pending.place);
     const embedded::Node::Callback done = std::move(pending.call.done);
     pending_.erase(std::uint64_t{pending.id});
     done(std::move(result));

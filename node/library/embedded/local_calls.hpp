@@ -57,9 +57,10 @@ private:
             : call(std::move(asked)), deadline(loop), retry(loop) {}
 
         LocalCall call;
-        std::uint64_t id = 0;       // It identifies the call and all its attempts.
-        std::uint64_t number = 0;   // The call's number in its window, and in the session.
-        std::uint64_t session = 0;  // The session of the last attempt.
+        std::uint64_t id = 0;             // It identifies the call and all its attempts.
+        v1::detail::Window::Place place;  // Its number is also that in the session.
+        Moment sent;                      // The time of the last attempt.
+        std::uint64_t session = 0;        // The session of the last attempt.
         bool in_flight = false;
         bool awaits_session = false;
         bool doubtful = false;  // An earlier attempt may have been executed.
