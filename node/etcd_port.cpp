@@ -41,11 +41,12 @@ bool has_etcd_port(const NodeSettings& settings) {
     return settings.ports.etcd.address || settings.ports.etcd.member;
 }
 
-void describe_member(const EtcdMemberSettings& member, etcd::ServerOptions& server) {
+void describe_member(const EtcdMemberSettings& member, bool new_node, etcd::ServerOptions& server) {
     server.listeners = member.client_listeners;
     server.tls = member.client_tls;
     server.names_users = member.client_cert_auth;
     server.member = member.self;
+    server.member->joins = new_node && member.initial.exists;
     server.retention = member.retention;
     server.logins.token_expiry = member.token_expiry;
     server.translator.request_bytes_max = member.request_bytes_max;
@@ -100,7 +101,7 @@ EtcdPort::EtcdPort(const NodeSettings& settings, const Options& options, bool ne
     server.logins = {port.token_ttl, static_cast<unsigned>(port.bcrypt_cost)};
     if (!port.certificate.empty()) server.tls = {port.certificate, port.key, port.authority};
     if (port.member)
-        describe_member(*port.member, server);
+        describe_member(*port.member, new_node, server);
     else
         server.listeners = {{{server.tls.has_value(), *port.address}}};
     clients_ = std::make_unique<LocalClients>();

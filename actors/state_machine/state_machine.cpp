@@ -366,6 +366,7 @@ void StateMachine::begin_install_if_ready() {
     CHECK(at_one_index(), "a half-done batch is still to be applied");
     const SnapshotName snapshot =
         std::get<InstallState>(std::exchange(install_, NoInstall())).snapshot;
+    StateReport before = report();  // It shows the snapshot, so that clients avoid this node.
     auto whole = incoming_.hand_over(snapshot);
     if (!whole) {
         pause_readers(false);
@@ -373,7 +374,7 @@ void StateMachine::begin_install_if_ready() {
     }
     CHECK(snapshot.last.index >= state_.applied().index, "a snapshot never takes the state back");
     const auto result = std::make_shared<Status>(Done{});
-    install_ = Installing{snapshot, report()};
+    install_ = Installing{snapshot, std::move(before)};
     snapshots_.state_replaced();
     backups_.state_replaced();
     auto job = state_.begin_install(std::move(whole), snapshot.last,

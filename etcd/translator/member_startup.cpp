@@ -31,6 +31,7 @@ MemberStartup::MemberStartup(Translator& translator, MemberOptions options, Repo
       inform_(std::move(inform)),
       warn_(std::move(warn)) {
     translator.set_prepared(false);
+    translator.set_joining(options_.joins);
 }
 
 Startup::Verdict MemberStartup::examine(const ValueView& status) {
@@ -38,6 +39,7 @@ Startup::Verdict MemberStartup::examine(const ValueView& status) {
         waited() < std::max(kMemberPatienceMin, 3 * translator().options().election_timeout);
     if (!is_changing() && has_caught_up(status) &&
         (!patient || translator().view().check_caught_up())) {
+        translator().set_joining(false);
         std::vector<Change> changes = missing_changes(status);
         if (changes.empty() && quota_applied_) {
             translator().set_prepared(true);

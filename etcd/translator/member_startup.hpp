@@ -16,6 +16,7 @@ struct MemberOptions {
     std::string name;
     std::vector<Url> peer_urls, client_urls;  // Neither list is empty.
     std::uint64_t quota_bytes = 0;            // It is 0 for no quota.
+    bool joins = false;  // The member enters an existing cluster with an empty log.
 };
 
 class MemberStartup final : public Startup {

@@ -86,7 +86,10 @@ public:
     void enter(Phase phase);
     Phase phase() const { return phase_; }
     // Returns false while clients should turn to other nodes. A lack of a quorum is no such reason.
-    bool serves() const { return phase_ != Phase::stopping && view_.able(); }
+    bool serves() const { return phase_ != Phase::stopping && view_.able() && !joining_; }
+    // A joining member lacks all data, however few entries that is. Only its start may set the
+    // flag.
+    void set_joining(bool joining) { joining_ = joining; }
     // The probes fail while the cluster lacks settings that the node's flags ask for.
     void set_prepared(bool prepared) { prepared_ = prepared; }
     bool prepared() const { return prepared_ && phase_ != Phase::starting; }
@@ -138,7 +141,7 @@ private:
     std::uint64_t last_route_ = 0;  // Route 0 is the translator's own.
 
     Phase phase_ = Phase::running;
-    bool prepared_ = true;
+    bool prepared_ = true, joining_ = false;
     std::set<Peer*> peers_;
     std::vector<std::weak_ptr<Exchange>> waiting_;  // These calls wait for a status, or the start.
     std::vector<std::weak_ptr<Exchange>> supervised_;

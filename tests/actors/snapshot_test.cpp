@@ -350,6 +350,16 @@ TEST_F(ServingTest, AJobRemovesAClosedSnapshot) {
     context.finish_job(actor);
 }
 
+TEST_F(ServingTest, TheReportShowsASnapshotUntilItIsInstalled) {
+    apply(1);
+    const SnapshotName name = begin_install(9);
+    give(AskReport{8});
+    EXPECT_EQ(context.take<StateReport>().at(0).counts.snapshot_bytes, name.size);
+    context.finish_job(actor);
+    give(AskReport{9});
+    EXPECT_EQ(context.take<StateReport>().at(0).counts.snapshot_bytes, 0U);
+}
+
 TEST_F(ServingTest, DuringAnInstallReadsWaitAndOutcomesAreLost) {
     apply(1);
     const SnapshotName name = begin_install(9);

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "etcd/translator/exchange.hpp"
+#include "etcd/translator/member_startup.hpp"
 #include "etcd/translator/methods.hpp"
 #include "etcd/translator/port_startup.hpp"
 #include "messages/protocol/value_codec.hpp"
@@ -80,6 +81,17 @@ TEST_F(EtcdLag, AStartingNodeRefusesAHeldWriteWhenASnapshotArrives) {
     run();
     EXPECT_TRUE(refused);
     EXPECT_FALSE(has_sent_a_write());
+}
+
+TEST_F(EtcdLag, AJoiningMemberServesOnlyOnceItHasCaughtUp) {
+    const auto ignore = [](const std::string&) {};
+    etcd::MemberStartup member(translator, {.joins = true}, ignore, ignore);
+    status = {{"applied", 7}, {"behind", 100}, {"last", 7}, {"cluster_version", 14}};
+    for (int tenth = 0; tenth < 100; ++tenth) run();
+    EXPECT_FALSE(translator.serves());
+    status = {{"applied", 107}, {"last", 107}, {"cluster_version", 14}};
+    for (int tenth = 0; tenth < 5; ++tenth) run();
+    EXPECT_TRUE(translator.serves());
 }
 
 TEST_F(EtcdLag, StatusWaitsUntilTheLogIsApplied) {
