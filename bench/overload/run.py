@@ -4,7 +4,8 @@
 
 The scenarios are a machine that sleeps, a disk with a low bandwidth, and a storm of large lists. Each row has a new
 cluster. The client `go` is etcd's, and `etcd` is the same client against the etcd in PATH, which takes part only in
-the lists, because a Go program ignores the library that slows the disk.
+the lists, because a Go program ignores the library that slows the disk. The load `inf` is one burst, whose work takes
+three quarters of the timeout.
 
 A load generator takes OP VALUE RATE CALLS TIMEOUT_MS. For each call it prints `ok`, `no` (not executed) or `unknown`,
 and the seconds at which the call was due and has ended.
@@ -14,6 +15,7 @@ import argparse
 import contextlib
 import dataclasses
 import itertools
+import math
 import os
 import pathlib
 import statistics
@@ -162,15 +164,17 @@ def measure(scenario: str, client: str, load: float, options: argparse.Namespace
         probe = Probe(cluster)
         if client != "etcd":
             probe.start()
-        calls = offer(load * capacity, round(load * capacity * options.seconds), options.timeout_ms)
-        health = ["-"] * 4 if client == "etcd" else probe.finish(time.monotonic() - calls[-1].ended + options.seconds)
+        seconds = 0.75 * options.timeout_ms / 1000 if math.isinf(load) else options.seconds
+        count = round((1 if math.isinf(load) else load) * capacity * seconds)
+        calls = offer(min(load * capacity, 1e6), count, options.timeout_ms)
+        health = ["-"] * 4 if client == "etcd" else probe.finish(time.monotonic() - calls[-1].ended + seconds)
         memory = max(peak_memory(node.process.pid) for node in cluster.nodes.values())
     # The first half is left out, because even a cluster that collapses serves the first calls.
-    useful = sum(call.outcome == "ok" and options.seconds / 2 < call.ended <= options.seconds
+    useful = sum(call.outcome == "ok" and seconds / 2 < call.ended <= seconds
                  and call.ended - call.due <= options.timeout_ms / 1000 for call in calls)
     refusals = [call.ended - call.due for call in calls if call.outcome == "no"]
     unknown = sum(call.outcome == "unknown" for call in calls)
-    return [scenario, client, f"{load:g}", f"{2 * useful / options.seconds / capacity:.2f}",
+    return [scenario, client, "burst" if math.isinf(load) else f"{load:g}", f"{2 * useful / seconds / capacity:.2f}",
             f"{100 * len(refusals) / len(calls):.0f} %", f"{100 * unknown / len(calls):.1f} %",
             f"{1000 * statistics.median(refusals):.0f}" if refusals else "-", *health, str(memory)]
 
@@ -179,7 +183,8 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--scenarios", nargs="+", choices=list(CLIENTS), default=list(CLIENTS))
     parser.add_argument("--clients", nargs="+", choices=["embedded", *CLIENTS["lists"]])
-    parser.add_argument("--loads", nargs="+", type=float, default=[0.5, 1, 3, 10], help="multiples of the capacity")
+    parser.add_argument("--loads", nargs="+", type=float, default=[math.inf, 0.5, 1, 3, 10],
+                        help="multiples of the capacity")
     parser.add_argument("--seconds", type=float, default=12, help="the duration of each load")
     parser.add_argument("--timeout-ms", type=int, default=3000, help="the timeout of each call")
     parser.add_argument("--programs", type=pathlib.Path, default=pathlib.Path(optimized.PROGRAM).parent / "bench",
