@@ -319,6 +319,11 @@ if [[ ${1:-} == upgrade ]]; then
             "$python" tests/system/run.py etcd_takeover_test.ConvertedByAnOlderRelease
         [[ $revision != b3a4c2c ]] || RAFTBUS_LENIENT_BIN=$PWD/build/upgrade/$revision/build/raftbus \
             "$python" tests/system/run.py etcd_peers_upgrade_test etcd_advice_test.OneMember
+        old=$PWD/build/upgrade/$revision
+        [[ -f $old/tests/testing/counter_program.cpp ]] || continue
+        cmake "$old/build" -DRAFTBUS_TESTS=ON >/dev/null
+        cmake --build "$old/build" --target raftbus_test_machine -j "$(build_jobs)"
+        RAFTBUS_OLD_MACHINE=$old/build/raftbus-test-machine "$python" tests/system/run.py machine_upgrade_test
     done
     exit
 fi
