@@ -254,7 +254,8 @@ class Recipes(Traces):
             assert self.holder.finish()[0] == 74, "the holder has not lost its lock"
             return
         stages = {"--errors": self.failed_request, "why slow": self.slow_request, "--key colour": self.overwritten_key,
-                  "--key orders/17": self.call_of_a_library, "get lock/": self.stuck_lock, "why leader": self.election}
+                  "--key orders/17": self.call_of_a_library, "get lock/": self.stuck_lock, "why leader": self.election,
+                  "why refused": self.overload}
         [stage] = [stage for words, stage in stages.items() if words in command]
         stage()
         super().follow(block)
@@ -279,6 +280,17 @@ class Recipes(Traces):
         command = [PROGRAM, "-e", self.cluster.node(1).client, "lock", "nightly", "--", "sleep", "600"]
         self.holder = self.stack.enter_context(Terminal(command))
         eventually(lambda: self.cluster.ask(1, "GET", key="lock/nightly").get("value"), "the lock is held")
+
+    def overload(self):
+        def is_refused():
+            for _ in range(4000):
+                client.send("APPEND", key="journal", value="+", timeout_ms=600_000)
+            return client.ask("SET", key="price", value="4", timeout_ms=1000).get("reason") == "commit-overload"
+
+        ask_node(self.cluster.node(1), ask="faults", sync_us=200_000)
+        client = self.stack.enter_context(self.cluster.client(1))
+        eventually(is_refused, "a write is refused for overload")
+        ask_node(self.cluster.node(1), ask="faults", sync_us=0)
 
     def election(self):
         self.cluster.node(self.cluster.wait_until_ready()).kill()
