@@ -121,6 +121,15 @@ TEST_F(SlowMachine, RefusesNothingBecauseOfSlowSyncs) {
     EXPECT_EQ(ended, (Counts{{"ok", 4'000}}));
 }
 
+// A client keeps its retry at a node that names the stage, so a stalled node must not do that.
+TEST_F(SlowMachine, NamesNoStageForATimeoutDuringAStall) {
+    offer(3, 4s, 2'000);
+    ended.clear();
+    free_at += 1h;
+    run(3s);
+    EXPECT_GT(ended["TIMEOUT"], 0U);
+}
+
 TEST_F(SlowMachine, RepeatsALostProposalThatFillsTheWindow) {
     run(100ms);
     send(50, 5'000);

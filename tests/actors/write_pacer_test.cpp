@@ -101,6 +101,15 @@ TEST(WritePacer, GatewaysKeepTheLogShortAndTheDiskBusy) {
     }
 }
 
+TEST(WritePacer, ASuddenBurstWaitsOutsideTheLog) {
+    SharedDisk disk;
+    disk.gateways.resize(1);
+    for (int write = 0; write < 120; ++write) disk.arrive(disk.gateways.front());
+    disk.offer(1h, 3s);
+    EXPECT_EQ(disk.applied, 121U);
+    EXPECT_LE(disk.longest / 1ms, 500);
+}
+
 TEST(WritePacer, SyncsThatBecomeSlowCauseNoRefusal) {
     for (const std::size_t gateways : {1, 3}) {
         for (const Duration sync_time : {100ms, 200ms, 400ms}) {

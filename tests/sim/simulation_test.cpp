@@ -10,6 +10,8 @@
 #include <ostream>
 #include <set>
 
+#include "sim/progress/overload.hpp"
+
 namespace raftbus::sim {
 namespace simulation_test {
 
@@ -149,6 +151,12 @@ TEST(Simulation, SeedsWithANewNodeThatIsNeeded) {
         const RunResult result = replayed(run_of(seed, 60s));
         EXPECT_FALSE(result.failed()) << "seed " << seed << ": " << result.what;
     }
+}
+
+// In these runs, some syncs are much faster than the others.
+TEST(Simulation, OneFastSyncDoesNotEndTheHandlingOfOverload) {
+    for (const std::uint64_t seed : {239U, 495U})
+        EXPECT_EQ(check_progress_under_overload(seed, /*refine=*/false), std::nullopt) << seed;
 }
 
 // A text in a log or an event that shows a rare branch, and the fault that leads there.

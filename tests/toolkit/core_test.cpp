@@ -94,5 +94,42 @@ TEST(Core, ACallThatOversleepsItsDeadlineEndsWithItsLastRefusal) {
     EXPECT_EQ(lost.ops().size(), asked);
 }
 
+TEST(Core, ARetryStaysAtTheNodeThatWorksOnItsFirstAttempt) {
+    bool first = true;
+    cli::TestServer busy([&first](const Value&) {
+        if (!std::exchange(first, false)) return cli::reply({{"ok", true}});
+        cli::Reaction timeout = cli::refuse_with("TIMEOUT", "unknown");
+        timeout.replies.front().emplace_back("reason", "commit-overload");
+        return timeout;
+    });
+    cli::TestServer other([](const Value&) { return cli::reply({{"ok", true}}); }, busy);
+    Loop loop;
+    Nodes nodes(loop, {{busy.endpoint(), other.endpoint()},
+                       {.context = std::make_shared<zmq::context_t>(), .standing = false}});
+    Calls calls(loop, nodes);
+    calls.start({Value::Map{{"op", "NO-OP"}, {"session", 5}, {"seq", 1}}, 30s},
+                [](const Outcome<Reply>& outcome) { EXPECT_TRUE(outcome); });
+    while (calls.under_way() > 0) loop.turn(1s);
+    EXPECT_EQ(busy.ops().size(), 2U);
+    EXPECT_TRUE(other.ops().empty());
+}
+
+TEST(Core, AWindowGivesNoNumberToARequestThatHasWaitedTooLong) {
+    const Moment now = steady_now();
+    const auto place = [now](Duration waited, Duration left) {
+        return Window::Place{.began = now - waited, .deadline = now + left, .turn = [] {}};
+    };
+    Window::Place full = place(0s, 1h), early = place(10min, 50min), late = place(59min, 1min),
+                  similar = place(10min, 50min), patient = place(10min, 5h);
+    full.bytes = Window::kBytesMax;
+    Window window;
+    for (Window::Place* one : {&full, &early, &late, &similar, &patient}) window.enter(*one);
+    window.succeeded(now - 1min);
+    window.leave(full);
+    window.admit();
+    EXPECT_EQ((std::vector{early.number, late.number, similar.number, patient.number}),
+              (std::vector<std::uint64_t>{2, 0, 0, 3}));
+}
+
 }  // namespace core_test
 }  // namespace raftbus::v1::detail

@@ -5,6 +5,7 @@
 import { deepEqual, equal, rejects } from "node:assert/strict";
 import test from "node:test";
 import { Client } from "raftbus";
+import { Window } from "./node_modules/raftbus/dist/window.js";
 
 function open(t, options) {
   const client = new Client({ timeoutMs: 30_000, ...options });
@@ -31,4 +32,17 @@ test("all keys are scanned under a lower key limit", async (t) => {
       deepEqual(reverse ? found.reverse() : found, expected);
     }
   }
+});
+
+test("a request that has waited too long gets no number", () => {
+  const now = performance.now();
+  const window = new Window();
+  const full = { size: 8 << 20, began: now, deadline: now + 3_600_000 };
+  const minutes = { early: [10, 50], late: [59, 1], similar: [10, 50], patient: [10, 300] };
+  const places = Object.values(minutes).map(
+    ([waited, left]) => ({ size: 1, began: now - 60_000 * waited, deadline: now + 60_000 * left }));
+  for (const place of [full, ...places]) window.enter(place);
+  window.latency = 60_000;
+  window.leave(full);
+  deepEqual(places.map(({ number }) => number), [2, undefined, undefined, 3]);
 });

@@ -2,9 +2,11 @@
 """The package against a cluster whose limits are lowered. tests/system/client_libraries/clients_test.py runs it."""
 
 import os
+import time
 import unittest
 
 from raftbus import Error, SyncClient
+from raftbus._window import BYTES_MAX, Place, Window
 
 
 class LoweredLimits(unittest.TestCase):
@@ -29,6 +31,20 @@ class LoweredLimits(unittest.TestCase):
                 items = self.client.scan(prefix, page_size=1, reverse=reverse)
                 self.assertEqual([item.key for item in items], sorted(found, reverse=reverse))
         self.client.delete_range("")
+
+
+class FullWindow(unittest.IsolatedAsyncioTestCase):
+    async def test_a_request_that_has_waited_too_long_gets_no_number(self):
+        now, window = time.monotonic(), Window()
+        window.enter(full := Place(BYTES_MAX, now, now + 3600))
+        minutes = {"early": (10, 50), "late": (59, 1), "similar": (10, 50), "patient": (10, 300)}
+        places = [Place(1, now - 60 * waited, now + 60 * left) for waited, left in minutes.values()]
+        for place in places:
+            window.enter(place)
+        window.latency = 60
+        window.leave(full)
+        self.assertEqual([place.number for place in places], [2, 0, 0, 3])
+        self.assertTrue(all(place.turn.done() for place in places))
 
 
 if __name__ == "__main__":
