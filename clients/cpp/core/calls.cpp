@@ -70,6 +70,14 @@ Failure window_crowded() {
     return {Code::busy, "too many earlier calls of this client are waiting"};
 }
 
+// Estimates the memory of a page from its first item.
+std::size_t page_bytes(const Reply& reply) {
+    constexpr std::size_t kItemBytes = 64;
+    const auto items = reply[Field::items].list();
+    if (items.empty()) return 0;
+    return items.size() * (kItemBytes + items[0][0].text().size() + items[0][1].text().size());
+}
+
 bool names_overload(const Failure& failure) {
     return overload_named(failure.reply[Field::reason].text()) != Incident::Reason::none;
 }
@@ -128,7 +136,7 @@ void Calls::start(Request&& request, Finish&& finish) {
     const bool scans = call.request.kind == Request::Kind::scan;
     Window& window = scans ? scans_ : call.request.reads() ? reads_ : writes_;
     call.window = &window;
-    call.in_window.bytes = scans ? Window::kScanBytes : bytes;
+    call.in_window.bytes = bytes;
     call.in_window.began = call.began;
     call.in_window.deadline = call.deadline;
     if (window.enter(call.in_window)) return attempt(call);
@@ -242,6 +250,7 @@ void Calls::on_reply(Pending& call, Outcome<Reply>&& reply) {
                               !reply && reply.failure().executed == Executed::no};
     if (call.request.favourite) *call.request.favourite = reply ? link.endpoint() : "";
     if (reply && call.window != nullptr) call.window->succeeded(call.sent);
+    if (reply && call.window == &scans_) scans_.expect_replies_of(page_bytes(reply.value()));
     if (reply && !opening) return finish(call, std::move(reply));
     if (reply) {
         session_ = reply.value()[Field::session].number();

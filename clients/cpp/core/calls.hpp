@@ -62,7 +62,9 @@ public:
     // Gets the reply if it is `ok`, which is valid during the call. Must not call start().
     using Finish = std::function<void(Outcome<Reply>&&)>;
 
-    Calls(Loop& loop, Nodes& nodes) : loop_(loop), nodes_(nodes) {}
+    Calls(Loop& loop, Nodes& nodes) : loop_(loop), nodes_(nodes) {
+        scans_.expect_replies_of(Window::kFirstPageBytes);
+    }
 
     void start(Request&& request, Finish&& finish);
     std::size_t under_way() const { return pending_.size(); }

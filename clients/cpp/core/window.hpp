@@ -22,8 +22,8 @@ namespace raftbus::v1::detail {
 class Window {
 public:
     static constexpr std::size_t kBytesMax = 8 << 20;
-    // The reply of a scan can be large, so fewer scans are in flight.
-    static constexpr std::size_t kScanBytes = kBytesMax / 64;
+    // The assumed size of a page before one has arrived.
+    static constexpr std::size_t kFirstPageBytes = kBytesMax / 16;
 
     // One request. It must not move between enter() and leave().
     struct Place {
@@ -75,6 +75,8 @@ public:
         bytes_ = 0;
     }
 
+    // Each further request also counts with a reply of this size.
+    void expect_replies_of(std::size_t bytes) { reply_bytes_ = bytes; }
     // Notes the success of an attempt that was sent at that time.
     void succeeded(Moment sent) {
         if (!waiting_.empty()) latency_ = steady_now() - sent;
@@ -95,6 +97,7 @@ private:
     void give_number(Place& place) {
         place.number = oldest_ + unfinished_.size();
         unfinished_.push_back(true);
+        place.bytes += reply_bytes_;
         bytes_ += place.bytes;
     }
     bool is_late(const Place& place) const {
@@ -108,6 +111,7 @@ private:
     std::deque<bool> unfinished_;  // By number, from `oldest_` on. The first one is true.
     std::uint64_t oldest_ = 1;
     std::size_t bytes_ = 0;  // of the admitted requests
+    std::size_t reply_bytes_ = 0;
     bool admitting_ = false;
     Duration latency_{};  // The time of the last successful attempt.
     // Until `shed_until_`, kStandingWait applies to requests with at most this timeout.

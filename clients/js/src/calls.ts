@@ -6,7 +6,7 @@ import { pack, type Link } from "./link.js";
 import { PASSING, type Nodes } from "./nodes.js";
 import { ABORTED, failure, RaftbusError, type Fields } from "./values.js";
 import { now, sleep } from "./waiter.js";
-import { SCAN_BYTES, Window, type Place } from "./window.js";
+import { FIRST_PAGE_BYTES, Window, type Place } from "./window.js";
 
 export const WRITES = new Set(["SET", "DELETE", "NO-OP", "NOOP", "TXN", "INCREMENT", "APPEND",
   "LEASE", "REVOKE", "QUOTA", "CONFIG", "COMPACT", "APPLY", "LOAD"]);
@@ -26,6 +26,7 @@ export const DEFAULT_TIMEOUT_MS = 10_000; // extended if a failover takes longer
 
 const REQUEST_BYTES_MAX = (16 << 20) - 100; // leaves room for id, timeout_ms, session and seq
 const TTL_FIELDS_VERSION = 9; // nodes of older cluster versions ignore keep_ttl and with_ttl
+const ITEM_BYTES = 64; // the memory of an item besides its key and value
 const SLACK_MS = 250; // for the reply that a node sends at the deadline
 const CONFIRM_MS = 1000; // a node without a leader returns a QUERY after this time
 const FIRST_PAUSE_MS = 2;
@@ -58,6 +59,13 @@ function usesTtlField(request?: Fields): boolean {
   return request?.op === "TXN" && [request.then, request.else].flat().some(usesTtlField);
 }
 
+/** Estimates the memory of a page from its first item. */
+function pageBytes({ items }: Fields): number {
+  if (!items?.length) return 0;
+  const [key, value] = items[0];
+  return items.length * (ITEM_BYTES + key.length + (value?.length ?? 0));
+}
+
 /** The failure of a whole call, given the refusal of its last attempt. */
 function verdict({ doubtful, request }: Call, refusal: Fields): Fields {
   if (!doubtful || (WRITES.has(request.op) && SETTLING.has(refusal.error))) {
@@ -75,7 +83,7 @@ const dropped = new FinalizationRegistry<Nodes>((nodes) => nodes.close());
 export class Calls {
   #writes = new Window();
   #reads = new Window();
-  #scans = new Window();
+  #scans = new Window(FIRST_PAGE_BYTES);
   #session?: number;
   #opening = false;
 
@@ -104,7 +112,7 @@ export class Calls {
     if (!QUICK.has(request.op)) return this.#persist({ ...call, patience: Math.min(ms, 600_000) });
     const scans = SCANS.has(request.op);
     const window = WRITES.has(request.op) ? this.#writes : scans ? this.#scans : this.#reads;
-    const place: Place = { size: scans ? SCAN_BYTES : size, began, deadline: call.deadline };
+    const place: Place = { size, began, deadline: call.deadline };
     window.enter(place);
     try {
       // The deadline may be extended during the first wait.
@@ -119,6 +127,7 @@ export class Calls {
       const admitted = now();
       const reply = await this.#persist(call);
       window.latency = now() - admitted;
+      if (scans) window.replyBytes = pageBytes(reply);
       return reply;
     } finally {
       if (call.metOverload && call.final) window.missed(place);

@@ -6,8 +6,8 @@ import { now, Waiter } from "./waiter.js";
 
 const SPAN = 1024; // a session remembers the outcomes of this many numbers
 const BYTES_MAX = 8 << 20;
-// The reply of a scan can be large, so fewer scans are in flight.
-export const SCAN_BYTES = BYTES_MAX / 64;
+// The assumed size of a page before one has arrived.
+export const FIRST_PAGE_BYTES = BYTES_MAX / 16;
 const STANDING_WAIT_MS = 500;
 const SHEDDING_LASTS_MS = 2000;
 
@@ -37,6 +37,9 @@ export class Window {
   #bytes = 0;
   #shedTimeout = 0;
   #shedUntil = 0;
+
+  /** `replyBytes` is the expected size of a reply, which counts with its request. */
+  constructor(public replyBytes = 0) {}
 
   /** Sets the place's number, or else its turn. `leave` has to follow. */
   enter(place: Place): void {
@@ -85,6 +88,7 @@ export class Window {
   #admit(place: Place): void {
     place.number = ++this.#newest;
     this.#unfinished.add(place.number);
+    place.size += this.replyBytes;
     this.#bytes += place.size;
   }
 }

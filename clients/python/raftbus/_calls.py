@@ -12,7 +12,7 @@ from ._arguments import to_ms
 from ._link import Link, pack, wait
 from ._nodes import PASSING, Nodes
 from ._values import Error, Fields, failure
-from ._window import SCAN_BYTES, Place, Window
+from ._window import FIRST_PAGE_BYTES, Place, Window
 
 WRITES = {"SET", "DELETE", "NO-OP", "NOOP", "TXN", "INCREMENT", "APPEND", "LEASE", "REVOKE",
           "QUOTA", "CONFIG", "COMPACT", "APPLY", "LOAD"}
@@ -31,6 +31,7 @@ TTL_FIELDS_VERSION = 9  # nodes of older cluster versions ignore keep_ttl and wi
 
 DEFAULT_TIMEOUT = 10.0  # seconds; extended if a failover takes longer
 REQUEST_BYTES_MAX = (16 << 20) - 100  # leaves room for id, timeout_ms, session and seq
+ITEM_BYTES = 64  # the memory of an item besides its key and value
 SLACK = 0.25  # seconds for the reply that a node sends at the deadline
 CONFIRM_MS = 1000  # a node without a leader returns a QUERY after this time
 FIRST_PAUSE, LONGEST_PAUSE = 0.002, 0.2
@@ -67,6 +68,12 @@ def _uses_ttl_field(request: Fields) -> bool:
         for step in steps)
 
 
+def _page_bytes(reply: Fields) -> int:
+    """Estimates the memory of a page from its first item."""
+    items = reply.get("items")
+    return len(items) * (ITEM_BYTES + len(items[0][0]) + len(items[0][1] or b"")) if items else 0
+
+
 def _verdict(call: _Call, refusal: Fields) -> Fields:
     """The failure of a whole call, given the refusal of its last attempt."""
     if not call.doubtful or (call.request["op"] in WRITES and refusal["error"] in SETTLING):
@@ -82,7 +89,7 @@ class Calls:
 
     def __init__(self, nodes: Nodes) -> None:
         self._nodes = nodes
-        self._writes, self._reads, self._scans = Window(), Window(), Window()
+        self._writes, self._reads, self._scans = Window(), Window(), Window(FIRST_PAGE_BYTES)
         self._session: int | None = None
         self._opening = False
 
@@ -100,7 +107,7 @@ class Calls:
             call.patience = min(seconds, 600)
             return await self._persist(call)
         window = self._writes if op in WRITES else self._scans if op in SCANS else self._reads
-        window.enter(place := Place(SCAN_BYTES if op in SCANS else size, began, call.deadline))
+        window.enter(place := Place(size, began, call.deadline))
         try:
             if place.turn:
                 left = self._time_left(call)
@@ -113,6 +120,8 @@ class Calls:
             admitted = monotonic()
             reply = await self._persist(call)
             window.latency = monotonic() - admitted
+            if op in SCANS:
+                window.reply_bytes = _page_bytes(reply)
             return reply
         finally:
             if call.met_overload and call.final:

@@ -13,7 +13,7 @@ from ._link import wake
 
 SPAN = 1024  # a session remembers the outcomes of this many numbers
 BYTES_MAX = 8 << 20
-SCAN_BYTES = BYTES_MAX // 64  # The reply of a scan can be large, so fewer scans are in flight.
+FIRST_PAGE_BYTES = BYTES_MAX // 16  # the assumed size of a page before one has arrived
 STANDING_WAIT, SHEDDING_LASTS = 0.5, 2.0  # seconds
 
 
@@ -34,7 +34,8 @@ class Window:
     deadlines, a long queue adds only latency, so requests with a similar timeout wait only briefly.
     """
 
-    def __init__(self) -> None:
+    def __init__(self, reply_bytes: int = 0) -> None:
+        self.reply_bytes = reply_bytes  # the expected size of a reply, which counts with its request
         self._waiting: deque[Place] = deque()
         self._unfinished: set[int] = set()
         self._oldest = 1
@@ -82,4 +83,5 @@ class Window:
     def _admit(self, place: Place) -> None:
         place.number = self._newest = self._newest + 1
         self._unfinished.add(place.number)
+        place.size += self.reply_bytes
         self._bytes += place.size
