@@ -5,14 +5,13 @@
 #include <msgpack/pack.hpp>
 
 #include "messages/msgpack/sink.hpp"
+#include "messages/protocol/native_request.hpp"
 #include "messages/protocol/replies.hpp"
 #include "messages/text.hpp"
 
 namespace raftbus::client::maps {
 
-struct Binary {
-    std::string_view bytes;
-};
+using raftbus::Binary;
 struct Nil {};
 struct Milliseconds {  // since 1970
     WallTime of;

@@ -36,15 +36,15 @@ void add_consistency(FieldWriter out, Consistency consistency) {
 
 void add_condition(FieldWriter out, const Condition& condition) {
     add_optional(out, Field::if_revision, condition.if_revision);
-    if (condition.if_value) out.add(Field::if_value, raftbus::Binary{*condition.if_value});
+    if (condition.if_value) out.add(Field::if_value, Binary{*condition.if_value});
 }
 
 void add_span(FieldWriter out, const KeySpan& keys) {
     if (const auto* prefix = std::get_if<Prefix>(&keys))
-        return out.add(Field::prefix, raftbus::Binary{prefix->prefix});
+        return out.add(Field::prefix, Binary{prefix->prefix});
     const Range& range = std::get<Range>(keys);
-    out.add(Field::start, raftbus::Binary{range.start});
-    if (range.end) out.add(Field::end, raftbus::Binary{*range.end});
+    out.add(Field::start, Binary{range.start});
+    if (range.end) out.add(Field::end, Binary{*range.end});
     add_flag(out, Field::no_end, !range.end);
 }
 
@@ -72,7 +72,7 @@ void add_comparison(FieldWriter out, const Comparison& test) {
     add_choice(out, Field::compare, Comparison::kTargetNames, test.target);
     add_choice(out, Field::is, Comparison::kRelationNames, test.relation);
     if (test.target == Comparison::Target::value)
-        out.add(Field::to, raftbus::Binary{test.bytes});
+        out.add(Field::to, Binary{test.bytes});
     else if (test.target == Comparison::Target::lease)
         out.add(Field::to, static_cast<std::uint64_t>(test.number));
     else
@@ -85,9 +85,9 @@ void add_comparison(FieldWriter out, const Comparison& test) {
 
 void encode_into(FieldWriter out, const Set& set) {
     out.add({kOpField<Set>,
-             {Field::key, raftbus::Binary{set.key}},
+             {Field::key, Binary{set.key}},
              set.keep_value ? NativeField{Field::keep_value, true}
-                            : NativeField{Field::value, raftbus::Binary{set.value}}});
+                            : NativeField{Field::value, Binary{set.value}}});
     add_optional(out, Field::ttl_ms, set.ttl_ms);
     add_nonzero(out, Field::lease, set.lease);
     add_condition(out, set.condition);
@@ -99,7 +99,7 @@ void encode_into(FieldWriter out, const Set& set) {
 }
 
 void encode_into(FieldWriter out, const Get& get) {
-    out.add({kOpField<Get>, {Field::key, raftbus::Binary{get.key}}});
+    out.add({kOpField<Get>, {Field::key, Binary{get.key}}});
     add_read_options(out, get);
 }
 
@@ -107,11 +107,11 @@ void encode_into(FieldWriter out, const GetMany& get) {
     out.add({kOpField<Get>});
     add_read_options(out, get.options);
     ListWriter keys = out.add_list(Field::keys);
-    for (const std::string_view key : get.keys) keys.add(raftbus::Binary{key});
+    for (const std::string_view key : get.keys) keys.add(Binary{key});
 }
 
 void encode_into(FieldWriter out, const Delete& erase) {
-    out.add({kOpField<Delete>, {Field::key, raftbus::Binary{erase.key}}});
+    out.add({kOpField<Delete>, {Field::key, Binary{erase.key}}});
     add_condition(out, erase.condition);
     add_flag(out, Field::prev, erase.previous);
     add_flag(out, Field::with_version, erase.with_version);
@@ -124,16 +124,13 @@ void encode_into(FieldWriter out, const DeleteRange& erase) {
 }
 
 void encode_into(FieldWriter out, const Increment& increment) {
-    out.add({kOpField<Increment>,
-             {Field::key, raftbus::Binary{increment.key}},
-             {Field::by, increment.by}});
+    out.add({kOpField<Increment>, {Field::key, Binary{increment.key}}, {Field::by, increment.by}});
     add_condition(out, increment.condition);
 }
 
 void encode_into(FieldWriter out, const Append& append) {
-    out.add({kOpField<Append>,
-             {Field::key, raftbus::Binary{append.key}},
-             {Field::value, raftbus::Binary{append.value}}});
+    out.add(
+        {kOpField<Append>, {Field::key, Binary{append.key}}, {Field::value, Binary{append.value}}});
     add_condition(out, append.condition);
 }
 
@@ -154,18 +151,17 @@ void encode_into(FieldWriter out, const Count& count) {
 }
 
 void encode_into(FieldWriter out, const History& history) {
-    out.add({kOpField<History>,
-             {Field::key, raftbus::Binary{history.get.key}},
-             {Field::limit, history.limit}});
+    out.add(
+        {kOpField<History>, {Field::key, Binary{history.get.key}}, {Field::limit, history.limit}});
     add_read_options(out, history.get);
     add_optional(out, Field::offset, history.offset);
 }
 
 void encode_into(FieldWriter out, const TxnCondition& condition) {
-    if (condition.on_key()) out.add(Field::key, raftbus::Binary{condition.key});
+    if (condition.on_key()) out.add(Field::key, Binary{condition.key});
     if (condition.on_prefix()) add_span(out, Prefix{condition.key});
     if (condition.on_range()) add_span(out, Range{condition.key, condition.comparison->end});
-    if (condition.value) out.add(Field::value, raftbus::Binary{*condition.value});
+    if (condition.value) out.add(Field::value, Binary{*condition.value});
     if (condition.present) out.add(Field::present, *condition.present);
     if (condition.comparison) add_comparison(out, *condition.comparison);
     add_optional(out, Field::revision, condition.revision);
@@ -222,7 +218,7 @@ void encode_into(FieldWriter out, const Compact& compact) {
 void encode_into(FieldWriter out, const SetQuota& quota) {
     out.add({kOpField<SetQuota>});
     if (quota.action == QuotaAction::set)
-        return out.add({{Field::prefix, raftbus::Binary{quota.prefix}},
+        return out.add({{Field::prefix, Binary{quota.prefix}},
                         {Field::keys_max, quota.keys_max},
                         {Field::bytes_max, quota.bytes_max}});
     add_choice(out, Field::action, kQuotaActionNames, quota.action);
@@ -242,7 +238,7 @@ void encode_into(FieldWriter out, const Watch& watch) {
     if (watch.range)
         add_span(out, Range{watch.key, watch.end});
     else
-        out.add(watch.prefix ? Field::prefix : Field::key, raftbus::Binary{watch.key});
+        out.add(watch.prefix ? Field::prefix : Field::key, Binary{watch.key});
     add_optional(out, Field::from, watch.from);
     add_nonzero(out, Field::from_part, watch.from_part);
     add_nonzero(out, Field::incarnation, watch.incarnation);
@@ -261,11 +257,11 @@ void encode_into(FieldWriter out, const KeepAlive& sign) {
 // ---- the user's machine
 
 void encode_into(FieldWriter out, const ApplyToMachine& apply) {
-    out.add({kOpField<ApplyToMachine>, {Field::value, raftbus::Binary{apply.value}}});
+    out.add({kOpField<ApplyToMachine>, {Field::value, Binary{apply.value}}});
 }
 
 void encode_into(FieldWriter out, const QueryMachine& query) {
-    out.add({kOpField<QueryMachine>, {Field::value, raftbus::Binary{query.value}}});
+    out.add({kOpField<QueryMachine>, {Field::value, Binary{query.value}}});
     add_consistency(out, query.consistency);
     add_nonzero(out, Field::confirm_ms, query.confirm_ms);
 }
@@ -273,10 +269,10 @@ void encode_into(FieldWriter out, const QueryMachine& query) {
 void encode_into(FieldWriter out, const LoadMachine& piece) {
     out.add({kOpField<LoadMachine>,
              {Field::offset, piece.offset},
-             {Field::value, raftbus::Binary{piece.value}}});
+             {Field::value, Binary{piece.value}}});
     add_optional(out, Field::image_bytes, piece.image_bytes);
     add_nonzero(out, Field::time_us, piece.time_us);
-    if (!piece.image_info.empty()) out.add(Field::image_info, raftbus::Binary{piece.image_info});
+    if (!piece.image_info.empty()) out.add(Field::image_info, Binary{piece.image_info});
 }
 
 // ---- administration
@@ -289,8 +285,8 @@ void encode_into(FieldWriter out, const Keys& keys) {
 void encode_into(FieldWriter out, const Audit& audit) {
     out.add({kOpField<Audit>, {Field::from, audit.from.value}});
     add_optional(out, Field::offset, audit.offset);
-    if (!audit.key.empty()) out.add(Field::key, raftbus::Binary{audit.key});
-    if (!audit.by.empty()) out.add(Field::by, raftbus::Binary{audit.by});
+    if (!audit.key.empty()) out.add(Field::key, Binary{audit.key});
+    if (!audit.by.empty()) out.add(Field::by, Binary{audit.by});
     if (audit.refused) out.add(Field::only, "refused");
 }
 
