@@ -26,12 +26,6 @@ void append_frame(std::string& route, std::string_view frame) {
     if (!frame.empty()) route.append(frame);
 }
 
-std::string pack_route(std::span<const std::string_view> frames) {
-    std::string route;
-    for (const std::string_view frame : frames) append_frame(route, frame);
-    return route;
-}
-
 std::optional<std::string_view> take_frame(std::string_view& route) {
     if (route.size() < kLengthBytes) return std::nullopt;
     const std::size_t size = length_at(route);

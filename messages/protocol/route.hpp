@@ -19,7 +19,6 @@ inline constexpr std::size_t kClientFramesMax = 32;
 inline constexpr std::size_t kRouteBytesMax = 16 << 10;
 
 void append_frame(std::string& route, std::string_view frame);
-std::string pack_route(std::span<const std::string_view> frames);
 // Takes the first frame off `route`, into which it points; nullopt if `route` is not packed frames.
 std::optional<std::string_view> take_frame(std::string_view& route);
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 // WATCH at the gateway: the numbers of messages, why watches end, and limits.
+#include "tests/testing/routes.hpp"
 #include "tests/testing/watch_scene.hpp"
 
 namespace raftbus::testing {

@@ -9,6 +9,7 @@
 #include "messages/protocol/route.hpp"
 #include "tests/testing/commands.hpp"
 #include "tests/testing/gateway_scene.hpp"
+#include "tests/testing/routes.hpp"
 
 namespace raftbus::testing {
 namespace unread_test {

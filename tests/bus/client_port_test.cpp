@@ -7,6 +7,7 @@
 #include "messages/protocol/route.hpp"
 #include "tests/bus/toy_node.hpp"
 #include "tests/bus/wire.hpp"
+#include "tests/testing/routes.hpp"
 
 namespace raftbus::testing {
 namespace client_port_test {

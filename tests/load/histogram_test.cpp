@@ -32,21 +32,18 @@ TEST(Histogram, KnowsSmallDurationsExactly) {
 TEST(Histogram, PercentilesAreOffByLessThanTheyMay) {
     std::mt19937_64 random(7);
     std::lognormal_distribution<double> durations(13, 2);  // around half a millisecond
-    Histogram histogram, voter_sets[2];
+    Histogram histogram;
     std::vector<double> all;
     for (int i = 0; i < 100'000; ++i) {
         all.push_back(std::floor(durations(random)));
         histogram.add(std::chrono::nanoseconds(static_cast<std::int64_t>(all.back())));
-        voter_sets[i % 2].add(std::chrono::nanoseconds(static_cast<std::int64_t>(all.back())));
     }
     std::sort(all.begin(), all.end());
-    voter_sets[0].add(voter_sets[1]);
     for (const double part : {0.001, 0.1, 0.5, 0.9, 0.99, 0.999, 1.0}) {
         const double exact = all[static_cast<std::size_t>(std::ceil(part * 100'000)) - 1];
         const auto found = static_cast<double>(histogram.percentile(part).count());
         EXPECT_GE(found, exact);
         EXPECT_LE(found, exact * 1.016 + 1);
-        EXPECT_EQ(voter_sets[0].percentile(part), histogram.percentile(part)) << "added up";
     }
 }
 

@@ -30,13 +30,6 @@ void Histogram::add(Nanoseconds duration) {
     max_ = std::max(max_, Nanoseconds(value));
 }
 
-void Histogram::add(const Histogram& other) {
-    for (std::size_t i = 0; i < kBuckets; ++i) buckets_[i] += other.buckets_[i];
-    count_ += other.count_;
-    sum_ += other.sum_;
-    max_ = std::max(max_, other.max_);
-}
-
 Histogram::Nanoseconds Histogram::mean() const {
     return Nanoseconds(count_ == 0 ? 0 : sum_ / count_);
 }

@@ -19,7 +19,6 @@ public:
 
     // Durations below 0 count as 0, those above half an hour as half an hour.
     void add(Nanoseconds duration);
-    void add(const Histogram& other);
 
     std::uint64_t count() const { return count_; }
     Nanoseconds max() const { return max_; }
