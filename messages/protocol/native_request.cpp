@@ -115,12 +115,10 @@ void ListWriter::add(Scalar item) {
     std::visit(ScalarPacker(out_), item);
 }
 
-FieldWriter ListWriter::add_map(NativeFields fields) {
+FieldWriter ListWriter::add_map() {
     count_item();
     out_ += kEmptyFixMap;
-    FieldWriter map(out_, out_.size() - 1);
-    map.add(fields);
-    return map;
+    return {out_, out_.size() - 1};
 }
 
 void ListWriter::count_item() {

@@ -59,7 +59,7 @@ class ListWriter {
 public:
     void add(Scalar item);
     void add(const Encodable auto& item) { encode_into(add_map(), item); }
-    FieldWriter add_map(NativeFields fields = {});
+    FieldWriter add_map();
 
 private:
     friend class FieldWriter;
@@ -74,7 +74,6 @@ class NativeRequest {
 public:
     // `payload_bytes` estimates the keys and values that will be added.
     explicit NativeRequest(std::size_t payload_bytes = 0);
-    NativeRequest(NativeFields fields) : NativeRequest() { add(fields); }
     // The conversion is implicit, so every function that takes a request takes an operation.
     template <Encodable T>
     NativeRequest(const T& operation) : NativeRequest(payload_bytes_of(operation)) {

@@ -53,12 +53,13 @@ std::string to_text(const ReplySummary& summary) {
 std::string encode_answered(const AnsweredCall& call) {
     constexpr std::size_t kTextBytesMax = 512;  // A client chooses the path of its call.
     const auto bounded = [](std::string_view text) { return text.substr(0, kTextBytesMax); };
-    return NativeRequest{{Field::name, bounded(call.method)},
-                         {Field::client, bounded(call.address)},
-                         {Field::revision, call.reply.revision},
-                         {Field::error, bounded(call.reply.error)},
-                         {Field::message, bounded(call.reply.explanation)}}
-        .take();
+    NativeRequest fields;
+    fields.add({{Field::name, bounded(call.method)},
+                {Field::client, bounded(call.address)},
+                {Field::revision, call.reply.revision},
+                {Field::error, bounded(call.reply.error)},
+                {Field::message, bounded(call.reply.explanation)}});
+    return std::move(fields).take();
 }
 
 AnsweredCall decode_answered(std::string_view bytes) {

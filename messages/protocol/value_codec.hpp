@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// value_codec: the client's side of the protocol: every request to msgpack, and replies from it.
+// value_codec: the client's side of the protocol: a Value to msgpack, and replies from it.
 //
 // Owns: that encoding, for the client, the load and the simulated clients alike. It shares no code
 // with the node's side (codec, replies), so that each is a check of the other. Must not know: which

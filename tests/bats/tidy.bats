@@ -136,6 +136,22 @@ includes() {
 
 # ---- types
 
+# The simulator's clients test the protocol, so they spell their requests themselves.
+@test "requests are the structs of their operations" {
+    local encoders=(messages/protocol/{key_change_encoding.cpp,request_encoding.?pp})
+    local pass_on_maps_of_users=(cli/data/txn_input.cpp observe/page/calls.cpp clients/cpp/src/{c_values,txn,wire}.cpp)
+    local print_an_op=(cli/bench/bench.cpp cli/cluster/members.cpp)
+    files "${layers[@]/%//*.?pp}" ':!sim' ':!clients/cpp/tests' | xargs grep -lE '("op"|Field::op),' |
+        only "${encoders[@]}" "${pass_on_maps_of_users[@]}" "${print_an_op[@]}"
+}
+
+@test "only the tables of errors spell their names" {
+    local names
+    names=$(grep -oP '^ +\{"\K[A-Z_]+' messages/protocol/errors.hpp | paste -sd '|')
+    files "${layers[@]/%//*.?pp}" ':!clients/cpp/tests' | xargs grep -lP "^((?!//).)*\"($names)\"" |
+        only messages/protocol/errors.hpp clients/cpp/core/body.cpp node/drop_in/flag_values.cpp # That one has RAFTBUS_TIMEOUT.
+}
+
 @test "a message with more than five values names its fields" {
     files {messages,storage,actors,bus,etcd,recording,node}/'*.?pp' | xargs python3 tests/bats/positional.py 2>&1 | none
 }

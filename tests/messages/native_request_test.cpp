@@ -10,9 +10,12 @@ namespace raftbus::native_request_test {
 
 TEST(NativeRequest, WithNestedListsIsTheValueThatAClientWouldSend) {
     const std::string value(100'000, 'v');
-    NativeRequest request{{Field::op, "TXN"}};
+    NativeRequest request;
+    request.add(Field::op, "TXN");
     ListWriter steps = request.fields().add_list(Field::then);
-    steps.add_map({{Field::value, Binary{value}}}).add(Field::to, std::int64_t{-1});
+    FieldWriter first = steps.add_map();
+    first.add(Field::value, Binary{value});
+    first.add(Field::to, std::int64_t{-1});
     steps.add_map().add_list(Field::leases).add(std::uint64_t{UINT64_MAX});
     request.fields().add_list(Field::else_);
     request.add(Field::prev, true);
