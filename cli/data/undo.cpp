@@ -193,9 +193,6 @@ void warn_of_expiring_keys(const Output& output, const UndoPlan& plan) {
 
 Exit run_undo(Session& session) {
     const std::uint64_t revision = positive_from("revision", session.options.words[0]);
-    if (revision == 1)
-        refuse("revision", session.options.words[0], "has no earlier revision to return to",
-               "raftbus history KEY lists the revisions of a key");
     const UndoPlan plan(session, revision);
     if (plan.reverts.empty() && plan.reverted > 0)
         throw Failure(Exit::answered_no,
