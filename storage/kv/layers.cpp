@@ -172,6 +172,7 @@ std::optional<Transacted> KvLayers::delete_some(Work& work) {
     work_ = &work;
     std::optional<Transacted> outcome = parts_.deletion->go_on(changes_, work);
     if (outcome) parts_.deletion.reset();
+    resize_caches();
     return outcome;
 }
 
@@ -442,7 +443,10 @@ ChangePlaces KvLayers::places_of(std::string_view key, std::string_view value, s
 
 void KvLayers::erase(std::string_view key, std::optional<std::string_view> range_start) {
     scanner_.key_erased(key);
-    values_.erase(key);
+    if (parts_.deletion)
+        values_.erase_in_bulk(key);
+    else
+        values_.erase(key);
     if (range_start)
         table_.erase_through(*range_start, key);
     else

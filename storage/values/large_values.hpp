@@ -92,6 +92,12 @@ public:
             live_.take(ref->place);
         index_.erase(key);
     }
+    // Erases one of very many keys. Call lend_to_cache() now and then, which frees their values.
+    void erase_in_bulk(std::string_view key) {
+        if (const ValueRef* ref = live_.empty() ? nullptr : index_.find(key))
+            live_.abandon(ref->place);
+        index_.erase(key);
+    }
 
     // ---- reads
 

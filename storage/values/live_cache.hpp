@@ -14,7 +14,9 @@
 #include <array>
 #include <atomic>
 #include <deque>
+#include <functional>
 #include <optional>
+#include <queue>
 #include <utility>
 #include <vector>
 
@@ -37,7 +39,7 @@ public:
     }
     // Returns true if add() would drop no other value.
     bool has_room_for(std::uint64_t value_bytes) const {
-        return bytes() + value_bytes + kOverheadBytes <= capacity_;
+        return bytes() - abandoned_bytes_ + value_bytes + kOverheadBytes <= capacity_;
     }
     // Drops other values if the cache is full. Does nothing unless admits() holds.
     void add(ValuePlace place, SharedBytes value) {
@@ -51,6 +53,14 @@ public:
     std::optional<SharedBytes> take(ValuePlace place) {
         const std::optional<std::uint32_t> slot = slot_of(place);
         return slot ? std::optional(remove(*slot)) : std::nullopt;
+    }
+    // Removes the value, but frees it only when the memory is needed. A mass deletion would free
+    // values all over the heap, and the allocator sorts such holes at a high cost.
+    void abandon(ValuePlace place) {
+        const auto entry = shards_[shard_of(place)].extract(key_of(place));
+        if (!entry) return;
+        abandoned_.push(entry.mapped());
+        abandoned_bytes_ += slots_[entry.mapped()]->value.size() + kOverheadBytes;
     }
     std::optional<SharedBytes> find(ValuePlace place) const {
         const std::optional<std::uint32_t> slot = slot_of(place);
@@ -85,6 +95,8 @@ private:
 
     // The victims are taken in turn from all slots, so every value stays for about equally long.
     void shrink_to(std::uint64_t limit) {
+        for (; bytes() > limit && !abandoned_.empty(); abandoned_.pop())
+            abandoned_bytes_ -= release(abandoned_.top()).size() + kOverheadBytes;
         for (; bytes() > limit; ++next_victim_) {
             if (next_victim_ >= slots_.size()) next_victim_ = 0;
             if (slots_[next_victim_]) remove(next_victim_);
@@ -101,11 +113,15 @@ private:
         return slot;
     }
     SharedBytes remove(std::uint32_t slot) {
-        auto [place, value] = std::exchange(slots_[slot], std::nullopt).value();
-        free_slots_.push_back(slot);
+        const ValuePlace place = slots_[slot].value().place;
         shards_[shard_of(place)].erase(key_of(place));
+        return release(slot);
+    }
+    SharedBytes release(std::uint32_t slot) {
+        SharedBytes value = std::exchange(slots_[slot], std::nullopt).value().value;
+        free_slots_.push_back(slot);
         set_bytes(bytes() - value.size() - kOverheadBytes);
-        return std::move(value);
+        return value;
     }
     void set_bytes(std::uint64_t bytes) { bytes_.store(bytes, std::memory_order_relaxed); }
 
@@ -113,6 +129,10 @@ private:
     // There are as many slots as there ever were values at once.
     std::deque<std::optional<Slot>> slots_;
     std::vector<std::uint32_t> free_slots_;
+    // No shard names these slots. The lowest goes first, because neighbouring slots tend to have
+    // neighbouring memory.
+    std::priority_queue<std::uint32_t, std::vector<std::uint32_t>, std::greater<>> abandoned_;
+    std::uint64_t abandoned_bytes_ = 0;  // Their part of bytes().
     std::uint64_t capacity_ = 0;
     std::atomic<std::uint64_t> bytes_ = 0;  // Only the owner's thread changes it.
     std::uint32_t next_victim_ = 0;

@@ -135,6 +135,22 @@ TEST_F(LiveCache, KeepsAValueThatACollectionMoves) {
     EXPECT_EQ(store.get("3"), large('D'));
 }
 
+TEST(LiveValueCache, FreesAbandonedValuesBeforeItEvictsOthers) {
+    constexpr std::uint64_t kEntryBytes = 1 + LiveValueCache::kOverheadBytes;
+    LiveValueCache cache;
+    cache.resize(2 * kEntryBytes);
+    for (const std::uint32_t offset : {1, 2}) cache.add({1, offset}, SharedBytes::copy("v"));
+    cache.abandon({1, 2});
+    EXPECT_FALSE(cache.find({1, 2}));
+    EXPECT_TRUE(cache.has_room_for(1));
+    cache.add({1, 3}, SharedBytes::copy("v"));
+    EXPECT_TRUE(cache.find({1, 1}) && cache.find({1, 3}));
+    EXPECT_FALSE(cache.has_room_for(1));
+    cache.abandon({1, 1});
+    cache.resize(0);
+    EXPECT_TRUE(cache.empty());
+}
+
 TEST(LiveValueCache, EvictsInTurnAndStaysWithinItsCapacity) {
     constexpr std::uint64_t kEntryBytes = 1 + LiveValueCache::kOverheadBytes;
     LiveValueCache cache;
