@@ -3,12 +3,14 @@
 
 #include <algorithm>
 #include <functional>
+#include <memory>
 #include <string>
 #include <vector>
 
 #include "messages/check.hpp"
 #include "storage/kv/commands/command_body.hpp"
 #include "storage/log/applied_mark.hpp"
+#include "storage/log/damage.hpp"
 #include "storage/log/format.hpp"
 #include "storage/log/log_mark.hpp"
 #include "storage/log/recovery.hpp"
@@ -16,9 +18,14 @@
 namespace raftbus {
 namespace {
 
-constexpr const char* kMissingFilesAdvice =
-    "; put them back, or see `raftbus check` and let `raftbus repair` rebuild the node from its "
-    "peers; if it has none, restore a backup into a new cluster, which loses all later writes";
+// The cause is also stored alone, because a member of `raftbus etcd` needs other advice.
+Error missing_files_error(const std::string& cause) {
+    return {.message = cause +
+                       "; put them back, or see `raftbus check` and let `raftbus repair` rebuild "
+                       "the node from its peers; if it has none, restore a backup into a new "
+                       "cluster, which loses all later writes",
+            .damage = std::make_shared<Damage>(Damage{.what = cause})};
+}
 
 std::string number(LogIndex index) {
     return std::to_string(index.value);
@@ -47,9 +54,8 @@ Status check_log_exists(Disk& disk, const Identity& identity) {
     if (std::ranges::any_of(disk.list(), has_header) || !has_had_log(disk, identity)) return Done{};
     // Recovery describes the damage better, if it notices any.
     if (!judge_log(disk, {.identity = identity_hash(identity)})) return Done{};
-    return Error{
-        std::string("the node has run before, but its log files (seg-*) are missing or erased") +
-        kMissingFilesAdvice};
+    return missing_files_error(
+        "the node has run before, but its log files (seg-*) are missing or erased");
 }
 
 bool never_took_part(Disk& disk, const Identity& identity) {
@@ -84,14 +90,15 @@ Result<std::unique_ptr<Log>> open_log(Disk& disk, const Identity& identity, LogO
 Result<bool> judge_together(const RecoveredLog& log, EntryId applied, bool installed) {
     if (!reaches(log, applied)) {
         if (installed) return true;
-        return Error{"the state holds entries up to " + number(applied.index) +
-                     ", but the log ends at " + number(log.last.index) +
-                     ", or holds other ones: log files are missing" + kMissingFilesAdvice};
+        return missing_files_error("the state holds entries up to " + number(applied.index) +
+                                   ", but the log ends at " + number(log.last.index) +
+                                   ", or holds other ones: log files are missing");
     }
     if (applied.index < log.before_first.index)
-        return Error{"the log begins at " + number(log.before_first.index.next()) +
-                     ", but the state holds only entries up to " + number(applied.index) +
-                     ": log files or files of the state are missing" + kMissingFilesAdvice};
+        return missing_files_error("the log begins at " + number(log.before_first.index.next()) +
+                                   ", but the state holds only entries up to " +
+                                   number(applied.index) +
+                                   ": log files or files of the state are missing");
     return false;
 }
 
