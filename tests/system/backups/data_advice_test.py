@@ -8,7 +8,6 @@ import shutil
 
 from backups import bulk_outcomes_test, moves_test
 from durability import large_values_test, rot_test
-from etcd_api.etcd_port import JsonClient
 from harness.cluster import Cluster, eventually
 from harness.commands import WithClusters
 from user_machine.machines import COUNTER, MachineClient, run, with_machine
@@ -150,9 +149,7 @@ class Advice(WithClusters):
         node = self.old.node(1)
         node.options = ["--etcd", node.etcd]
         self.old.start()
-        eventually(lambda: "ready to serve client requests" in node.log.read_text(), node.log_tail)
-        with JsonClient(node.etcd) as client:
-            client.done("kv/put", key="later", value="v")
+        self.done(self.old, "SET", key="later", value="v")
         advice = "take a backup, and restore it into a new cluster with --keep-revisions"
         eventually(lambda: advice in node.log.read_text(), node.log_tail)
         self.cli(self.old, "backup", self.file, "--force")

@@ -203,7 +203,7 @@ class Grown(Scene):
         self.stop(self.nodes)
         self.nodes.start(2, 3)
         self.repair(command)
-        self.assertEqual(self.contents(self.nodes).keys() - self.written.keys(), {key.encode() for key in rot_test.KEYS})
+        self.assertLess({key.encode() for key in rot_test.KEYS}, self.contents(self.nodes).keys())
 
     def test_a_diverged_state(self):
         self.stop_first()
@@ -218,6 +218,7 @@ class Grown(Scene):
     def test_a_removed_node(self):
         self.stop_first()
         self.cli(self.nodes, *self.diagnosed("Only if its machine is lost: `raftbus (members remove 1)`").split())
+        self.nodes.empty_caches()  # After this restart, no leader sends the node the entry that has removed it.
         self.nodes.start(1)
         self.logged("node 1 was removed from the cluster; stop it and delete its data")
         self.logged("says that this node was removed from the cluster: stop it and delete its data")

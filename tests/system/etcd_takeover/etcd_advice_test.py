@@ -414,6 +414,8 @@ class RefusedByPeers(Scene):
     def test_a_member_that_was_removed_while_it_was_down(self):
         self.members.start(RAFTBUS, *self.others)
         Operator(self.members, self.first, None, self.last).remove()
+        self.stop(*self.others)  # After this restart, no leader sends the member the entry that has removed it.
+        self.members.start(RAFTBUS, *self.others)
         self.members.launch(RAFTBUS, self.first)
         advice = self.logged(self.first, "refuses this node: .*to run it again")
         self.assertEqual(self.first.process.wait(PATIENCE), 0)
