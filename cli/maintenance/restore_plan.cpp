@@ -155,10 +155,7 @@ private:
                     "warning: the backup's quota on all keys is left out, because the cluster has "
                     "--quota-backend-bytes");
             }
-            if (plan_.quotas.contains(prefix)) {
-                plan_.replaced_quotas.push_back(prefix);
-                continue;
-            }
+            if (plan_.quotas.contains(prefix)) continue;
             ++quotas;
             check_quota(prefix, quota);
         }

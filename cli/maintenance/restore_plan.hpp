@@ -19,7 +19,6 @@ struct RestorePlan {
     std::vector<StateView::Lease> leases;
     std::map<std::string, std::uint64_t> owners;  // places in the cluster's keyring, by name
     StateView::Quotas quotas;
-    std::vector<std::string> replaced_quotas;  // the cluster has a quota on these prefixes, too
     StateView::Settings settings;
     StateView::Settings limits_meanwhile;  // settings that the keys need while they are written
 };

@@ -24,7 +24,7 @@ public:
     // Quotas and settings come last: the source may have lowered them below what it held.
     Restored run() {
         write_settings(plan_.limits_meanwhile);
-        for (const std::string& prefix : plan_.replaced_quotas) write_quota(prefix, {});
+        // The backup's quotas replace those of the cluster, and only count until the end.
         // A quota that is new at the end would scan all its keys within one request's timeout.
         for (const auto& [prefix, limits] : plan_.quotas)
             write_quota(prefix, {.bytes_max = kIndexEnd - 1});
