@@ -20,14 +20,13 @@ async def offer(op: str, value: str, rate: float, calls: int, timeout: float) ->
             outcome = error.executed
         print(outcome, due, monotonic() - began)
 
-    async with raftbus.Client() as client:
+    async with raftbus.Client() as client, asyncio.TaskGroup() as tasks:
         await client.noop()
-        began, tasks = monotonic(), []
+        began = monotonic()
         for number in range(calls):
             if (early := began + number / rate - monotonic()) > 0:
                 await asyncio.sleep(early)
-            tasks.append(asyncio.create_task(call(number / rate)))
-        await asyncio.gather(*tasks)
+            tasks.create_task(call(number / rate))
 
 
 if __name__ == "__main__":

@@ -160,7 +160,7 @@ def measure(scenario: str, client: str, load: float, options: argparse.Namespace
             return [Call(outcome, float(due), float(ended)) for outcome, due, ended in lines]
 
         # The CPU limits the lists, so a burst measures their capacity.
-        capacity = 100 / offer(1e6, 100, 60_000)[-1].ended if scenario == "lists" else CAPACITY
+        capacity = 300 / offer(1e6, 300, 60_000)[-1].ended if scenario == "lists" else CAPACITY
         probe = Probe(cluster)
         if client != "etcd":
             probe.start()
