@@ -39,6 +39,11 @@ bool is_throttled(const ValueView& reply);
 inline RpcStatus no_leader() {
     return etcd_error(Code::unavailable, "no leader");
 }
+// etcd's client treats this error as final. It would repeat an unavailable read until its deadline,
+// and so multiply the overload.
+inline RpcStatus too_many_lists() {
+    return etcd_error(Code::resource_exhausted, "too many requests");
+}
 inline RpcStatus permission_denied() {
     return etcd_error(Code::permission_denied, "permission denied");
 }

@@ -17,7 +17,7 @@ void ListQueue::wait(Exchange& exchange, std::optional<Moment> deadline, Moment 
     }
     forecast_.contended(now);
     if (deadline && !waiting_.empty() && forecast_.refuses(waiting_.size(), *deadline - now, now))
-        return exchange.finish(too_many_requests());
+        return exchange.finish(too_many_lists());
     waiting_.push_back({exchange.weak_from_this(), deadline});
 }
 
@@ -29,7 +29,7 @@ void ListQueue::admit_due(Moment now) {
         if (!exchange || !exchange->open()) continue;
         if (first.deadline && !waiting_.empty() &&
             forecast_.too_late(kAdmittedMax, *first.deadline - now)) {
-            exchange->finish(too_many_requests());
+            exchange->finish(too_many_lists());
             continue;
         }
         forecast_.contended(now);

@@ -87,7 +87,8 @@ TEST_F(ListStorm, IsServedNearTheCapacityAndEndsWithItsLoad) {
     EXPECT_GE(ended(etcd::Code::ok), 40);
     pass(2s);
     EXPECT_EQ(ended(std::nullopt), 0);
-    EXPECT_LE(ended(etcd::Code::deadline_exceeded), 2);
+    EXPECT_GE(ended(etcd::Code::ok) + ended(etcd::Code::resource_exhausted), 198)
+        << "etcd's client would repeat an unavailable call";
 }
 
 TEST_F(ListStorm, IsNotRefusedIfItFitsItsDeadline) {
