@@ -76,11 +76,19 @@ bool BacklogForecast::too_late(std::uint64_t requests, Duration left) const {
     return steady() && std::min(latency(), time_for(requests)) * 3 / 2 > left;
 }
 
+// A stall spoils the mean, and batches that alternate between large and small spoil the median.
 Duration BacklogForecast::time_for(std::uint64_t requests) const {
-    return median_of(periods_, [&](const Period& period) {
+    const auto time_at_rate_of = [requests](const Period& period) {
         return period.length * static_cast<Duration::rep>(requests) /
                static_cast<Duration::rep>(period.requests);
-    });
+    };
+    const Duration median = median_of(periods_, time_at_rate_of);
+    Period all;
+    for (const Period& period : periods_) {
+        all.requests += period.requests;
+        all.length += period.length;
+    }
+    return std::min(median, time_at_rate_of(all));
 }
 
 Duration BacklogForecast::latency() const {

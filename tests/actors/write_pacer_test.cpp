@@ -107,7 +107,7 @@ TEST(WritePacer, ASuddenBurstWaitsOutsideTheLog) {
     for (int write = 0; write < 120; ++write) disk.arrive(disk.gateways.front());
     disk.offer(1h, 3s);
     EXPECT_EQ(disk.applied, 121U);
-    EXPECT_LE(disk.longest / 1ms, 500);
+    EXPECT_LE(disk.longest / 1ms, 750) << "the whole burst takes 2,400 ms";
 }
 
 TEST(WritePacer, SyncsThatBecomeSlowCauseNoRefusal) {
