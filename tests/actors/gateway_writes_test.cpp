@@ -357,9 +357,12 @@ TEST(GatewayWrites, LongRepliesAreSentInSeveralTurns) {
 TEST(GatewayWrites, ManyShortRepliesAreSentInSeveralTurns) {
     GatewayScene node;
     node.leader(7, 2);
+    node.ask_all(std::vector<Json>(1'000, set(1, "a")));  // These writes widen the pacer's window.
+    node.applied(1'001, 7, {written(node.sent<Propose>().proposal, 2, 1'000)});
+    node.take_replies();
     node.ask_all(std::vector<Json>(5'000, set(1, "a")));
     const ProposalNumber proposal = node.sent<Propose>().proposal;
-    node.applied(5'001, 7, {written(proposal, 2, 5'000)});
+    node.applied(6'001, 7, {written(proposal, 1'002, 5'000)});
     EXPECT_EQ(node.take_replies().size(), 4'096u);
     node.pass(Duration(1));
     EXPECT_EQ(node.take_replies().size(), 904u);

@@ -298,6 +298,7 @@ TEST(WatchBounds, AClientIsLeftBehindInsideARevisionAndContinuesThere) {
     EXPECT_EQ(events.size(), 2U);
     const auto again = node.sent<Watch>();
     EXPECT_EQ(again.from, LogIndex(6));
+    node.state(Watching{again.watch, LogIndex(5)});
     node.state(large_revision({again.watch.value}));
     for (const Json& event : node.drain()) events.push_back(event);
     ASSERT_EQ(events.size(), 4U);

@@ -39,7 +39,10 @@ protected:
                        {"last", 7}});
             translator_.advance(translator_.now() + 500ms);
             if (!held_id_.empty() && translator_.now() >= held_until_)
-                reply({{"id", std::exchange(held_id_, {})}, {"ok", false}, {"error", "TIMEOUT"}});
+                reply({{"id", std::exchange(held_id_, {})},
+                       {"ok", false},
+                       {"error", "TIMEOUT"},
+                       {"executed", "unknown"}});
         }
     }
     void complete() {
