@@ -30,7 +30,9 @@ class MixedOptions(WithClusters):
         self.assertNotEqual(reply.get("value"), b"old")
 
     def test_the_wait_for_a_stored_promise_is_explained(self):
-        cluster = self.cluster("--lease-duration", "60s", size=3)
+        cluster = self.enterContext(Cluster(3, ["--lease-duration", "60s"]))
+        # With such a lease, a contested first election is repeated only after a minute.
+        eventually(lambda: all(cluster.ask(i, "QUOTAS")["ok"] for i in cluster.nodes), "all nodes serve", seconds=180)
         self.done(cluster, "HEARTBEAT")
         eventually(lambda: all(list(node.data.glob("promise-*")) for node in cluster.nodes.values()), "it is stored")
         cluster.kill_all()

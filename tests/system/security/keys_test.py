@@ -165,7 +165,8 @@ class Keys(unittest.TestCase):
                           (cluster.file("late"), "the node's clock reads")):
             for command in ("get k", "set k v", "status", "watch k"):
                 self.assertIn(says, cluster.cli(*command.split(), key=key, exits=6), command)
-            cluster.wait_for_line(1, says)
+            # A client without a key may hang up before the node reads its greeting, and then "has no credential".
+            cluster.wait_for_line(1, "it has no " if key == "none" else says)
         self.assertEqual(cluster.node(1).log.read_text().count("from 127.0.0.1: the credential of gone"), 1)
         cluster.cli("keys", "grant", "late", "--expires", "90d")
         cluster.cli("scan", key=cluster.file("late"))
