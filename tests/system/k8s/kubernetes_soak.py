@@ -15,7 +15,7 @@ import unittest
 
 import yaml
 
-from harness.cluster import ROOT, eventually
+from harness.cluster import PROGRAM, ROOT, Cluster, eventually
 from k8s.kubernetes_hosts import NETWORK, PODS, POLL_SECONDS, Workstation, forwarded_port, start_cluster
 from manual.pages import blocks_of
 
@@ -84,7 +84,8 @@ class Lifecycle(unittest.TestCase):
         self.hosts = start_cluster(stack, pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory())))
         stack.enter_context(forwarded_port(self.hosts, 7238))
         self.api = self.hosts.api
-        self.type = Workstation(self.api, {"CHART": str(CHART), "TAG": "next"}).type
+        workstation = Workstation(self.api, {"CHART": str(CHART), "TAG": "next"})
+        self.type, self.home = workstation.type, workstation.home
         self.type("kubectl label namespace default pod-security.kubernetes.io/{enforce,warn}=restricted")
         self.unread = [block for block in blocks_of(PAGE) if not block.mark]
         self.written = {}  # what the cluster must hold
@@ -136,11 +137,13 @@ class Lifecycle(unittest.TestCase):
             self.restart_with_new_addresses()
             self.upgrade_and_turn_tls_on()
             self.drain_two_hosts()
+            self.withdraw_a_pod_that_never_joined()
             self.scale_up_and_down()
             self.replace_a_volume_and_a_credential()
             self.copy_a_backup()
             self.expect_no_crash()
             self.lose_two_volumes()
+            self.restore_the_last_backup()
         except AssertionError:
             print(self.hosts.log_tails())
             raise
@@ -191,9 +194,20 @@ class Lifecycle(unittest.TestCase):
         self.wait(evicted.deleted.is_set, "the evicted pod stops")
         self.expect_cluster(1, 2, 3)
 
+    def withdraw_a_pod_that_never_joined(self):
+        scale_to = 'helm upgrade raftbus "$CHART" --reuse-values --set replicas={}'.format
+        self.type(f"kubectl cordon -l kubernetes.io/hostname\n{scale_to(4)}")
+        self.wait(lambda: "raftbus-3" in self.type("kubectl get pods"), "the fourth pod is pending")
+        self.assertIn("delete it with kubectl scale first", self.type(scale_to(3), fails=True))
+        self.type(f"kubectl scale statefulset/raftbus --replicas=3\n{scale_to(3)}")
+        self.wait(lambda: "raftbus-3" not in self.type("kubectl get pods"), "the fourth pod is deleted")
+        self.type("kubectl uncordon -l kubernetes.io/hostname")
+        self.expect_cluster(1, 2, 3)
+
     def scale_up_and_down(self):
         before = self.addresses()
-        self.follow("replicas=5")
+        helm_3 = self.type("helm version --short").startswith("v3")
+        self.follow("replicas=5", values="" if helm_3 else "replicas=5 --force-conflicts")  # kubectl scale has run.
         self.expect_cluster(1, 2, 3, 4, 5)
         self.assertLess(before.items(), self.addresses().items(), "scaling has restarted a pod")
         self.assertIn("would delete the pod raftbus-4",
@@ -229,6 +243,15 @@ class Lifecycle(unittest.TestCase):
             self.assertFalse((pod.volumes["data"] / "data/identity").exists())
         self.wait(lambda: not self.hosts.current()["raftbus-4"].ready, "the survivor is not ready")
         self.type(f"kubectl exec raftbus-4 -- raftbus backup - {LOCAL} > last.rbb\nraftbus backup --verify last.rbb")
+
+    def restore_the_last_backup(self):
+        """The new cluster is outside Kubernetes, because the hosts run only the pods of one namespace."""
+        with Cluster(1) as new:
+            new.wait_until_ready()
+            subprocess.run([PROGRAM, "restore", self.home / "last.rbb", "-e", new.node(1).client, "--key-file", "none"],
+                           check=True)
+            items = new.ask(1, "SCAN", prefix="test/")["items"]
+        self.assertEqual({key.decode(): value.decode() for key, value, *_ in items}, self.written)
 
 
 if __name__ == "__main__":

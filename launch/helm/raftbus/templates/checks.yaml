@@ -32,6 +32,6 @@
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
   {{- $end := add (dig "ordinals" "start" 0 .spec) .spec.replicas }}
   {{- if lt (add $.Values.firstOrdinal $.Values.replicas) $end }}
-    {{- fail (printf "These values would delete the pod %s-%d, whose node ID cannot be used again. To scale down, remove the lowest nodes and raise firstOrdinal (docs/operations/kubernetes.md). If the pod never joined the cluster, delete it with kubectl scale first." $name (sub $end 1)) }}
+    {{- fail (printf "These values would delete the pod %s-%d, whose node ID cannot be used again. To scale down, remove the lowest nodes and raise firstOrdinal (docs/operations/kubernetes.md). If the pod never joined the cluster, delete it with kubectl scale first. Helm 4 then needs --force-conflicts for the next change of replicas." $name (sub $end 1)) }}
   {{- end }}
 {{- end }}
