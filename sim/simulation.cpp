@@ -212,7 +212,7 @@ bool Simulation::converged() const {
 // Returns true if the recovery is extended by another period. At the lowest rate, a large state
 // needs several periods to reach the nodes that are behind or damaged. A client at a former member
 // needs one, because that node ends its watches by a timer that was set while its clock was slow.
-// Otherwise the recovery gets one last second, because a snapshot may have arrived a moment ago.
+// Otherwise the recovery gets a few last seconds, for a small backlog or a new snapshot.
 bool Simulation::recovery_gets_time() {
     constexpr unsigned kExtensionsMax = 7;
     const auto leader = cluster_.leader();
@@ -233,7 +233,8 @@ bool Simulation::recovery_gets_time() {
                node.state_machine().damage();
     };
     if (std::ranges::any_of(configuration->members, is_far_behind)) return true;
-    phase_end_ -= kRecovery - std::chrono::seconds(1);
+    constexpr Duration kTimeForBacklog = std::chrono::seconds(3);
+    phase_end_ -= kRecovery - kTimeForBacklog;
     extensions_ = kExtensionsMax;
     return true;
 }
