@@ -191,8 +191,8 @@ void FlagValues::read_variables(const Environment& environment) {
 void FlagValues::read_yaml(const std::string& path) {
     std::vector<YamlEntry> entries = read_yaml_file(path);
     // etcd reads the settings of TLS only in their sections, so the sections take precedence.
-    std::ranges::stable_partition(entries,
-                                  [](const YamlEntry& one) { return one.section.empty(); });
+    std::stable_partition(entries.begin(), entries.end(),
+                          [](const YamlEntry& one) { return one.section.empty(); });
     for (YamlEntry& entry : entries) {
         const std::string where = fmt::format("{} in {}, line {},", entry.key, path, entry.line);
         lower_case_of_key(entry, where);
