@@ -21,7 +21,8 @@ bool same_peers(const std::vector<Member>& a, const std::vector<Member>& b) {
     });
 }
 
-// Whose directory it is. nullopt if it is new, or if it has only the traces of a first start that
+// Returns the identity of the node that owns the directory.
+// Returns nullopt if the directory is new, or if it has only the traces of a first start that
 // failed, because of a wrong --peers or a port that was taken, and the settings have changed since.
 std::optional<Identity> known_identity(Disk& disk, const NodeSettings& settings,
                                        spdlog::logger& log, bool& set_up_again) {
