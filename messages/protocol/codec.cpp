@@ -181,7 +181,7 @@ private:
     }
 
     // A transaction may set such a flag on behalf of all its steps.
-    bool inherited(Field field) {
+    bool inherited(RequestField field) {
         return flag(field) || (request_.has(field) && request_.boolean(field).value_or(false));
     }
     bool previous() { return inherited(Field::prev); }
@@ -538,7 +538,7 @@ private:
 
     // ---- fields
 
-    std::string_view endpoint(Field field) {
+    std::string_view endpoint(RequestField field) {
         const auto endpoint = fields_.text(field);
         if (!endpoint || endpoint->empty())
             missing("'" + std::string(to_string(field)) +
@@ -610,7 +610,7 @@ private:
     }
 
     // Reads a number from 1 and below 2^53, which JavaScript represents exactly.
-    std::optional<std::uint64_t> positive(Field field) {
+    std::optional<std::uint64_t> positive(RequestField field) {
         const auto number = fields_.number(field);
         if (number && (*number == 0 || *number >= kIndexEnd))
             bad("field '" + std::string(to_string(field)) + "' must be from 1 and below 2^53");
@@ -618,7 +618,7 @@ private:
     }
 
     // Returns 0 if the field is missing. A client may have chosen any other number of 64 bits.
-    std::uint64_t lease_id(Field field) {
+    std::uint64_t lease_id(RequestField field) {
         const auto id = fields_.number(field);
         if (id && *id == 0) bad("field '" + std::string(to_string(field)) + "' must be from 1");
         return id.value_or(0);
@@ -628,7 +628,7 @@ private:
         return lease_id(Field::lease);
     }
 
-    std::uint64_t needed(Field field) {
+    std::uint64_t needed(RequestField field) {
         const auto number = positive(field);
         if (!number) missing("'" + std::string(to_string(field)) + "' (uint)");
         return number.value_or(0);
@@ -650,8 +650,10 @@ private:
 
     LogIndex as_of() { return LogIndex(positive(Field::at).value_or(0)); }
     // These two read an optional field, which defaults to 0 or false.
-    std::uint64_t number(Field field) { return fields_.number(field).value_or(0); }
-    bool flag(Field field) { return fields_.has(field) && fields_.boolean(field).value_or(false); }
+    std::uint64_t number(RequestField field) { return fields_.number(field).value_or(0); }
+    bool flag(RequestField field) {
+        return fields_.has(field) && fields_.boolean(field).value_or(false);
+    }
 
     void bad(std::string message) { fields_.fail(ErrorCode::bad_request, std::move(message)); }
     void missing(std::string_view what) {

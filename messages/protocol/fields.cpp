@@ -108,7 +108,7 @@ const MsgpackValue* Fields::find(Field field) const {
     return value == nullptr || value->kind == MsgpackKind::nil ? nullptr : value;
 }
 
-std::optional<std::string_view> Fields::bytes(Field field, std::uint64_t bytes_max) {
+std::optional<std::string_view> Fields::bytes(RequestField field, std::uint64_t bytes_max) {
     const MsgpackValue* value = find(field);
     if (value == nullptr) return std::nullopt;
     if (value->kind != MsgpackKind::binary && value->kind != MsgpackKind::string) {
@@ -123,7 +123,7 @@ std::optional<std::string_view> Fields::bytes(Field field, std::uint64_t bytes_m
     return value->bytes;
 }
 
-std::optional<std::uint64_t> Fields::number(Field field) {
+std::optional<std::uint64_t> Fields::number(RequestField field) {
     const MsgpackValue* value = find(field);
     if (value == nullptr) return std::nullopt;
     if (value->kind == MsgpackKind::unsigned_integer) return value->number;
@@ -131,7 +131,7 @@ std::optional<std::uint64_t> Fields::number(Field field) {
     return std::nullopt;
 }
 
-std::optional<std::int64_t> Fields::integer(Field field) {
+std::optional<std::int64_t> Fields::integer(RequestField field) {
     const MsgpackValue* value = find(field);
     if (value == nullptr) return std::nullopt;
     if (value->kind == MsgpackKind::negative_integer ||
@@ -141,7 +141,7 @@ std::optional<std::int64_t> Fields::integer(Field field) {
     return std::nullopt;
 }
 
-std::vector<std::uint64_t> Fields::numbers(Field field, std::size_t most) {
+std::vector<std::uint64_t> Fields::numbers(RequestField field, std::size_t most) {
     const MsgpackValue* value = find(field);
     if (value == nullptr) return {};
     MsgpackReader reader(value->raw);
@@ -158,7 +158,7 @@ std::vector<std::uint64_t> Fields::numbers(Field field, std::size_t most) {
     return numbers;
 }
 
-std::optional<bool> Fields::boolean(Field field) {
+std::optional<bool> Fields::boolean(RequestField field) {
     const MsgpackValue* value = find(field);
     if (value == nullptr) return std::nullopt;
     if (value->kind == MsgpackKind::boolean) return value->boolean;
@@ -166,7 +166,7 @@ std::optional<bool> Fields::boolean(Field field) {
     return std::nullopt;
 }
 
-std::optional<std::string_view> Fields::text(Field field) {
+std::optional<std::string_view> Fields::text(RequestField field) {
     const MsgpackValue* value = find(field);
     if (value == nullptr) return std::nullopt;
     if (value->kind == MsgpackKind::string) return value->bytes;
@@ -174,12 +174,12 @@ std::optional<std::string_view> Fields::text(Field field) {
     return std::nullopt;
 }
 
-std::vector<std::string> Fields::list(Field field, std::uint64_t bytes_max) {
+std::vector<std::string> Fields::list(RequestField field, std::uint64_t bytes_max) {
     const std::vector<std::string_view> items = items_of(packed_list(field, bytes_max));
     return {items.begin(), items.end()};
 }
 
-std::string_view Fields::packed_list(Field field, std::uint64_t bytes_max) {
+std::string_view Fields::packed_list(RequestField field, std::uint64_t bytes_max) {
     const MsgpackValue* value = find(field);
     if (value == nullptr) return {};
     MsgpackReader reader(value->raw);

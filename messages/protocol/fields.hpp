@@ -9,6 +9,7 @@
 #include <array>
 #include <cstdint>
 #include <optional>
+#include <stdexcept>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -19,6 +20,22 @@
 namespace raftbus::client {
 
 inline constexpr std::size_t kFieldCount = static_cast<std::size_t>(Field::if_);
+
+// A field that Fields can find. Invariant: the field stands before `if_` in field.hpp, which the
+// compiler checks.
+class RequestField {
+public:
+    consteval RequestField(Field field) : field_(field) {
+        if (field >= Field::if_) throw std::logic_error("move this field before if_ in field.hpp");
+    }
+    constexpr operator Field() const { return field_; }
+    friend constexpr std::string_view to_string(RequestField field) {
+        return to_string(field.field_);
+    }
+
+private:
+    Field field_;
+};
 
 class Fields {
 public:
@@ -33,22 +50,22 @@ public:
     // The id's msgpack bytes, also if it is nil; empty if there is none.
     std::string_view id() const;
     // True if the field is there and not nil.
-    bool has(Field field) const {
-        return places_[static_cast<std::size_t>(field)] != 0 && find(field) != nullptr;
+    bool has(RequestField field) const {
+        return places_[static_cast<std::size_t>(Field{field})] != 0 && find(field) != nullptr;
     }
 
     // Bytes of at most `bytes_max`, given as bin or str; fails with too_large beyond it.
-    std::optional<std::string_view> bytes(Field field, std::uint64_t bytes_max);
-    std::optional<std::uint64_t> number(Field field);
-    std::optional<std::int64_t> integer(Field field);
+    std::optional<std::string_view> bytes(RequestField field, std::uint64_t bytes_max);
+    std::optional<std::uint64_t> number(RequestField field);
+    std::optional<std::int64_t> integer(RequestField field);
     // An array of at most `most` unsigned integers; empty if the field is missing.
-    std::vector<std::uint64_t> numbers(Field field, std::size_t most);
-    std::optional<bool> boolean(Field field);
-    std::optional<std::string_view> text(Field field);
+    std::vector<std::uint64_t> numbers(RequestField field, std::size_t most);
+    std::optional<bool> boolean(RequestField field);
+    std::optional<std::string_view> text(RequestField field);
     // An array of such bytes; empty if the field is missing.
-    std::vector<std::string> list(Field field, std::uint64_t bytes_max);
+    std::vector<std::string> list(RequestField field, std::uint64_t bytes_max);
     // Returns the msgpack of that array, for items_of(); nothing if it is missing or not valid.
-    std::string_view packed_list(Field field, std::uint64_t bytes_max);
+    std::string_view packed_list(RequestField field, std::uint64_t bytes_max);
     static std::vector<std::string_view> items_of(std::string_view packed_list);
 
 private:

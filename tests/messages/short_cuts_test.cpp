@@ -58,13 +58,25 @@ TEST(MsgpackReader, AShortCutReadsWhatEnterDoesOrNothing) {
         }
 }
 
+template <Field field>
+constexpr bool kReadable = requires {
+    typename std::integral_constant<Field, client::RequestField(field)>;
+};
+static_assert(kReadable<Field::key> && !kReadable<Field::if_> && !kReadable<Field::ok>);
+
+template <std::size_t... positions>
+consteval auto request_fields(std::index_sequence<positions...> /*all*/) {
+    return std::array{client::RequestField(static_cast<Field>(positions))...};
+}
+constexpr auto kRequestFields = request_fields(std::make_index_sequence<client::kFieldCount>());
+
 TEST(ClientFields, EachIsFoundByItsNameAndByNoOther) {
     const auto found_by = [](const std::string& name) {
         const std::string body = "\x81\xd9" + (static_cast<char>(name.size()) + name) + "\x01";
         const client::Fields fields(body);
         std::vector<std::size_t> found;
         for (std::size_t i = 0; i < client::kFieldCount; ++i)
-            if (fields.has(static_cast<client::Field>(i))) found.push_back(i);
+            if (fields.has(kRequestFields[i])) found.push_back(i);
         return found;
     };
     EXPECT_TRUE(found_by("").empty());
