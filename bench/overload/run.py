@@ -33,6 +33,10 @@ from user_machine.machines import with_machine  # type: ignore  # noqa: E402
 
 HERE = pathlib.Path(__file__).resolve().parent
 CAPACITY = 50  # The machine and the disk take this many calls per second.
+CAPACITY_SECONDS = 4  # The duration of each measurement of the capacity for lists.
+# Decoding a list costs more than serving it. So that the cluster is the bottleneck, and not the load generator, its
+# nodes share one CPU with a busy process of higher priority.
+ON_ONE_CPU = ["taskset", "--cpu-list", str(min(os.sched_getaffinity(0)))]
 VALUE_BYTES = 32 << 10
 REQUESTS = {"machine": ("APPLY", f"sleep {1000 // CAPACITY}"), "disk": ("SET", "~" * VALUE_BYTES),
             "lists": ("SCAN", "list/")}
@@ -71,6 +75,8 @@ class Probe(threading.Thread):
                     self._lease_lost |= client.ask(op, **fields, **patient).get("error") == "LEASE_EXPIRED"
                     self._times.append((began, time.monotonic() - began))
             self._elections = client.done("STATUS")["term"] - term
+        if self._elections:
+            print(self._cluster.log_tails(), file=sys.stderr)  # The logs show whether a node has stalled.
 
     def finish(self, load_end: float) -> list[str]:
         """Returns the probe's four cells."""
@@ -88,9 +94,9 @@ def start_etcd(cluster: Cluster) -> None:
     peers = {number: node.peer.replace("tcp", "http") for number, node in cluster.nodes.items()}
     for number, node in cluster.nodes.items():
         node.process = subprocess.Popen(
-            ["etcd", f"--name=n{number}", f"--data-dir={node.data}", f"--listen-client-urls=http://{node.etcd}",
-             f"--advertise-client-urls=http://{node.etcd}", f"--listen-peer-urls={peers[number]}",
-             f"--initial-advertise-peer-urls={peers[number]}",
+            [*node.prefix, "etcd", f"--name=n{number}", f"--data-dir={node.data}",
+             f"--listen-client-urls=http://{node.etcd}", f"--advertise-client-urls=http://{node.etcd}",
+             f"--listen-peer-urls={peers[number]}", f"--initial-advertise-peer-urls={peers[number]}",
              "--initial-cluster=" + ",".join(f"n{other}={url}" for other, url in peers.items())],
             stderr=subprocess.DEVNULL)
 
@@ -107,11 +113,13 @@ def fill_list(endpoint: str) -> None:
 
 @contextlib.contextmanager
 def cluster_for(scenario: str, client: str, programs: pathlib.Path) -> Iterator[Cluster]:
-    with contextlib.closing(Cluster(size=1 if client == "embedded" else 3)) as cluster:
+    with contextlib.closing(Cluster(size=1 if client == "embedded" else 3)) as cluster, contextlib.ExitStack() as stack:
         if scenario == "machine":
             with_machine(cluster)
         for node in cluster.nodes.values():
             node.options = [] if scenario == "machine" else ["--etcd", node.etcd]
+            if scenario == "lists":
+                node.prefix = [*ON_ONE_CPU, "nice", "-n", "7"]
             if scenario == "disk":
                 node.environment = {"LD_PRELOAD": str(programs / "liboverload_disk.so"),
                                     "SLOW_DISK_BYTES": str(CAPACITY * VALUE_BYTES)}
@@ -122,6 +130,8 @@ def cluster_for(scenario: str, client: str, programs: pathlib.Path) -> Iterator[
             cluster.wait_until_ready()
         if scenario == "lists":
             fill_list(cluster.node(1).etcd)
+            busy = subprocess.Popen([*ON_ONE_CPU, "sh", "-c", "while kill -0 $PPID; do :; done"])
+            stack.callback(stack.enter_context(busy).kill)
         yield cluster
 
 
@@ -159,8 +169,15 @@ def measure(scenario: str, client: str, load: float, options: argparse.Namespace
                 raise SystemExit(f"The load generator {command[0]} has failed. Run it alone to see the cause.")
             return [Call(outcome, float(due), float(ended)) for outcome, due, ended in lines]
 
-        # The CPU limits the lists, so a burst measures their capacity.
-        capacity = 300 / offer(1e6, 300, 60_000)[-1].ended if scenario == "lists" else CAPACITY
+        def measure_capacity(count: int) -> float:
+            """The CPU limits the lists, so a burst of patient calls measures their capacity."""
+            if scenario != "lists":
+                return CAPACITY
+            burst = offer(1e6, count, 60_000)
+            return sum(call.outcome == "ok" for call in burst) / burst[-1].ended
+
+        burst_calls = round(CAPACITY_SECONDS * measure_capacity(30))
+        capacity = measure_capacity(burst_calls)
         probe = Probe(cluster)
         if client != "etcd":
             probe.start()
@@ -169,6 +186,7 @@ def measure(scenario: str, client: str, load: float, options: argparse.Namespace
         calls = offer(min(load * capacity, 1e6), count, options.timeout_ms)
         health = ["-"] * 4 if client == "etcd" else probe.finish(time.monotonic() - calls[-1].ended + seconds)
         memory = max(peak_memory(node.process.pid) for node in cluster.nodes.values())
+        capacity = (capacity + measure_capacity(burst_calls)) / 2  # The speed of a shared machine drifts.
     # The first half is left out, because even a cluster that collapses serves the first calls.
     useful = sum(call.outcome == "ok" and seconds / 2 < call.ended <= seconds
                  and call.ended - call.due <= options.timeout_ms / 1000 for call in calls)
