@@ -11,6 +11,7 @@ import unittest
 
 from harness.cluster import PATIENCE, PROGRAM, Cluster, eventually
 from etcd_api.etcd_port import EtcdCluster, JsonClient, encoded, etcdctl
+from etcd_api.grpc_client import GrpcClient, encode
 from observability.metrics_test import get
 
 PROBES = "/livez", "/health?serializable=true", "/readyz?exclude=linearizable_read", "/readyz"
@@ -275,7 +276,31 @@ class Watches(OnEtcdPort):
         self.assertEqual([event["kv"]["mod_revision"] for event in events_of(responses, 60)], revisions)
 
 
+class GrpcHealth(OnEtcdPort):
+    SERVING, SERVICE_UNKNOWN = encode({1: 1}), encode({1: 3})
+
+    def setUp(self):
+        self.grpc = self.enterContext(GrpcClient(self.cluster.node(1).etcd))
+
+    def test_a_check_knows_only_the_whole_server(self):
+        self.assertEqual(self.grpc.call("/grpc.health.v1.Health/Check", {}), ([self.SERVING], 0, ""))
+        self.assertEqual(self.grpc.call("/grpc.health.v1.Health/Check", {1: b"other"}), ([], 5, "unknown service"))
+
+    def test_a_watch_begins_with_the_current_status(self):
+        for request, status in ({}, self.SERVING), ({1: b"other"}, self.SERVICE_UNKNOWN):
+            stream = self.grpc.begin("/grpc.health.v1.Health/Watch", request)
+            self.grpc.await_data(stream)
+            self.assertEqual(self.grpc.bodies[stream], b"\0" + len(status).to_bytes(4) + status)
+
+
 class Coordination(OnEtcdPort):
+    def test_an_election_has_a_leader_until_that_candidate_resigns(self):
+        lease = self.client.done("lease/grant", TTL=600)["ID"]
+        leader = self.client.done("election/campaign", name=self.id(), lease=lease, value="one")["leader"]
+        self.assertEqual(self.connect(2).done("election/leader", name=self.id())["kv"]["value"], "one")
+        self.client.done("election/resign", leader=leader)
+        self.assert_error(self.client.ask("election/leader", name=self.id()), 2, "election: no leader")
+
     def test_candidates_lead_in_the_order_of_their_campaigns(self):
         def campaign(client, value):
             lease = client.done("lease/grant", TTL=600)["ID"]

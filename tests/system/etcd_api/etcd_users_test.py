@@ -97,6 +97,13 @@ class Permissions(Scene):
         super().setUp()
         self.prepare()
 
+    def test_only_root_lists_the_roles(self):
+        self.ctl("role", "add", "audit")
+        self.ctl("role", "add", "root")
+        self.enable()
+        self.assertEqual(self.root.auth("role/list")["roles"], ["audit", "root", "sales"])
+        self.assertEqual(self.shop.auth("role/list")["error"], DENIED)
+
     def test_nothing_is_checked_until_authentication_is_enabled_and_after_it_is_disabled(self):
         guest = self.guest(token="ignored")
         guest.put("bank")
