@@ -21,7 +21,7 @@ namespace raftbus::client {
 
 inline constexpr std::size_t kFieldCount = static_cast<std::size_t>(Field::if_);
 
-// A field that Fields can find. Invariant: the field stands before `if_` in field.hpp, which the
+// A field that Fields can find. Invariant: the field precedes `if_` in field.hpp, which the
 // compiler checks.
 class RequestField {
 public:
