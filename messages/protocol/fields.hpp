@@ -26,7 +26,7 @@ inline constexpr std::size_t kFieldCount = static_cast<std::size_t>(Field::if_);
 class RequestField {
 public:
     consteval RequestField(Field field) : field_(field) {
-        if (field >= Field::if_) throw std::logic_error("move this field before if_ in field.hpp");
+        if (field >= Field::if_) throw std::logic_error("this field must precede if_ in field.hpp");
     }
     constexpr operator Field() const { return field_; }
     friend constexpr std::string_view to_string(RequestField field) {
