@@ -15,6 +15,9 @@ class Limits(scenes.Scene):
             for number in range(2, 2 + REMOVED_MAX):
                 client.done("ADD", node=number, learner=True, **addresses)
                 client.done("REMOVE", node=number)
+                if number % 100 == 0:
+                    # Each configuration lists all removed ids, and stays in memory until the log is compacted.
+                    client.done("SNAPSHOT", timeout_ms=19_000)
         self.refused("stop the clients, take a backup, and restore it into a new cluster",
                      "members", "add", 2 + REMOVED_MAX, *addresses.values())
         self.restore_into_a_new_cluster(self.back_up())
