@@ -32,7 +32,7 @@ class Exchange:
         for node, program in zip(cluster.nodes.values(), programs):
             node.program = program
         self.enterContext(cluster).wait_until_ready()
-        eventually(lambda: cluster.ask(1, "QUOTAS")["ok"], "the cluster has agreed on its version")
+        cluster.wait_for_version()
         return cluster
 
     def run_command(self, program, *words):

@@ -12,7 +12,7 @@ import tempfile
 import unittest
 from typing import Any, Iterator
 
-from harness.cluster import PROGRAM, ROOT, Cluster, eventually
+from harness.cluster import PROGRAM, ROOT, Cluster
 
 DUMPS = ROOT / "tests/system/dumps"
 LINES = [{"key": "a", "value": "grün 😀"}, {"key": "b}", "value": "plain"}, {"key": "c", "value": "7"}]
@@ -42,7 +42,7 @@ class DataFiles(unittest.TestCase):
         cls.cluster = cls.enterClassContext(Cluster(1, ["--archive", str(cls.home / "archive")]))
         cls.cluster.wait_until_ready()
         cls.client = cls.enterClassContext(cls.cluster.client(1))
-        eventually(lambda: cls.client.ask("QUOTAS")["ok"], "the cluster has agreed on its version")
+        cls.cluster.wait_for_version()
 
     def command(self, *words: object) -> list[str]:
         endpoints = [] if words[0] == "trace" else ["-e", self.cluster.node(1).client]

@@ -125,7 +125,7 @@ def write_old_data(home):
     cluster = Cluster(1, [*OPTIONS, "--history", "100000"])
     cluster.node(1).program = OLD
     with cluster, cluster.client(1) as client:
-        eventually(lambda: client.ask("QUOTAS")["ok"], "the cluster has agreed on its version")
+        cluster.wait_for_version()
         revisions = []
         for number in range(60):
             request = ({"op": "DELETE", "prefix": "k/"} if number % 25 == 24 else

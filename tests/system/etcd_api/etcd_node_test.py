@@ -44,7 +44,7 @@ class FirstStart(unittest.TestCase):
     def test_an_existing_cluster_is_told_what_to_set(self):
         cluster = self.enterContext(Cluster(1))
         node = cluster.node(1)
-        eventually(lambda: cluster.ask(1, "QUOTAS")["ok"], "the cluster has agreed on its version")
+        cluster.wait_for_version()
         node.kill()
         node.options = ["--etcd", node.etcd]
         cluster.start()

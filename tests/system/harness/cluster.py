@@ -288,6 +288,13 @@ class Cluster:
         self._let_first_entries_arrive()
         return leader
 
+    def wait_for_version(self, number=1):
+        """Waits until that node has committed its newest cluster version. The cluster has then formed."""
+        def agreed():
+            status = self.status(number)
+            return status and status["cluster_version"] == status["speaks"][1]
+        eventually(agreed, lambda: f"the cluster has agreed on its version: {self.describe()}")
+
     def has_connected(self):
         """True once each node of a new cluster has connected to all others. Earlier requests for votes are lost."""
         return all(node.log.is_file() and node.log.read_bytes().count(b"connected to peer") >= len(self.nodes) - 1

@@ -8,7 +8,7 @@ import tempfile
 import unittest
 from typing import Any
 
-from harness.cluster import PROGRAM, Cluster, eventually
+from harness.cluster import PROGRAM, Cluster
 
 HOUR_MS = 3_600_000
 
@@ -22,7 +22,7 @@ class WithClusters(unittest.TestCase):
         """A running cluster that has agreed on its version."""
         cluster = self.enterContext(Cluster(size, [str(option) for option in options]))
         cluster.wait_until_ready()
-        eventually(lambda: cluster.ask(1, "QUOTAS")["ok"], "the cluster has agreed on its version")
+        cluster.wait_for_version()
         return cluster
 
     def done(self, cluster: Cluster, op: str, at: int = 1, **fields: Any) -> dict[str, Any]:

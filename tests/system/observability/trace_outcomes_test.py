@@ -237,7 +237,7 @@ class LostNodes(OnTerminal):
         cluster = self.enterContext(Cluster(2, ["--election-timeout", "40s-50s"]))
         eventually(cluster.has_connected, "the nodes are connected")
         eventually(lambda: cluster.ask(1, "ELECT").get("leader") == 1, "n1 leads")
-        eventually(lambda: cluster.ask(1, "QUOTAS")["ok"], "the cluster has agreed on its version")
+        cluster.wait_for_version()
         cluster.node(2).process.send_signal(signal.SIGSTOP)
         for words, awaited in (("set", "k", "v"), "a quorum: only n1 stored"), (("get", "k"), "a quorum to confirm"):
             with Terminal([PROGRAM, *words, "--trace", "-t", "4s", "-e", cluster.node(1).client]) as terminal:

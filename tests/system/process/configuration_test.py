@@ -156,7 +156,7 @@ class WithNode(InDirectory):
 
     def test_config_set_reads_the_same_values(self):
         self.start("data = data\nhistory = 100,000\n")
-        eventually(lambda: self.cluster.ask(1, "QUOTAS")["ok"], "the cluster has agreed on its version")
+        self.cluster.wait_for_version()
         self.assertIn("two limits", self.client("config", "set", "history", "1h,2h", exits=2))
         self.client("config", "set", "value-bytes-max", "1.5 MiB")
         self.client("config", "set", "history-time", "1m30s")

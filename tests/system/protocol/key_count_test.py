@@ -22,16 +22,12 @@ def keys_at(cluster, number):
     return cluster.status(number, PATIENCE)["keys"]
 
 
-def wait_for_version(client):
-    eventually(lambda: client.ask("QUOTAS")["ok"], "the cluster has agreed on its version")
-
-
 class KeyCount(unittest.TestCase):
     def test_overwritten_keys_count_once_also_after_a_snapshot_and_a_restart(self):
         with Cluster(options=SHORT_LOGS) as cluster:
             leader = cluster.wait_until_ready()
             with cluster.client(leader) as client:
-                wait_for_version(client)
+                cluster.wait_for_version(leader)
                 behind = cluster.others(leader)[0]
                 cluster.node(behind).kill()
                 for _ in range(3):
@@ -49,7 +45,7 @@ class KeyCount(unittest.TestCase):
     def test_a_sampled_count_is_close_and_becomes_exact_after_a_mass_deletion(self):
         with Cluster(1) as cluster, cluster.client(1) as client:
             cluster.wait_until_ready()
-            wait_for_version(client)
+            cluster.wait_for_version()
             write_and_flush(client, b"a/", 66_000)
             for _ in range(3):
                 write_and_flush(client, b"b/", 1_500)

@@ -105,7 +105,7 @@ def write_log(seed, log):
     for node in cluster.nodes.values():
         node.program = OLD
     with cluster, cluster.client(1) as client:
-        eventually(lambda: client.ask("QUOTAS")["ok"], "the cluster has agreed on its version")
+        cluster.wait_for_version()
         for _ in range(2_000):
             request = commands.next()
             commands.answered(request, client.ask(**request))
