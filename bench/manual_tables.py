@@ -70,15 +70,12 @@ def is_behind(workload: Row) -> bool:
 
 
 def workloads(output: str) -> str:
-    """Shows every row in which raftbus is behind, and the other rows for the largest size of each scenario."""
+    """Shows the summary, and every row in which raftbus is behind."""
     head, rule, *rows = rows_of(first_table(output))
-    largest = {row[0].split()[0]: row[0] for row in rows}.values()  # The sizes ascend.
     return "\n\n".join([
         find(r"^The geometric mean .*", output)[0],
-        "In these rows, raftbus needs more than etcd, or has a higher median latency:",
-        markdown([head, rule, *filter(is_behind, rows)]),
-        "These are the other rows, for the largest size of each scenario:",
-        markdown([head, rule, *(row for row in rows if row[0] in largest and not is_behind(row))])])
+        "The command prints all rows. In these, raftbus needs more than etcd, or has a higher median latency:",
+        markdown([head, rule, *filter(is_behind, rows)])])
 
 
 def readme_regions(page: str) -> dict[str, str]:

@@ -36,10 +36,9 @@ class Figures(unittest.TestCase):
         self.assertTrue(commands)
         self.assertCountEqual(re.findall(r"(?m)^Command: `(.*)`$", PAGE), commands)
 
-    def test_every_row_in_which_raftbus_is_behind_comes_first(self):
-        behind, ahead = (part for part in tables.workloads(WORKLOADS).split("\n\n") if part.startswith("|"))
+    def test_every_row_in_which_raftbus_is_behind_is_shown(self):
+        [behind] = (part for part in tables.workloads(WORKLOADS).split("\n\n") if part.startswith("|"))
         self.assertEqual([row[1] for row in tables.rows_of(behind)[2:]], ["more CPU", "slower", "writes"])
-        self.assertEqual([row[1] for row in tables.rows_of(ahead)[2:]], ["ahead when large"])
 
     def test_a_missing_region_is_an_error(self):
         with self.assertRaisesRegex(ValueError, "begin absent"):
