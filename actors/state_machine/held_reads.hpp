@@ -52,6 +52,11 @@ public:
         return nullptr;
     }
 
+    template <class Use>
+    void each(ReadWait wait, Use use) const {
+        for (const auto& [place, number] : queue_of(wait)) use(entries_.at(number).read);
+    }
+
     void forget_searches();
 
     std::size_t size() const { return entries_.size(); }

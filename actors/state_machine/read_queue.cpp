@@ -47,6 +47,14 @@ bool ReadQueue::awaits_disk() const {
         [this](ReadWait wait) { return held_.size(wait) > 0; });
 }
 
+void ReadQueue::renew_pins() {
+    held_.each(ReadWait::deletion, [this](const HeldRead& held) {
+        for (const Query& query : held.read.queries)
+            if (const auto* page = std::get_if<RangeQuery>(&query); page && page->as_of)
+                queries_.pin_from(KeyInterval::of(page->scan), page->as_of.next());
+    });
+}
+
 void ReadQueue::pause_readers(bool paused) {
     key_reader_.pause(paused);
     searcher_.pause(paused);

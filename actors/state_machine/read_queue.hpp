@@ -49,6 +49,8 @@ public:
     // Frees the place of a read for which no client waits, whatever the read itself waits for.
     void drop(ReadNumber number);
     bool awaits_disk() const;
+    // Keeps the revisions of the pages that wait for a long deletion, which can outlast any pin.
+    void renew_pins();
     // Discards what was found in the history of a state that has been replaced.
     void forget_searches();
     // Paused readers start no jobs, so that their tokens run out.

@@ -195,6 +195,7 @@ void StateMachine::answer_due_reads() {
 void StateMachine::release_pins() {
     if (!at_one_index() || damage_) return;
     watches_.renew_pins();
+    reads_.renew_pins();
     queries_.release_pins();
 }
 
