@@ -39,7 +39,7 @@ bool Applier::may_apply() const {
 // A half-done command must not see the deletion's progress.
 bool Applier::may_delete() const {
     return deleting() && (!mid_batch() || state_.parts().deletion->awaited()) &&
-           !deletion_awaits_skip_ && !awaits_disk();
+           !deletion_awaits_skip_ && !awaits_disk() && !state_.history().log().gap_backlogged();
 }
 
 // A deletion that kept a core busy would delay the writes that pass it by whole time slices on a

@@ -4,6 +4,7 @@
 
 #include "actors/state_machine/state_machine.hpp"
 #include "tests/testing/fake_context.hpp"
+#include "tests/testing/past_reads.hpp"
 #include "tests/testing/replica.hpp"
 
 namespace raftbus {
@@ -17,10 +18,14 @@ constexpr std::size_t kKeys = 300;
 // The deletion of "k/" has left its batch, and most of its keys are still there.
 class StateMachineDeletion : public ::testing::Test {
 protected:
-    StateMachineDeletion() {
+    explicit StateMachineDeletion(std::uint64_t segment_bytes = 1 << 20)
+        : replica({.history = {.revisions = 1'000},
+                   .segment_bytes = segment_bytes,
+                   .deletions = {1, 2'000}}) {
         for (std::size_t i = 0; i < kKeys; ++i) replica.run(set("k/" + std::to_string(i), "old"));
         replica.run(set("other", "old"));
         const auto session = std::get<Written>(replica.run(testing::open_session())).revision;
+        testing::write_history(*replica);
         last = replica->applied().index;
         actor.start();
         give(Watch{.watch = WatchNumber(1), .prefix = true});
@@ -74,7 +79,7 @@ protected:
         return revisions;
     }
 
-    testing::Replica replica{{.history = {.revisions = 1'000}, .deletions = {1, 2'000}}};
+    testing::Replica replica;
     testing::FakeContext node{{NodeId(1), ActorName::state_machine}};
     StateMachine actor{node, *replica, {}, kPastPieceBytes, /*work_max=*/2'000};
     std::string packed;
@@ -115,6 +120,26 @@ TEST_F(StateMachineDeletion, OtherKeysAreReadAtOldRevisionsMeanwhile) {
     EXPECT_TRUE(replica->parts().deletion);
 }
 
+TEST_F(StateMachineDeletion, APageKeepsItsRevisionForAsLongAsItWaits) {
+    give(Unwatch{WatchNumber(1)});  // Its own pin would keep the revision.
+    const LogIndex before = deletion.previous();
+    read({GetQuery{.key = SharedBytes::copy("other"), .as_of = before, .pin = true}});
+    read({RangeQuery{.scan = {.limit = 1, .bytes_max = 100}, .as_of = before, .pin = true}});
+    write(set("other", "new"));
+    write({CommandKind::compact, {}, pack_numbers({{last.value}})});
+    for (int i = 0; i < 10; ++i) {
+        node.pass(10s);
+        ASSERT_EQ(node.timers.erase(state_timer::kReleasePins), 1U);
+        actor.on_timer(state_timer::kReleasePins);
+        actor.on_drained();
+    }
+    ASSERT_TRUE(replica->parts().deletion);
+    finish();
+    const Answer answer = node.take<StateRead>().back().answers.at(0);
+    ASSERT_TRUE(std::holds_alternative<ScanAnswer>(answer));
+    EXPECT_EQ(std::get<ScanAnswer>(answer).items.at(0).key.view(), "k/0");
+}
+
 TEST_F(StateMachineDeletion, ACountOfTheRangeWaits) {
     std::string count;
     append_transaction(count, {.then = {{.kind = StepKind::count, .key = "k/"}}});
@@ -151,6 +176,25 @@ TEST_F(StateMachineDeletion, AWatchOfTheRangeGetsItsEventsInOrderAndOthersDoNotW
     std::vector<LogIndex> expected(kKeys, deletion);
     expected.push_back(last);
     EXPECT_EQ(events(), (decltype(events()){{1, expected}}));
+}
+
+// The deletion waits for the disk, which completes a job only when the test says so.
+class DeletionOnSlowDisk : public StateMachineDeletion {
+protected:
+    DeletionOnSlowDisk() : StateMachineDeletion(/*segment_bytes=*/300) { node.run(actor, 100ms); }
+};
+
+TEST_F(DeletionOnSlowDisk, ItsHistoryDelaysNoWrite) {
+    ASSERT_TRUE(replica->parts().deletion);
+    write(set("other", std::string(900, 'x')));
+    EXPECT_EQ(replica->applied().index, last);
+    for (; replica->parts().deletion; node.run(actor, 100ms)) node.finish_job(actor);
+    write(set("other", "new"));
+    EXPECT_EQ(replica->applied().index, last);
+    write(set("other", "newer"));
+    EXPECT_LT(replica->applied().index, last) << "the later changes still have their own bound";
+    finish();
+    EXPECT_EQ(replica->applied().index, last);
 }
 
 }  // namespace state_machine_deletion_test

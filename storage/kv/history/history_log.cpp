@@ -72,10 +72,10 @@ void HistoryLog::open_gap(HistoryGap gap) {
 
 void HistoryLog::close_gap() {
     const Gap gap = std::exchange(gap_, std::nullopt).value();
-    if (gap.pages.empty()) return;
     pages_.insert(pages_.end(), gap.pages.begin(), gap.pages.end());
-    tail_ = gap.tail;
+    if (!gap.pages.empty()) tail_ = gap.tail;
     count(gap.bytes);
+    closed_gap_bytes_ = memory_bytes_;
 }
 
 LogIndex HistoryLog::oldest_ends_at() const {
@@ -111,6 +111,7 @@ LogIndex HistoryLog::drop_before(std::uint64_t page) {
 void HistoryLog::release_pages_before(std::uint64_t page) {
     for (; first_in_memory_ < page; ++first_in_memory_) {
         memory_bytes_ -= pages_.front()->bytes;
+        closed_gap_bytes_ -= std::min(closed_gap_bytes_, pages_.front()->bytes);
         pages_.pop_front();
     }
 }

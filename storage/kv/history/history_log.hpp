@@ -47,8 +47,11 @@ public:
     std::uint64_t bytes() const { return bytes_ + files_.bytes(); }
     const ReferencedFiles& files() const { return files_; }
     std::uint64_t memory_bytes() const { return memory_bytes_; }
-    // Returns true if the disk is so far behind that nothing should be appended.
-    bool backlogged() const { return memory_bytes_ / kWritesInMemory >= write_bytes_; }
+    // These two methods return true if the disk is so far behind that nothing should be appended,
+    // by a command or to the gap. A gap's pages delay no command, because a long flush follows
+    // them.
+    bool backlogged() const { return !gap_ && is_backlog(memory_bytes_ - closed_gap_bytes_); }
+    bool gap_backlogged() const { return is_backlog(memory_bytes_); }
 
     // Returns the number of changes in the pages from `from` on, counted until it exceeds `most`.
     // Returns nullopt if some of them are only on disk.
@@ -95,6 +98,7 @@ private:
 
     std::uint64_t append_to(Pages& pages, Tail& tail, const ChangeRecord& record,
                             const ChangePlaces& places) const;
+    bool is_backlog(std::uint64_t bytes) const { return bytes / kWritesInMemory >= write_bytes_; }
     void count(std::uint64_t bytes);
 
     std::uint64_t end_page() const { return first_in_memory_ + pages_.size(); }
@@ -113,6 +117,7 @@ private:
     Tail tail_;
     std::optional<Gap> gap_;
     std::uint64_t bytes_ = 0, memory_bytes_ = 0, unassigned_bytes_ = 0;
+    std::uint64_t closed_gap_bytes_ = 0;  // The part of memory_bytes_ from before close_gap().
     ReferencedFiles files_;
 
     bool removal_due_ = false;      // Segments were dropped, and are still on disk.
