@@ -11,7 +11,7 @@ namespace {
 
 // Reading one record means reading its page. A segment has at least a few pages.
 constexpr std::uint64_t kPageBytes = 16 << 10, kPagesMin = 4;
-// A page has this much spare capacity, so that its last record seldom makes it grow.
+// A page has this much capacity for its last record, or for the records of its large values.
 constexpr std::uint64_t kSparePageBytes = 512;
 // The changes that follow a gap in its own revision have offsets from here on.
 constexpr std::uint64_t kOffsetAfterGap = std::uint64_t{1} << 48;
@@ -50,9 +50,14 @@ std::uint64_t HistoryLog::append_to(Pages& pages, Tail& tail, const ChangeRecord
     const std::uint64_t page_bytes = std::min(kPageBytes, segment_bytes_ / kPagesMin);
     tail.next.enter(record.revision);
     if (!tail.open) {
-        pages.push_back(std::make_shared<HistoryPage>(HistoryPage{tail.next, {}}));
-        if (places.before.ref.size == 0 && places.value.ref.size == 0)
-            pages.back()->records.reserve(page_bytes + kSparePageBytes);
+        HistoryPage& page =
+            *pages.emplace_back(std::make_shared<HistoryPage>(HistoryPage{tail.next, {}}));
+        const std::uint64_t large = std::max(places.before.ref.size, places.value.ref.size);
+        page.records.reserve((large > 0 ? 0 : page_bytes) + kSparePageBytes);
+        if (large > 0) {
+            page.values.reserve(page_bytes / (large + sizeof(PageValue)) + 1);
+            page.key_hashes.reserve(page.values.capacity());
+        }
     }
     ++tail.next.offset;
     const std::uint64_t bytes = pages.back()->append(record, places);
