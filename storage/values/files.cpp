@@ -104,8 +104,16 @@ FilePins ValueFiles::pin_all() const {
 
 void ValueFiles::read(std::vector<ValueRead> reads) const {
     std::ranges::sort(reads, {}, [](const ValueRead& read) { return read.ref.place; });
-    disk_->read(reads);
-    for (const ValueRead& read : reads) verify_value(read.ref, {read.into, read.got});
+    // A sync of the log may have to wait for all reads that the disk has been given.
+    constexpr std::uint64_t kBytesAtOnce = 1 << 20;
+    for (auto next = reads.begin(); next != reads.end();) {
+        const auto first = next;
+        for (std::uint64_t bytes = 0; next != reads.end() && bytes < kBytesAtOnce; ++next)
+            bytes += next->ref.size;
+        const std::span group(first, next);
+        disk_->read(group);
+        for (const ValueRead& read : group) verify_value(read.ref, {read.into, read.got});
+    }
 }
 
 FilePin ValueFiles::write(std::string_view bytes, std::uint64_t besides) {
