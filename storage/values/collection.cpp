@@ -32,6 +32,9 @@ Collection::Collection(const ValueIndex& index, std::shared_ptr<ValueFiles> file
             tiny.push_back(&file);
     }
     if (victims.empty()) return;
+    for (auto* list : {&victims, &tiny})
+        std::ranges::sort(*list, {},
+                          [](const ValueIndex::File* file) { return file->pin->number; });
     std::ranges::stable_sort(victims, has_more_garbage);
     for (const ValueIndex::File* file : tiny) victims.push_back(file);
     for (auto file = victims.begin(); file != victims.end() && !full(); ++file) take(**file);

@@ -6,11 +6,11 @@
 // index or the last flush names. Must not know: the values, when anything is flushed or collected.
 #pragma once
 
-#include <map>
 #include <memory>
 #include <optional>
 #include <span>
 #include <string_view>
+#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -79,8 +79,8 @@ public:
     // Estimates from a sample how many live bytes of that file belong to these keys.
     std::uint64_t bytes_of(const KeyInterval& keys, FileNumber file) const;
 
-    // Those with live values.
-    const std::map<FileNumber, File>& files() const { return files_; }
+    // Returns the files with live values, in no particular order.
+    const std::unordered_map<FileNumber, File>& files() const { return files_; }
     std::uint64_t size() const { return size_; }
     std::uint64_t live_bytes() const { return live_bytes_; }
     std::uint64_t memory_bytes() const { return memory_bytes_; }  // roughly
@@ -98,7 +98,7 @@ private:
     void release(const Entry& entry);
 
     KeyHash<OwnedEntry> entries_;
-    std::map<FileNumber, File> files_;
+    std::unordered_map<FileNumber, File> files_;
     Changes changes_;
     std::uint64_t size_ = 0;
     std::uint64_t live_bytes_ = 0;

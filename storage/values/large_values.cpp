@@ -229,7 +229,7 @@ std::shared_ptr<Collection> LargeValues::begin_collection() {
         .flush_bytes = table_bytes_ + index_.changes().notes.bytes() + kFlushOverhead};
     std::set<FileNumber> spared = spared_;
     for (const auto& [number, file] : index_.files())
-        if (kept_(number)) spared.insert(spared.end(), number);
+        if (kept_(number)) spared.insert(number);
     auto collection = std::make_shared<Collection>(index_, files_, terms, spared);
     return collection->bytes() > 0 ? collection : nullptr;
 }

@@ -11,7 +11,7 @@
 // Owns: the deletion, and the bound on what may overtake it. Must not know: actors, reads.
 #pragma once
 
-#include <map>
+#include <unordered_map>
 
 #include "storage/kv/deletion/conflicts.hpp"
 #include "storage/kv/deletion/range_erasure.hpp"
@@ -92,8 +92,8 @@ private:
     KeyWriter keys_;
     std::optional<Transacted> outcome_;
     std::size_t count_end_ = 0;
-    Leases::Deadline cleared_leases_;     // The leases up to this one have no key left to take.
-    std::map<FileNumber, bool> vacates_;  // The answers of vacates().
+    Leases::Deadline cleared_leases_;  // The leases up to this one have no key left to take.
+    std::unordered_map<FileNumber, bool> vacates_;  // The answers of vacates().
     std::uint64_t overtaking_bytes_ = 0;
     std::uint32_t pauses_left_ = 0;  // A pause may precede this many further steps.
     bool counted_ = false;           // DeletedCounts has the count.
