@@ -69,6 +69,14 @@ rocksdb::BlockBasedTableOptions state_tables() {
     return table;
 }
 
+// Each look-up asks the filters of all such tables, and a whole filter needs a third of the time.
+rocksdb::BlockBasedTableOptions flushed_tables() {
+    rocksdb::BlockBasedTableOptions table = state_tables();
+    table.partition_filters = false;
+    table.no_block_cache = true;  // These options only write.
+    return table;
+}
+
 // The write-ahead log stays empty and the OPTIONS files are never read, so neither needs a setting.
 void pin(rocksdb::Options& options, rocksdb::BlockBasedTableOptions table) {
     table.format_version = kTableVersionWritten;

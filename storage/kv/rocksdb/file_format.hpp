@@ -18,6 +18,8 @@ namespace raftbus::file_format {
 
 // Returns the filter and the index of the state's tables.
 rocksdb::BlockBasedTableOptions state_tables();
+// Returns those of a flush's table, which lasts only until the next merge.
+rocksdb::BlockBasedTableOptions flushed_tables();
 
 // Sets the options that determine the format, and installs the table options.
 void pin(rocksdb::Options& options, rocksdb::BlockBasedTableOptions table);

@@ -59,6 +59,8 @@ rocksdb::BlockBasedTableOptions table_options(const StateMemory& memory) {
     table.block_cache = memory.cache();
     table.cache_index_and_filter_blocks = true;
     table.cache_index_and_filter_blocks_with_high_priority = true;
+    // Only the few files of the latest flushes have such blocks.
+    table.metadata_cache_options.unpartitioned_pinning = rocksdb::PinningTier::kAll;
     return table;
 }
 
@@ -206,7 +208,10 @@ public:
                        make_room_) &&
             !find_room(directory_, file_bytes_of(table), make_room_))
             return false;
-        if (!add_file([&](auto& writer) { return put_table(writer, table, progress); }))
+        // An erased range has any number of keys, and a whole filter is built in memory.
+        rocksdb::Options options = options_;
+        if (table.erased_ranges().empty()) file_format::pin(options, file_format::flushed_tables());
+        if (!add_file(options, [&](auto& writer) { return put_table(writer, table, progress); }))
             return false;
         merge_.run_if_due(*db_, room_finder());
         if (std::exchange(progress_, progress).applied == progress.applied) return true;
@@ -229,8 +234,10 @@ public:
         return segment_files::has_space(directory_, bytes + kRoomBesides, freed_soon);
     }
     bool write_segment(std::uint64_t segment, std::span<const std::string_view> blocks) override {
-        return add_file([&](auto& writer) { return segment_files::put(writer, segment, blocks); },
-                        worth_compressing(blocks));
+        rocksdb::Options options = options_;
+        if (!worth_compressing(blocks)) options.compression = rocksdb::kNoCompression;
+        return add_file(options,
+                        [&](auto& writer) { return segment_files::put(writer, segment, blocks); });
     }
     bool remove_segments(std::uint64_t first, std::uint64_t last) override {
         if (!segment_files::exist(*db_, first, last)) return true;
@@ -455,10 +462,8 @@ private:
     }
 
     // Writes one sorted file and ingests it. Returns false if the disk is full.
-    bool add_file(const std::function<rocksdb::Status(rocksdb::SstFileWriter&)>& put,
-                  bool compressed = true) {
-        rocksdb::Options options = options_;
-        if (!compressed) options.compression = rocksdb::kNoCompression;
+    bool add_file(const rocksdb::Options& options,
+                  const std::function<rocksdb::Status(rocksdb::SstFileWriter&)>& put) {
         return change_files([&] {
             const std::string file = directory_ + "/" + std::string(state_directory::kFlushFile);
             rocksdb::EnvOptions files;
