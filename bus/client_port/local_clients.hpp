@@ -26,7 +26,7 @@ public:
     // Requests reach the bus with the next flush().
     void send(const LocalRoute& route, std::string request) override;
     void trace(const LocalRoute& route, const client::AnsweredCall& call) override;
-    void flush();
+    void flush() override;
     void set_flow(std::uint64_t route, LocalFlow flow) override;
     // The descriptor becomes readable when there are replies, and after wake_receiver().
     int reply_descriptor() const { return replies_ready_.fd(); }

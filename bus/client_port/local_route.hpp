@@ -24,6 +24,8 @@ enum class LocalFlow : std::uint8_t { open, paused, closed };
 class LocalSender {
 public:
     virtual void send(const LocalRoute& route, std::string request) = 0;
+    // Passes the requests on at once, which otherwise happens at the end of the sender's turn.
+    virtual void flush() {}
     virtual void set_flow(std::uint64_t route, LocalFlow flow) = 0;
     // Adds a call to the trace, if the node has one. No reply follows.
     virtual void trace(const LocalRoute&, const client::AnsweredCall&) {}

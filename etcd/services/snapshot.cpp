@@ -175,16 +175,24 @@ private:
             revision_, layout_ ? database::WriterMode::write : database::WriterMode::measure);
         next_key_.clear();
         last_lease_ = 0;
-        next(&SnapshotStream::ask_keys);
+        next(&SnapshotStream::continue_keys);
     }
 
-    void ask_keys() {
-        if (layout_ && !kept_.empty()) {
-            const SnapshotPage page = std::move(kept_.front());
-            kept_.pop_front();
-            kept_memory_.set(kept_memory_.bytes() - page.memory());
-            return write_keys(page);
+    // The node reads the page after the last kept one while this thread hashes and sends that one.
+    void continue_keys() {
+        if (!layout_ || kept_.empty()) return ask_keys();
+        const SnapshotPage page = std::move(kept_.front());
+        kept_.pop_front();
+        kept_memory_.set(kept_memory_.bytes() - page.memory());
+        move_past(page);
+        const bool reads_ahead = kept_.empty() && page.more;
+        if (reads_ahead) {
+            ask_keys();
+            exchange_.translator().native().flush();
         }
+        if (write_keys(page) && !reads_ahead) end_page(page.more);
+    }
+    void ask_keys() {
         const bool sizes_only = !layout_ && !keeps_pages_;
         ask(client::Scan{.keys = client::Range{next_key_},
                          .limit = sizes_only ? kPageItems : page_keys_,
@@ -213,12 +221,19 @@ private:
         page.keys.reserve(reply[Field::items].list().size());
         for (const ValueView& item : reply[Field::items].list())
             page.keys.push_back(key_value_of<std::string_view>(item));
-        write_keys(page);
         // A slow reader holds the pages for a long time, so they must leave room for other calls.
         const Budget& budget = exchange_.translator().budget();
-        keeps_pages_ = keeps_pages_ && !layout_ &&
-                       budget.used(Pool::calls) + page.memory() <= budget.share() / 2;
-        if (!keeps_pages_) return;
+        const bool fits = budget.used(Pool::calls) + page.memory() <= budget.share() / 2;
+        if (layout_ && fits) {
+            keep(std::move(page));
+            return next(&SnapshotStream::continue_keys);
+        }
+        move_past(page);
+        if (write_keys(page)) end_page(page.more);
+        keeps_pages_ = fits;
+        if (fits) keep(std::move(page));
+    }
+    void keep(SnapshotPage page) {
         kept_memory_.add(page.memory());
         kept_.push_back(std::move(page));
     }
@@ -228,22 +243,24 @@ private:
         if (key.lease != 0)
             leases_.try_emplace(static_cast<std::uint64_t>(key.lease), kTtlOfEndedLease);
     }
-    void write_keys(const SnapshotPage& page) {
-        const std::vector<KeyView>& keys = page.keys;
-        std::uint64_t bytes = 1;
-        for (const KeyView& key : keys) {
-            bytes += key.key.size() + key.value.size();
+    void move_past(const SnapshotPage& page) {
+        if (page.keys.empty()) return;
+        next_key_ = Bytes(page.keys.back().key) + '\0';
+        page_keys_ = std::clamp<std::uint64_t>(page.keys.size() * kPageBytes / page.reply.size(), 1,
+                                               kPageItems);
+    }
+    // Returns false if the call has ended.
+    bool write_keys(const SnapshotPage& page) {
+        for (const KeyView& key : page.keys) {
             note_lease_of(key);
             writer_->add_key(key);
-            if (writer_->finished_bytes() >= kSendBytes && !send_finished()) return;
+            if (writer_->finished_bytes() >= kSendBytes && !send_finished()) return false;
         }
-        page_keys_ = std::clamp<std::uint64_t>(keys.size() * kPageBytes / bytes, 1, kPageItems);
-        if (!keys.empty()) next_key_ = Bytes(keys.back().key) + '\0';
-        end_page(page.more);
+        return send_finished();
     }
     void end_page(bool more) {
-        if (!charge_leases() || !send_finished()) return;
-        next(more ? &SnapshotStream::ask_keys : &SnapshotStream::write_leases);
+        if (charge_leases())
+            next(more ? &SnapshotStream::continue_keys : &SnapshotStream::write_leases);
     }
 
     void write_leases() {
@@ -300,9 +317,9 @@ private:
     database::AuthRecords auth_;
     absl::btree_map<std::uint64_t, std::int64_t> leases_;  // The TTL in seconds, by the id.
     Charge memory_;                                        // The memory of the leases.
-    std::deque<SnapshotPage> kept_;  // The second pass begins with these pages.
+    std::deque<SnapshotPage> kept_;  // The second pass writes these pages next.
     Charge kept_memory_;
-    bool keeps_pages_ = true;           // No page was left out of kept_ so far.
+    bool keeps_pages_ = true;           // The first pass has kept every page so far.
     std::shared_ptr<RevisionPin> pin_;  // It is set together with revision_.
 
     std::unique_ptr<database::DatabaseWriter> writer_;  // Each pass has its own writer.
