@@ -226,6 +226,21 @@ TEST(ManyTables, AllOfThemAreCountedAfterAStart) {
     EXPECT_EQ(files.in_level_0, kTables);
 }
 
+TEST(ManyTables, WritersAreAskedToSlowDownWhileNoMergeRuns) {
+    Store store;
+    rocksdb::Env& env = *rocksdb::Env::Default();
+    const int threads = env.GetBackgroundThreads();
+    env.SetBackgroundThreads(0);
+    int flushes = 0;
+    for (; flushes < 100 && !store.state->merges_behind(); ++flushes) {
+        store.fill(1, "v", 1);
+        store.flush();
+    }
+    env.SetBackgroundThreads(threads);
+    EXPECT_GE(flushes, 20);
+    EXPECT_LE(flushes, 30);  // The first files go to the empty levels below level 0.
+}
+
 TEST(ManyTables, TheCachesLeaveRoomForTheActualIndexes) {
     Store store;
     store.options.threshold = 0;
