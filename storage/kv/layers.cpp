@@ -127,6 +127,8 @@ bool KvLayers::apply_some(const Batch& batch, std::vector<CommandOutcome>* outco
     CommandTarget& target = *this;
     CHECK(!values_.awaited(), "a batch goes on when its values have come");
     if (!execution_) {
+        if (parts_.key_runs.wants_division() && !parts_.deletion)
+            parts_.key_runs.divide([&](const ScanQuery& keys) { return read(keys, work); });
         execution_.emplace(batch, target, parts_);
         parts_.last_change.begin_batch();
         parts_.history.set_last_change({});

@@ -36,6 +36,7 @@
 //   (storage/kv/deletion/deleted_counts.hpp)
 //   '~'              -> which segments form the history (storage/kv/history/history.hpp); or a
 //                       deletion
+//   0x7f             -> the numbers of keys in ranges (storage/kv/key_count/key_runs.hpp)
 //
 // Owns: these formats, and the message that says that they are damaged. Must not know: RocksDB.
 #pragma once

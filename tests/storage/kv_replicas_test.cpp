@@ -380,8 +380,9 @@ public:
     }
     // `meanwhile` runs between the turns of the count.
     void check(Replica& replica, const std::function<void()>& meanwhile) {
-        if (replica->key_runs().memory_bytes() == 0)
-            replica->key_runs() = KeyRuns({1 + random_.below(3), 300 + random_.below(2'000)});
+        if (replica->key_runs().memory_bytes() == 0 || random_.below(16) == 0)
+            replica->key_runs() =
+                KeyRuns({1 + random_.below(3), 300 + random_.below(2'000), /*growth_max=*/2});
         const std::size_t age = random_.below(2) * random_.below(std::min(scans_.size(), kAgeMax));
         const auto [revision, scan] = scans_[scans_.size() - 1 - age];
         KeyInterval keys{random_.below(2) ? "" : some_key(), {}};

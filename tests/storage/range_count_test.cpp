@@ -28,8 +28,10 @@ ScanAnswer scan_of(const std::set<std::string>& keys, const ScanQuery& query, Ra
 TEST(KeyRuns, CountExactlyWithinTheirMemoryWhileKeysChange) {
     for (std::uint64_t seed = 1; seed <= 40; ++seed) {
         Random random(seed);
-        const KeyRunLimits limits{1 + random.below(8), std::uint64_t{200} << random.below(8)};
+        const KeyRunLimits limits{1 + random.below(8), std::uint64_t{200} << random.below(8),
+                                  2 + random.below(16)};
         KeyRuns runs(limits);
+        if (seed % 3 > 0) runs.begin_empty();
         std::set<std::string> keys;
         const auto some_key = [&] { return std::to_string(random.below(400)); };
         const auto change = [&](bool adds) {
@@ -50,6 +52,13 @@ TEST(KeyRuns, CountExactlyWithinTheirMemoryWhileKeysChange) {
             const bool growing = step / 50 % 2 == 0;
             for (std::uint64_t left = random.below(30); left > 0; --left)
                 change(growing == (random.below(10) > 0));
+            if (runs.wants_division()) runs.divide(scan);
+            if (random.below(20) == 0) {
+                const std::string stored =
+                    std::exchange(runs, KeyRuns(limits)).encode(LogIndex(1), 2);
+                ASSERT_TRUE(runs.load(stored, LogIndex(1), 2));
+            }
+            if (random.below(4) < seed % 4) continue;  // Counts would divide the runs first.
             KeyInterval range{random.below(4) == 0 ? "" : some_key(), {}};
             if (random.below(4) > 0) range.end = some_key();
             KeyInterval rest = range;
@@ -73,7 +82,7 @@ protected:
         state.run({CommandKind::setting, "key-versions", pack_numbers({{1}})});
         write(0, keys, 1);
         state.flush();
-        EXPECT_EQ(count(KeyInterval()), keys);
+        EXPECT_EQ(count({key(0), {}}), keys);
     }
     void write(std::uint64_t first, std::uint64_t end, std::uint64_t step) {
         std::deque<std::string> names;
@@ -118,6 +127,24 @@ TEST_F(RangeWork, OfACountAtAnOldRevision) {
         Transaction{.then = {{.kind = StepKind::erase_range, .key = key(0), .end = key(50)}}});
     EXPECT_EQ(count({key(10), key(2'900)}, before), 1'990U);
     EXPECT_LE(spent, 3'409U);
+}
+
+TEST_F(RangeWork, OfTheFirstCountAfterALoadAndARestart) {
+    constexpr std::uint64_t kKeys = 60'000, kBatchKeys = 500;
+    state.run({CommandKind::setting, "key-versions", pack_numbers({{1}})});
+    for (std::uint64_t first = 0; first < kKeys; first += kBatchKeys)
+        write(first, first + kBatchKeys, 1);
+    state.restart();
+    EXPECT_EQ(count({key(100), {}}), kKeys - 100);
+    EXPECT_LE(spent, kKeys / 10 * Work::kItem);
+}
+
+TEST(KeyRuns, OfAnotherStateAreIgnored) {
+    KeyRuns stored, loaded;
+    stored.begin_empty();
+    EXPECT_TRUE(loaded.load(stored.encode(LogIndex(1), 2), LogIndex(9), 2));
+    EXPECT_TRUE(loaded.load(stored.encode(LogIndex(1), 2), LogIndex(1), 9));
+    EXPECT_EQ(loaded.memory_bytes(), 0U);
 }
 
 TEST_F(RangeWork, OfAPage) {

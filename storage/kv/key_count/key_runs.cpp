@@ -2,7 +2,9 @@
 #include "storage/kv/key_count/key_runs.hpp"
 
 #include <algorithm>
+#include <utility>
 
+#include "storage/kv/numbers.hpp"
 #include "storage/kv/scan.hpp"
 
 namespace raftbus {
@@ -25,8 +27,12 @@ KeyRuns::Runs::iterator KeyRuns::known_run_of(std::string_view key) {
     return run->second == kUnknown ? runs_.end() : run;
 }
 
+// A division fails if its keys are not in memory, so only a few of the writes ask for one.
 void KeyRuns::increment(std::string_view key) {
-    if (const auto run = known_run_of(key); run != runs_.end()) ++run->second;
+    const auto run = known_run_of(key);
+    if (run == runs_.end()) return;
+    ++run->second;
+    if (run->second > run_keys_max() && run->second % (4 * run_keys_) == 0) overgrown_ = run->first;
 }
 
 void KeyRuns::decrement(std::string_view key) {
@@ -58,26 +64,40 @@ bool KeyRuns::count(KeyInterval& rest, std::uint64_t& counted, const Scan& scan,
     std::uint64_t passed = counted;  // The keys of earlier turns, and those that this one scans.
     for (bool first = true; !add_known_runs(rest, counted, work); first = false) {
         if (!first && !work.left()) return false;
-        KeyInterval scanned = rest;
-        const auto next = runs_.upper_bound(rest.start);
-        if (next != runs_.end() && rest.contains(next->first)) scanned.end = next->first;
-
-        ScanQuery query = scanned.query();
-        query.keys_only = true;
         // Once a count has proved long, one part takes the whole turn. That saves seeks, and the
         // part is not discarded when the work runs out in it, as a part that began late would be.
-        query.limit = passed >= kCountedAtOnce && work.fresh() ? kBulkScanKeys : kCountedAtOnce;
-        const std::optional<ScanAnswer> part = scan(query);
-        if (!part) return false;
-
-        if (part->more) scanned.end = successor(part->items.back().key.view());
-        learn_from(scanned, part->items);
-        counted += part->items.size();
-        passed += part->items.size();
+        const bool bulk = passed >= kCountedAtOnce && work.fresh();
+        KeyInterval scanned = rest;
+        const auto keys = scan_part(scanned, bulk ? kBulkScanKeys : kCountedAtOnce, scan);
+        if (!keys) return false;
+        allow_blind_writes();
+        counted += *keys;
+        passed += *keys;
         if (scanned.end == rest.end) return true;
         rest.start = scanned.end.value();
     }
     return true;
+}
+
+void KeyRuns::divide(const Scan& scan) {
+    KeyInterval part{std::exchange(overgrown_, std::nullopt).value(), {}};
+    scan_part(part, 16 * run_keys_, scan);
+}
+
+// Scans up to `limit` keys of the part's first run, narrows the part to them, and returns their
+// number. Returns nullopt if the scan has no answer yet.
+std::optional<std::uint64_t> KeyRuns::scan_part(KeyInterval& part, std::uint64_t limit,
+                                                const Scan& scan) {
+    const auto next = runs_.upper_bound(part.start);
+    if (next != runs_.end() && part.contains(next->first)) part.end = next->first;
+    ScanQuery query = part.query();
+    query.keys_only = true;
+    query.limit = limit;
+    const std::optional<ScanAnswer> found = scan(query);
+    if (!found) return std::nullopt;
+    if (found->more) part.end = successor(found->items.back().key.view());
+    learn_from(part, found->items);
+    return found->items.size();
 }
 
 // Moves `rest` past the whole known runs at its start. Returns true if nothing is left of it.
@@ -105,7 +125,6 @@ void KeyRuns::learn_from(const KeyInterval& scanned, const std::vector<Item>& ke
     piece.end = scanned.end;
     learn(piece, keys.size() - learned);
     if (bytes_ > limits_.bytes_max) coarsen();
-    allow_blind_writes();
 }
 
 // A few keys never begin a run of their own, so small counts leave nothing for writes to maintain.
@@ -134,6 +153,34 @@ void KeyRuns::learn(const KeyInterval& piece, std::uint64_t keys) {
     auto changed = runs_.find(piece.start);
     if (changed != runs_.begin()) --changed;
     for (int i = 0; i < kChangedRuns; ++i) changed = join_with_previous(changed);
+}
+
+// ---- the stored form
+
+std::string KeyRuns::encode(LogIndex applied, std::uint64_t digest) const {
+    const std::uint64_t joined_max = run_keys_max() / 4;
+    std::string content;
+    append_varint(content, applied.value);
+    append_varint(content, digest);
+    for (auto run = runs_.begin(); run != runs_.end();) {
+        append_sized(content, run->first);
+        std::uint64_t keys = run->second;
+        for (++run; run != runs_.end() && keys < joined_max && run->second < joined_max; ++run)
+            keys += run->second;
+        append_varint(content, keys == kUnknown ? 0 : keys + 1);
+    }
+    return content;
+}
+
+bool KeyRuns::load(std::string_view content, LogIndex applied, std::uint64_t digest) {
+    VarintReader in(content);
+    if (in.number() != applied.value || in.number() != digest) return in.ok();
+    while (!in.done()) {
+        const std::string start(in.sized());
+        const std::uint64_t stored = in.number();
+        put(start, stored == 0 ? kUnknown : stored - 1);
+    }
+    return in.ok();
 }
 
 // ---- the map
@@ -167,6 +214,7 @@ void KeyRuns::coarsen() {
 
 void KeyRuns::clear() {
     runs_.clear();
+    overgrown_.reset();
     bytes_ = 0;
     run_keys_ = limits_.run_keys;
 }

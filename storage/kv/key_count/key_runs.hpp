@@ -5,8 +5,7 @@
 // Invariants: the count of a known run equals the number of keys that the state has in it. The
 // first run is known, and no two unknown runs are adjacent. The runs take at most `bytes_max`.
 //
-// Owns: the runs, which are a cache: they are never stored, and change no result. Must not know:
-// where keys are stored.
+// Owns: the runs, which are a cache and change no result. Must not know: where keys are stored.
 #pragma once
 
 #include <absl/container/btree_map.h>
@@ -23,6 +22,8 @@ struct KeyRunLimits {
     // The usual number of keys in a run. It doubles whenever the runs exceed `bytes_max`.
     std::uint64_t run_keys = 128;
     std::uint64_t bytes_max = 4 << 20;
+    // A run that grows beyond this many times the usual number of keys is divided.
+    std::uint64_t growth_max = 128;
 };
 
 class KeyRuns {
@@ -30,6 +31,9 @@ public:
     explicit KeyRuns(const KeyRunLimits& limits = {}) : limits_(limits) {
         CHECK(limits.run_keys > 0, "a run has room for a key");
     }
+
+    // The owner calls this method if the state has no key, before any other.
+    void begin_empty() { put("", 0); }
 
     // The owner reports every change of the set of keys with one of these three methods. The last
     // one is for a write that has not looked up its key, and makes the key's run unknown.
@@ -49,6 +53,18 @@ public:
     // scan has no answer yet, it returns false, and `rest` begins after the keys that were added.
     bool count(KeyInterval& rest, std::uint64_t& counted, const Scan& scan, Work& work);
 
+    // If a run has grown too large, the owner should let one scan divide a part of it.
+    bool wants_division() const { return overgrown_.has_value(); }
+    void divide(const Scan& scan);
+
+    // The stored form is the state's applied index and digest, and then the start of each run with
+    // its count plus one, or 0 if that is unknown. Neighbours are joined to keep the form short.
+    static constexpr char kSpace = '\x7f';
+    std::string encode(LogIndex applied, std::uint64_t digest) const;
+    // Ignores the runs of another state: an earlier release keeps them without updating them.
+    // Returns false if the form is damaged.
+    bool load(std::string_view content, LogIndex applied, std::uint64_t digest);
+
     std::uint64_t memory_bytes() const { return bytes_; }
 
 private:
@@ -58,12 +74,15 @@ private:
 
     // Returns the key's run, or the end if that run is unknown.
     Runs::iterator known_run_of(std::string_view key);
+    std::uint64_t run_keys_max() const { return run_keys_ * limits_.growth_max; }
     void increment(std::string_view key);
     void decrement(std::string_view key);
     void forget(std::string_view key);
     void allow_blind_writes();
 
     bool add_known_runs(KeyInterval& rest, std::uint64_t& counted, Work& work) const;
+    std::optional<std::uint64_t> scan_part(KeyInterval& part, std::uint64_t limit,
+                                           const Scan& scan);
     void learn_from(const KeyInterval& scanned, const std::vector<Item>& keys);
     void learn(const KeyInterval& piece, std::uint64_t keys);
     void put(const std::string& start, std::uint64_t keys);
@@ -75,6 +94,7 @@ private:
     std::uint64_t run_keys_ = limits_.run_keys;  // Neighbours are joined up to this many keys.
     Runs runs_;
     std::uint64_t bytes_ = 0;
+    std::optional<std::string> overgrown_;  // The start of the run that divide() will scan.
     // All runs are dropped after this many further calls of forget(). Each count renews the number.
     std::uint64_t blind_writes_left_ = 0;
 };

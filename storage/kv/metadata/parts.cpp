@@ -99,6 +99,9 @@ void KvParts::load(const std::function<void(char space, const UseStoredNote& use
          [&](Bytes, Bytes content) { return history.load(content, segments, applied); });
     load(KvHistory::kOldSpace, "its history",
          [&](Bytes name, Bytes content) { return history.load_old(name, content, applied); });
+    if (!applied) key_runs.begin_empty();
+    load(KeyRuns::kSpace, "a count of keys",
+         [&](Bytes, Bytes content) { return key_runs.load(content, applied, progress.digest); });
     sessions.loaded();
     outcome_notes.loaded(applied);
 }
@@ -112,6 +115,9 @@ void KvParts::note_whole(KvTable& table) const {
     table.note(std::string(1, Deletions::kSpace), deletions.encode());
     if (version >= kKnowsLongDeletions)
         table.note(std::string(1, DeletedCounts::kSpace), deleted_counts.encode());
+    if (key_versions)
+        table.note(std::string(1, KeyRuns::kSpace),
+                   key_runs.encode(progress.applied.index, progress.digest));
     if (!floor && !last_change.revision()) return;
     std::string content;
     append_varint(content, floor.value);

@@ -53,7 +53,7 @@ struct KvParts {
 
     LastChange last_change;
     KvHistory history;
-    KeyRuns key_runs;      // They are not stored; counts learn them again after a start.
+    KeyRuns key_runs;      // They are stored only with key versions, where no write is blind.
     MachineState machine;  // load() leaves it alone, because only its own program can load it.
     std::uint64_t keys_set = 0, keys_deleted = 0;  // They are for metrics, and are not stored.
     DeletionLimits deletion_limits;
