@@ -246,5 +246,16 @@ TEST(RequestReserve, AdmitsRenewalsAndProbesBeyondTheLimit) {
     expect_failure(node.reply(), "BUSY", "no");
 }
 
+TEST(NotedRefusals, AFloodDoesNotHideAnotherReasonWithTheSameCode) {
+    GatewayScene node({.requests_max = 64, .requests_per_client_max = 64});
+    node.context.noted.clear();
+    node.ask_all(std::vector<Json>(100, set(1, "k")));
+    node.deliver(Stop{});
+    node.ask_all(std::vector<Json>(100, set(1, "k")));
+    ASSERT_EQ(node.context.noted.size(), 2U);
+    EXPECT_EQ(node.context.noted[0].code, node.context.noted[1].code);
+    EXPECT_EQ(node.context.noted[1].reason, Incident::Reason::stopping);
+}
+
 }  // namespace gateway_overload_test
 }  // namespace raftbus

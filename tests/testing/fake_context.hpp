@@ -37,6 +37,7 @@ public:
         run_in_background(id, std::move(work));
     }
     void log(LogLevel, std::string_view text) override { logged.emplace_back(text); }
+    void note(const Incident& incident, std::string_view) override { noted.push_back(incident); }
     bool traced() const override { return false; }
     void mark(RequestId, std::string_view, const MarkFacts&) override {}
 
@@ -86,6 +87,7 @@ public:
     std::map<TimerId, Moment> timers;
     std::deque<std::pair<JobId, std::function<void()>>> jobs;
     std::vector<std::string> logged;
+    std::vector<Incident> noted;
     std::uint64_t next_random = 0;
 
 protected:

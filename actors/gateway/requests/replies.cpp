@@ -42,7 +42,7 @@ void Replies::refuse(const ArrivedRequest& request, const client::Failure& failu
     if (const auto* valid = std::get_if<client::Request>(&request.decoded.outcome))
         keys.describe(valid->operation);
     tally_.add(std::nullopt, failure.code, Duration(0));
-    if (worth_a_note(next_refusal_note_[failure.code], !name.empty()))
+    if (worth_a_note(next_refusal_note_[{failure.code, failure.reason}], !name.empty()))
         note_refusal(context_,
                      {.request = request.name,
                       .code = code,
@@ -102,7 +102,7 @@ bool Replies::worth_a_note(Moment& next, bool named) const {
 void Replies::note_failure(const client::Failure& failure, const InFlightRequest& request,
                            const KeySummary& keys) {
     if (failure.code == client::ErrorCode::condition_failed) return;  // an answer like any other
-    if (!worth_a_note(next_refusal_note_[failure.code], request.trace)) return;
+    if (!worth_a_note(next_refusal_note_[{failure.code, failure.reason}], request.trace)) return;
     note_refusal(context_,
                  {.took = context_.now() - request.taken,
                   .request = request.request,

@@ -190,7 +190,7 @@ private:
     OwnFailure on_own_failure_;
     SlowRequest::Listener on_slow_;
     RequestTally tally_;
-    std::map<client::ErrorCode, Moment> next_refusal_note_;
+    std::map<std::pair<client::ErrorCode, Incident::Reason>, Moment> next_refusal_note_;
     Moment next_slow_note_;
     Moment next_call_note_;  // It influences no message either.
     RAFTBUS_STATE(bytes_, frames_, unread_, tally_, next_refusal_note_, next_slow_note_);
