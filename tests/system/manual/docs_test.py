@@ -285,7 +285,8 @@ class Recipes(Traces):
         def is_refused():
             for _ in range(4000):
                 client.send("APPEND", key="journal", value="+", timeout_ms=600_000)
-            return client.ask("SET", key="price", value="4", timeout_ms=1000).get("reason") == "commit-overload"
+            reply = client.ask("SET", key="price", value="4", timeout_ms=1000)
+            return (reply.get("error"), reply.get("reason")) == ("BUSY", "commit-overload")
 
         ask_node(self.cluster.node(1), ask="faults", sync_us=200_000)
         client = self.stack.enter_context(self.cluster.client(1))
