@@ -56,6 +56,14 @@ struct ConfChange {
     }
 };
 
+struct V2Request {
+    Bytes path = {}, value = {};
+    static void fields(auto& self, auto&& use) {
+        use(3, "Path", self.path);
+        use(4, "Val", self.value);
+    }
+};
+
 // Go writes an empty list as null.
 std::vector<std::string> peer_urls_in(const nlohmann::json& member) {
     const auto urls = member.find("peerURLs");
@@ -79,6 +87,17 @@ std::uint64_t member_id_in(const std::string& name) {
 }
 
 }  // namespace
+
+std::optional<MemberRecord> member_published_in(std::string_view request) try {
+    constexpr std::string_view kMembers = "/0/members/", kAttributes = "/attributes";
+    const auto [path, value] = protobuf::decode<V2Request>(request);
+    if (!path.starts_with(kMembers) || !path.ends_with(kAttributes)) return std::nullopt;
+    const std::string below = path.substr(kMembers.size());
+    return MemberRecord{.id = member_id_in(below.substr(0, below.find('/'))),
+                        .name = nlohmann::json::parse(value).value("name", "")};
+} catch (const nlohmann::json::exception&) {
+    throw Malformed("the name of a member cannot be decoded");
+}
 
 RaftMembers::RaftMembers(std::string_view snapshot_file) {
     const auto file = protobuf::decode<SnapshotFile>(snapshot_file);

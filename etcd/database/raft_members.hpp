@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string_view>
 #include <vector>
@@ -15,6 +16,10 @@
 #include "etcd/database/schema.hpp"
 
 namespace raftbus::etcd::database {
+
+// At each start, a member publishes its name with a request of API v2. For such a request, this
+// function returns the member's id and name.
+std::optional<MemberRecord> member_published_in(std::string_view request);
 
 class RaftMembers {
 public:

@@ -8,6 +8,7 @@
 
 #include "etcd/api/protobuf.hpp"
 #include "etcd/database/bolt_format.hpp"
+#include "etcd/database/raft_members.hpp"
 #include "messages/crc32c.hpp"
 
 namespace raftbus::etcd::database {
@@ -154,6 +155,9 @@ void WalReader::take_entry(std::string_view bytes) {
     TailEntry known{at, Effect::change, "an entry of an unknown kind"};
     if (entry.type == WalEntry::kRequest) {
         known = classify(at, entry.data);
+        if (known.effect == Effect::none)
+            if (const auto member = member_published_in(entry.data))
+                log_.names[member->id] = member->name;
         if (at.index <= kOpeningEntries && !entry.data.empty())
             log_.opening.push_back({at.index, crc32c(entry.data)});
     } else if (entry.type == WalEntry::kMemberChange) {

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -58,6 +59,9 @@ struct WalSummary {
     std::vector<EntryChecksum> opening;
     std::uint64_t complete_after = 0;  // The WAL has every entry after this one.
     std::vector<LoggedMemberChange> member_changes;
+    // The name that each member has published at its last start, by its id. The database of etcd
+    // 3.5 lacks the names of members that were added later.
+    std::map<std::uint64_t, std::string> names;
 };
 
 class WalReader {

@@ -257,13 +257,11 @@ std::vector<etcd::database::MemberRecord> EtcdDatabase::read_members(
     bool removed = std::ranges::count(members, wal.member, &MemberRecord::id) == 0;
     if (!summary().has_true_members()) {
         const auto raft = replay_members(std::filesystem::path(path_).parent_path().string(), wal);
-        const std::vector<MemberRecord> stored = std::exchange(members, raft.list());
+        members = raft.list();
         removed = raft.was_removed(wal.member);
-        // A member publishes its name after it was added.
         for (MemberRecord& member : members)
-            if (const auto record = std::ranges::find(stored, member.id, &MemberRecord::id);
-                record != stored.end() && !record->name.empty())
-                member.name = record->name;
+            if (const auto name = wal.names.find(member.id); name != wal.names.end())
+                member.name = name->second;
     }
     if (!removed && !std::ranges::all_of(members, &MemberRecord::learner)) return members;
     throw Failure(

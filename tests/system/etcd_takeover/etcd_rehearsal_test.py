@@ -78,6 +78,13 @@ class Rehearsals(unittest.TestCase):
             self.commit_databases()
             self.assert_report(code, f"the {role} .* has never started")
 
+    def test_a_member_that_was_added_has_its_name(self):
+        self.start_etcd(1)
+        self.members.promote(self.members.add_learner([etcd_program()], "added"))
+        self.commit_databases()
+        self.members.stop()
+        self.assert_report(0, r"member +\w+ added .* voter")
+
     def test_listeners_must_not_collide(self):
         [member] = self.start_etcd(1)
         named = member.client.replace("127.0.0.1", "localhost")
