@@ -23,8 +23,9 @@ inline std::string replace_member_advice() {
 
 // Returns the steps for a member whose files of etcd cannot take part in the switch.
 inline std::string unusable_member_advice() {
-    return "if the other members do not serve, start etcd on them again, but not on the faulty "
-           "one, whose data etcd could copy to them; then " +
+    return "if the other members do not serve, start them again: with raftbus etcd if one of them "
+           "has member/snap/db.before-raftbus, and otherwise with etcd. Keep the faulty one "
+           "stopped, because etcd could copy its data to them. Then " +
            replace_member_advice() +
            ". Without a quorum of intact members, restore a file from etcdctl snapshot save on all "
            "members, which loses all later writes (docs/start/migrate/etcd.md)";

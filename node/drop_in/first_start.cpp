@@ -213,7 +213,8 @@ Identity joining_identity(const EtcdMemberSettings& settings, PeerDialer& dialer
         if (steady_now() >= end)
             throw Failure(Exit::refused,
                           fmt::format("cannot join the cluster: {}", fmt::join(obstacles, "; ")),
-                          "run etcdctl member add first; all members must run raftbus etcd");
+                          "all members must run raftbus etcd. For a new member, run etcdctl member "
+                          "add first. If this member has run before, put its data directory back");
     }
 }
 

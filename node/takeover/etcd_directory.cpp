@@ -84,10 +84,11 @@ bool is_unused_conversion(const std::string& node) {
         fmt::format("both etcd and raftbus have run on {}, or member/ was restored there, so each "
                     "store may have writes that the other lacks",
                     directory.data),
-        fmt::format("on every member, move {} away to continue with the data in member/, or move "
-                    "{}/member away to continue with the data of raftbus; the writes that only the "
-                    "other store has are lost",
-                    directory.node, directory.data));
+        fmt::format("move {}/member away to continue with the data of raftbus. Otherwise stop all "
+                    "members, give the others their member/ in the same way as this one, and move "
+                    "{} away on each to continue with the data in member/. The writes that only "
+                    "the other store has are lost (docs/start/migrate/etcd.md)",
+                    directory.data, directory.node));
 }
 
 }  // namespace

@@ -172,10 +172,23 @@ class AtTheSwitch(Scene):
         self.last.logs("waiting for .*different data")
         self.stop()
         os.truncate(self.database, 8192)
-        advice = self.refusal("if the other members do not serve, start etcd on them again")
+        advice = self.refusal("if the other members do not serve, start them again: .* otherwise with etcd")
+        self.assertFalse(any(member.is_fenced() for member in self.others))
         self.members.start(self.etcd, *self.others)
         self.follow(advice, command=self.etcd)
         self.restart_as(RAFTBUS)
+        self.assert_one_cluster()
+
+    def test_a_damaged_copy_beside_switched_members_that_are_down(self):
+        self.stop()
+        self.first.damage(b"amount=1000", b"amount=9000")
+        self.members.start(RAFTBUS, *self.others)
+        self.write("later")
+        self.stop(self.last)
+        advice = self.refusal("start them again: with raftbus etcd if one of them has member/snap/db.before-raftbus")
+        self.assertTrue(self.last.is_fenced())
+        self.members.start(RAFTBUS, self.last)
+        self.follow(advice)
         self.assert_one_cluster()
 
     def test_no_quorum_of_intact_members(self):
@@ -342,22 +355,36 @@ class AfterTheSwitch(Scene):
         self.assert_one_cluster()
 
     def test_either_of_two_stores_in_one_directory(self):
-        for kept in "raftbus", "member/":
-            self.stop()
-            for member in self.members.all:
-                if kept == "raftbus":
-                    shutil.copy(member.data / "member/snap/db.before-raftbus", member.data / "member/snap/db")
-                else:
-                    shutil.rmtree(member.data / "member")
-                    (member.data / "member.away").rename(member.data / "member")
-                advice = self.refusal("both etcd and raftbus have run", member=member)
-                path = re.search(rf"move (\S+) away to continue with the data \w+ {kept}", advice)[1]
-                os.rename(path, path + ".away")
-                if kept == "member/" and member.wal:
-                    shutil.rmtree(re.search(r"delete (\S+)", self.refusal("has fenced the WAL", member=member))[1])
-            self.members.launch(RAFTBUS)
-            self.assert_one_cluster()
-            self.written = self.before_switch
+        self.stop(self.first)
+        self.database.with_suffix(".before-raftbus").rename(self.database)
+        advice = self.refusal("both etcd and raftbus have run")
+        away = self.members.directory / "away"
+        os.rename(re.search(r"move (\S+) away to continue with the data of raftbus", advice)[1], away)
+        self.members.launch(RAFTBUS, self.first)
+        self.assert_one_cluster()
+
+        self.stop()
+        shutil.rmtree(self.first.data / "member")
+        away.rename(self.first.data / "member")
+        self.refusal("give the others their member/ in the same way as this one, and move .*/raftbus away on each")
+        for member in self.others:
+            (member.data / "member/snap/db.before-raftbus").rename(member.data / "member/snap/db")
+        for member in self.members.all:
+            (member.data / "raftbus").rename(member.data / "away")
+            if member.wal:
+                shutil.rmtree(re.search(r"delete (\S+)", self.refusal("has fenced the WAL", member=member))[1])
+        self.members.launch(RAFTBUS)
+        self.written = self.before_switch
+        self.assert_one_cluster()
+
+    def test_a_member_without_its_data_finds_no_cluster_to_join(self):
+        self.stop()
+        places = self.last.move_away()
+        self.refusal("cannot join the cluster.*If this member has run before, put its data directory back",
+                     "--initial-cluster-state", "existing", member=self.last)
+        self.last.put_back(places)
+        self.members.launch(RAFTBUS)
+        self.assert_one_cluster()
 
     def test_the_return_to_etcd(self):
         self.ctl("del", "probe1")

@@ -59,6 +59,9 @@ class Member:
         assert intact in database.read_bytes()
         database.write_bytes(database.read_bytes().replace(intact, damaged))
 
+    def is_fenced(self):
+        return (self.data / "member/snap/db.before-raftbus").exists()
+
     def runs(self):
         return self.process is not None and self.process.poll() is None
 
