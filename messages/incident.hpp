@@ -137,7 +137,7 @@ constexpr Incident::Reason overload_named(std::string_view name) {
 // Describes one of those reasons.
 constexpr std::string_view overload_text(Incident::Reason reason) {
     if (reason == Incident::Reason::scan_overload)
-        return "scans arrive faster than the state machine reads them";
+        return "scans or queries arrive faster than the state machine answers them";
     return reason == Incident::Reason::commit_overload
                ? "writes arrive faster than the log commits them"
                : "writes arrive faster than the state machine applies them";

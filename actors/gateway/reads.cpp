@@ -33,24 +33,24 @@ constexpr std::uint64_t kNumbersFrom = std::uint64_t{1} << 62;
 // The parked reads of one connection that continue together.
 constexpr std::size_t kUnparkedAtOnce = 64;
 
-bool reads_many_keys(const Query& query) {
+// A user's query can take any time, so it counts as a scan.
+bool is_scan(const Query& query) {
     if (const auto* leases = std::get_if<LeaseQuery>(&query)) return leases->leases.size() != 1;
     return !std::holds_alternative<GetQuery>(query) && !std::holds_alternative<TtlQuery>(query) &&
-           !std::holds_alternative<QuotaQuery>(query) &&
-           !std::holds_alternative<MachineQuery>(query);
+           !std::holds_alternative<QuotaQuery>(query);
 }
 
 // A scan at a fixed revision usually continues earlier work, which a refusal would waste.
 bool begins_a_scan(const Query& query) {
-    const auto* range = std::get_if<RangeQuery>(&query);
-    return range ? !range->as_of : std::holds_alternative<ScanQuery>(query);
+    if (const auto* range = std::get_if<RangeQuery>(&query)) return !range->as_of;
+    return std::holds_alternative<ScanQuery>(query) || std::holds_alternative<MachineQuery>(query);
 }
 
 client::Failure too_many_scans() {
     constexpr auto kReason = Incident::Reason::scan_overload;
     return {.code = ErrorCode::busy,
             .message = "overload: " + std::string(overload_text(kReason)) +
-                       ": send fewer scans, or read smaller ranges",
+                       ": send fewer of them, or read less with each",
             .reason = kReason};
 }
 
@@ -190,7 +190,7 @@ void GatewayReads::read(Group group, LogIndex at, ReadKind kind) {
 // Answers arrive in pieces of limited size. Nothing is read for clients that do not read replies.
 void GatewayReads::send(Reading reading, bool resumed) {
     CHECK(reading.reads.size() == reading.queries.size());
-    if (std::ranges::any_of(reading.queries, reads_many_keys)) queue_scans(reading, resumed);
+    if (std::ranges::any_of(reading.queries, is_scan)) queue_scans(reading, resumed);
     if (reading.reads.empty()) return;
     if (places_taken(reading.kind, Place::plain) >= groups_max_) return put_off(std::move(reading));
     tell(std::move(reading));
@@ -202,7 +202,7 @@ void GatewayReads::queue_scans(Reading& reading, bool resumed) {
     std::vector<Query> queries = std::exchange(reading.queries, {});
     for (std::size_t n = 0; n < keys.size(); ++n) {
         const std::size_t i = resumed ? keys.size() - 1 - n : n;  // each then goes to the front
-        if (reads_many_keys(queries[i])) {
+        if (is_scan(queries[i])) {
             scans_[static_cast<std::size_t>(reading.kind)].add(
                 {keys[i], std::move(queries[i]), reading.at, reading.kind}, in_flight_,
                 resumed ? Queue::End::front : Queue::End::back);

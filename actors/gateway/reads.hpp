@@ -173,7 +173,7 @@ private:
     std::array<Reading, 2> put_off_;         // until it has answered some; by ReadKind
     std::size_t prune_at_ = InFlight::kPruneFrom;
     Queue parked_;                // The clients of these reads have too many unread replies.
-    std::array<Queue, 2> scans_;  // The reads of many keys, by ReadKind.
+    std::array<Queue, 2> scans_;  // The reads of many keys and users' queries, by ReadKind.
     ScanShedder shedder_;
     // The number of groups in reading_, by ReadKind and Place.
     std::array<std::size_t, 2 * kPlaceCount> places_taken_{};

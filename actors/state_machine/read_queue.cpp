@@ -5,6 +5,7 @@
 #include <array>
 #include <utility>
 
+#include "actors/state_machine/limits.hpp"
 #include "actors/state_machine/packed_scans.hpp"
 #include "storage/kv/metadata/parts.hpp"
 
@@ -16,6 +17,7 @@ constexpr std::uint64_t kAnswersAtOnce = 32 << 20;
 // The number of queries whose keys are prefetched together.
 constexpr std::size_t kReadAhead = 16;
 static_assert(kReadAhead > 0, "every kReadAhead-th query announces the next ones");
+constexpr std::uint64_t kWorkPerMicrosecond = 10;
 // The order in which a turn serves the queues, after the first long read.
 constexpr ReadWait kServingOrder[] = {ReadWait::keys, ReadWait::key_reader, ReadWait::history,
                                       ReadWait::value_reader, ReadWait::index};
@@ -221,7 +223,7 @@ ReadAnswers ReadQueue::evaluate(const ReadState& read, std::span<const SharedSea
         if (i > 0 && !pacer_.work().left()) break;
         if (i % kReadAhead == 0) prefetch(std::span(read.queries).subspan(i));
         SharedSearch search = i < searches.size() ? searches[i] : nullptr;
-        QueryResult result = queries_.answer(read.queries[i], search, may_fetch, pacer_.work());
+        QueryResult result = result_of(read.queries[i], search, may_fetch);
         if (auto* answer = std::get_if<Answer>(&result)) {
             answers.add(std::move(*answer));
         } else if (auto* unfetched = std::get_if<UnfetchedAnswer>(&result)) {
@@ -237,6 +239,18 @@ ReadAnswers ReadQueue::evaluate(const ReadState& read, std::span<const SharedSea
         }
     }
     return answers;
+}
+
+// Only the clock shows the work of a user's query. A jump of the clock at most ends the turn.
+QueryResult ReadQueue::result_of(const Query& query, SharedSearch& search, bool may_fetch) {
+    Work& work = pacer_.work();
+    if (!std::holds_alternative<MachineQuery>(query))
+        return queries_.answer(query, search, may_fetch, work);
+    const WallTime began = context_.wall_time();
+    QueryResult result = queries_.answer(query, search, may_fetch, work);
+    if (const std::int64_t took = context_.wall_time().value - began.value; took > 0)
+        work.spend(std::min(static_cast<std::uint64_t>(took) * kWorkPerMicrosecond, kStateWorkMax));
+    return result;
 }
 
 StateRead ReadQueue::reply_to(const ReadState& read, std::vector<Answer> answers) const {

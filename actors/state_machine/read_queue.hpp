@@ -85,6 +85,7 @@ private:
     bool answer(const ReadState& read, const Envelope& envelope,
                 std::span<const SharedSearch> searches = {}, const KeySet* loaded = nullptr);
     ReadAnswers evaluate(const ReadState& read, std::span<const SharedSearch> searches);
+    QueryResult result_of(const Query& query, SharedSearch& search, bool may_fetch);
     StateRead reply_to(const ReadState& read, std::vector<Answer> answers) const;
     void answer_all_with(const Answer& answer, const ReadState& read, const Envelope& envelope);
     void prefetch(std::span<const Query> queries);

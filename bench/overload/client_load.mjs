@@ -5,7 +5,7 @@
 const words = Reflect.get(globalThis, "process").argv.slice(2);
 const [library, op, value] = words;
 const [rate, calls, timeoutMs] = words.slice(3).map(Number);
-const fields = { SCAN: { prefix: value, limit: 10000 }, SET: { key: "load", value }, APPLY: { value } }[op];
+const fields = { SCAN: { prefix: value, limit: 10000 }, SET: { key: "load", value }, APPLY: { value }, QUERY: { value } }[op];
 
 async function offer() {
   // @ts-expect-error The type check assumes a browser script, which has no dynamic import.

@@ -10,7 +10,8 @@ import raftbus
 
 async def offer(op: str, value: str, rate: float, calls: int, timeout: float) -> None:
     requests: dict[str, dict[str, object]] = {
-        "SCAN": {"prefix": value, "limit": 10_000}, "SET": {"key": "load", "value": value}, "APPLY": {"value": value}}
+        "SCAN": {"prefix": value, "limit": 10_000}, "SET": {"key": "load", "value": value},
+        "APPLY": {"value": value}, "QUERY": {"value": value}}
 
     async def call(due: float) -> None:
         try:

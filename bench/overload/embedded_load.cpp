@@ -7,15 +7,15 @@
 
 namespace {
 
-// Its only command is "sleep MS".
+// Its only command and its only query are "sleep MS".
 class Sleeper : public raftbus::Machine {
 public:
-    Reply apply(std::string_view command, const Entry&) override {
-        const std::string time(command.substr(command.find(' ')));
+    Reply apply(std::string_view command, const Entry&) override { return query(command); }
+    Reply query(std::string_view question) const override {
+        const std::string time(question.substr(question.find(' ')));
         std::this_thread::sleep_for(std::chrono::milliseconds(std::stol(time)));
         return {};
     }
-    Reply query(std::string_view) const override { return {}; }
     void save(std::ostream&) const override {}
     void load(std::istream&) override {}
 };
@@ -25,7 +25,7 @@ public:
 int main(int count, char** words) {
     using raftbus::Node;
     if (count != 9) {
-        std::fputs("usage: embedded_load DATA PEERS CLIENT APPLY VALUE RATE CALLS TIMEOUT_MS\n",
+        std::fputs("usage: embedded_load DATA PEERS CLIENT OP VALUE RATE CALLS TIMEOUT_MS\n",
                    stderr);
         return 2;
     }
@@ -41,7 +41,10 @@ int main(int count, char** words) {
             if (result) return done("ok");
             done(result.status == Node::Status::not_executed ? "no" : "unknown");
         };
-        node.apply(words[5], report, timeout);
+        if (std::string_view(words[4]) == "QUERY")
+            node.query(words[5], report, Node::Consistency::linearizable, timeout);
+        else
+            node.apply(words[5], report, timeout);
     });
     // The node stays until run.py has measured its recovery, and ends the process.
     std::fflush(stdout);

@@ -2,10 +2,10 @@
 # SPDX-License-Identifier: MPL-2.0
 """Offers a cluster a multiple of its capacity at fixed arrival times, and prints what becomes of the calls.
 
-The scenarios are a machine that sleeps, a disk with a low bandwidth, and a storm of large lists. Each row has a new
-cluster. The client `go` is etcd's, and `etcd` is the same client against the etcd in PATH, which takes part only in
-the lists, because a Go program ignores the library that slows the disk. The load `inf` is one burst, whose work takes
-three quarters of the timeout.
+The scenarios are a machine that sleeps in its commands or in its queries, a disk with a low bandwidth, and a storm of
+large lists. Each row has a new cluster. The client `go` is etcd's, and `etcd` is the same client against the etcd in
+PATH, which takes part only in the lists, because a Go program ignores the library that slows the disk. The load `inf`
+is one burst, whose work takes three quarters of the timeout. One node serves the queries.
 
 A load generator takes OP VALUE RATE CALLS TIMEOUT_MS. For each call it prints `ok`, `no` (not executed) or `unknown`,
 and the seconds at which the call was due and has ended.
@@ -39,9 +39,9 @@ CAPACITY_SECONDS = 4  # The duration of each measurement of the capacity for lis
 ON_ONE_CPU = ["taskset", "--cpu-list", str(min(os.sched_getaffinity(0)))]
 VALUE_BYTES = 32 << 10
 REQUESTS = {"machine": ("APPLY", f"sleep {1000 // CAPACITY}"), "disk": ("SET", "~" * VALUE_BYTES),
-            "lists": ("SCAN", "list/")}
+            "lists": ("SCAN", "list/"), "queries": ("QUERY", f"sleep {1000 // CAPACITY}")}
 CLIENTS = {"machine": ("embedded", "cpp", "python", "js"), "disk": ("cpp", "python", "js", "go"),
-           "lists": ("cpp", "python", "js", "go", "etcd")}
+           "lists": ("cpp", "python", "js", "go", "etcd"), "queries": ("embedded", "cpp", "python", "js")}
 HEADER = ("| Scenario | Client | Load | Useful work | Not executed | Unknown | Median refusal, ms | Slowest probe, ms "
           "| Probe after 2 s, ms | Lease | Elections | Memory, MiB |\n" + "| --- " * 12 + "|")
 
@@ -113,11 +113,13 @@ def fill_list(endpoint: str) -> None:
 
 @contextlib.contextmanager
 def cluster_for(scenario: str, client: str, programs: pathlib.Path) -> Iterator[Cluster]:
-    with contextlib.closing(Cluster(size=1 if client == "embedded" else 3)) as cluster, contextlib.ExitStack() as stack:
-        if scenario == "machine":
+    size = 1 if client == "embedded" or scenario == "queries" else 3
+    has_machine = scenario in ("machine", "queries")
+    with contextlib.closing(Cluster(size=size)) as cluster, contextlib.ExitStack() as stack:
+        if has_machine:
             with_machine(cluster)
         for node in cluster.nodes.values():
-            node.options = [] if scenario == "machine" else ["--etcd", node.etcd]
+            node.options = [] if has_machine else ["--etcd", node.etcd]
             if scenario == "lists":
                 node.prefix = [*ON_ONE_CPU, "nice", "-n", "7"]
             if scenario == "disk":

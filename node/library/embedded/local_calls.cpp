@@ -151,7 +151,7 @@ void LocalCalls::on_reply(Pending& pending, const Reply& reply) {
     const LocalCall::Result failure = refusal_in(reply);
     if (!pending.doubtful &&
         overload_named(reply[Field::reason].text()) != Incident::Reason::none) {
-        writes_.missed(pending.place);
+        (writes ? writes_ : reads_).missed(pending.place);
         return fail(pending, failure);
     }
     if (client::error_named(failure.error) != client::ErrorCode::session_expired)

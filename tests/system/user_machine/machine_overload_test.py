@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MPL-2.0
-"""A user's machine that gets more commands than it can apply."""
+"""A user's machine that gets more commands or queries than it can execute."""
 
 import json
 import unittest
@@ -37,6 +37,23 @@ class Backlog(unittest.TestCase):
         lease = patient.done("LEASE", ttl_ms=60_000, timeout_ms=19_000)["lease"]
         patient.done("RENEW", lease=lease, timeout_ms=19_000)
         self.assertEqual(patient.done("QUERY", value="total", timeout_ms=19_000)["value"], b"1")
+
+    def test_slow_queries_let_other_requests_pass_and_their_excess_is_refused(self):
+        patient = self.enterContext(self.cluster.client(self.follower))
+        for _ in range(2000):
+            patient.send("QUERY", value="sleep 100", timeout_ms=600_000)
+        patient.done("STATUS", timeout_ms=19_000)
+        # These requests pass more than three minutes of queries.
+        lease = self.client.done("LEASE", ttl_ms=60_000, timeout_ms=19_000)["lease"]
+        self.client.done("RENEW", lease=lease, timeout_ms=19_000)
+        self.client.done("APPLY", value="add 1", timeout_ms=19_000)
+        self.assertEqual(self.client.done("QUERY", value="total", timeout_ms=19_000)["value"], b"2")
+
+        def is_refused():
+            replies = self.client.ask_all([("QUERY", {"value": "sleep 100", "timeout_ms": 1000})] * 20)
+            return any((reply.get("error"), reply.get("reason")) == ("BUSY", "scan-overload") for reply in replies)
+
+        eventually(is_refused, "a query is refused for overload")
 
     def test_a_retry_does_not_enter_the_log_while_its_first_attempt_is_pending(self):
         command = {"value": "sleep 5000", "session": self.client.done("SESSION")["session"], "seq": 1}
