@@ -34,7 +34,10 @@ std::string ReadQueue::add(const ReadState& read, const Envelope& envelope, bool
         answer_or_hold(read, envelope);
         return std::exchange(damage_, {});
     }
-    held_.add({envelope, read}, ReadWait::index);
+    HeldRead held{envelope, read};
+    // Due reads keep the order of their arrival, or a backlog at an old index would starve others.
+    if (due) held.read.at = state_.applied().index;
+    held_.add(std::move(held), ReadWait::index);
     return due ? answer_due() : std::string();
 }
 
