@@ -114,6 +114,22 @@ TEST(Core, ARetryStaysAtTheNodeThatWorksOnItsFirstAttempt) {
     EXPECT_TRUE(other.ops().empty());
 }
 
+TEST(Core, AQueryEndsWithItsSecondRefusalForOverload) {
+    cli::TestServer busy([](const Value&) {
+        cli::Reaction refusal = cli::refuse_with("BUSY");
+        refusal.replies.front().emplace_back("reason", "scan-overload");
+        return refusal;
+    });
+    Loop loop;
+    Nodes nodes(loop, {{busy.endpoint()},
+                       {.context = std::make_shared<zmq::context_t>(), .standing = false}});
+    Calls calls(loop, nodes);
+    calls.start({Value::Map{{"op", "QUERY"}, {"value", "total"}}, 30s},
+                [](const Outcome<Reply>& outcome) { EXPECT_FALSE(outcome); });
+    while (calls.under_way() > 0) loop.turn(1s);
+    EXPECT_EQ(busy.ops().size(), 2U);
+}
+
 TEST(Core, AWindowGivesNoNumberToARequestThatHasWaitedTooLong) {
     const Moment now = steady_now();
     const auto place = [now](Duration waited, Duration left) {

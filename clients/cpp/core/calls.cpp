@@ -262,7 +262,6 @@ void Calls::on_reply(Pending& call, Outcome<Reply>&& reply) {
         choose_next_node(call.request, link, failure, nodes_);
         call.patience += (steady_now() - call.sent) / 2;  // all nodes may be slow
     }
-    if (call.request.kind == Request::Kind::query) return on_query_failure(call, link, failure);
     // After a refusal for overload, the next node gets all the remaining time, and decides.
     const bool overload = names_overload(failure);
     if (failure.executed == Executed::unknown && !opening) call.doubtful = !call.request.reads();
@@ -270,6 +269,7 @@ void Calls::on_reply(Pending& call, Outcome<Reply>&& reply) {
         if (call.window != nullptr) call.window->missed(call.in_window);
         return give_up(call, failure);
     }
+    if (call.request.kind == Request::Kind::query) return on_query_failure(call, link, failure);
     // Each attempt counts from the first key again.
     if (failure.code == Code::timeout &&
         call.request.body.op() == client::kInfo<client::Count>.name)

@@ -188,11 +188,11 @@ export class Calls {
   async #ask(call: Call, request: Fields): Promise<Fields> {
     const link = this.nodes.pick(call.at ? call : call.favourite) ?? this.nodes.pick(call);
     if (!link) return this.nodes.whyNone(call.at);
-    if (request.op === "QUERY") return this.#query(call, link);
     const began = now();
     const patience = call.metOverload ? 600_000 : call.patience;
     const ms = Math.max(Math.ceil(Math.min(call.deadline - began, patience)), 1);
-    const reply = await link.ask({ timeout_ms: ms, ...request }, ms + SLACK_MS, call.signal);
+    const reply = await (request.op === "QUERY" ? this.#query(call, link)
+      : link.ask({ timeout_ms: ms, ...request }, ms + SLACK_MS, call.signal));
     call.favourite.at = reply.ok ? link.endpoint : undefined;
     if (!PASSING.has(reply.error)) return reply;
     if (call.signal?.aborted) return { ...ABORTED, executed: reply.executed };
@@ -221,7 +221,6 @@ export class Calls {
     const reply = await link.ask(request, ms + SLACK_MS, call.signal);
     if (!PASSING.has(reply.error)) return reply;
     if (call.signal?.aborted) return ABORTED;
-    this.nodes.putLast(link);
     if (reply.error !== "TIMEOUT") return reply;
     call.final = "id" in reply || now() >= call.deadline;
     if (call.final) return reply;

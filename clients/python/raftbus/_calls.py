@@ -179,11 +179,12 @@ class Calls:
         if not (link := self._nodes.pick(call.at or call.favourite.endpoint)
                 or self._nodes.pick(call.at)):
             return self._nodes.why_none(call.at)
-        if request["op"] == "QUERY":
-            return await self._query(call, link)
         began = monotonic()
-        seconds = max(min(call.deadline - began, 600 if call.met_overload else call.patience), 0.001)
-        reply = await link.ask({"timeout_ms": to_ms(seconds), **request}, seconds + SLACK)
+        if request["op"] == "QUERY":
+            reply = await self._query(call, link)
+        else:
+            seconds = max(min(call.deadline - began, 600 if call.met_overload else call.patience), 0.001)
+            reply = await link.ask({"timeout_ms": to_ms(seconds), **request}, seconds + SLACK)
         call.favourite.endpoint = link.endpoint if reply["ok"] else None
         if reply.get("error") in PASSING:
             call.patience += (monotonic() - began) / 2  # all nodes may be slow
@@ -194,7 +195,7 @@ class Calls:
                 self._nodes.put_last(link)
             elif following := link if reply.get("executed") == "unknown" else self._nodes.pick(avoid=[link]):
                 call.favourite.endpoint = following.endpoint
-            call.final = overload and call.met_overload and not call.doubtful
+            call.final |= overload and call.met_overload and not call.doubtful
             call.met_overload = overload
         if reply.get("error") == "TIMEOUT" and request["op"] == "COUNT":
             call.patience = 600  # Each attempt counts from the first key again.
@@ -206,8 +207,6 @@ class Calls:
         node, seconds = link.status.get("node", 0), max(self._time_left(call), 0.001)
         request = {"timeout_ms": to_ms(seconds), "confirm_ms": CONFIRM_MS, **call.request}
         reply = await link.ask(request, seconds + SLACK)
-        if reply.get("error") in PASSING:
-            self._nodes.put_last(link)
         if reply.get("error") != "TIMEOUT":
             return reply
         if "id" in reply or monotonic() >= call.deadline:
