@@ -45,6 +45,7 @@ class ScheduledBackups(unittest.TestCase):
     def test_a_restart_keeps_the_schedule_and_the_metrics(self):
         first = self.start(Cluster(1), "1h")
         made = eventually(lambda: figure(self.node, "backup_last_success_timestamp_seconds"), "it is measured")
+        self.node.wait_for_line("wrote and verified")
         self.node.kill()
         self.cluster.start()
         eventually(lambda: figure(self.node, "backup_last_success_timestamp_seconds") == made, "the file is found")

@@ -92,7 +92,7 @@ class LargeValues(unittest.TestCase):
             cluster.join(2, 1)
             eventually(lambda: cluster.voters(1) == [1, 2], "the new node votes")
             cluster.wait_until_equal()
-            self.assertIn("installed a snapshot", cluster.node(2).log.read_text())
+            cluster.node(2).wait_for_line("installed a snapshot")
             file = cluster.directory / "backup.rbb"
             for verb, node in (("backup", cluster.node(2)), ("restore", new.node(ready(new)))):
                 done = raftbus(verb, file, "-e", node.client, "-t", "20s")
@@ -142,7 +142,7 @@ class LargeValues(unittest.TestCase):
                 for key in keys:
                     eventually(lambda: client.ask("SET", key=key, value=value_of(key))["ok"],
                                "writes go on by themselves")
-            self.assertIn("no disk space for another log segment", cluster.node(1).log.read_text())
+            cluster.node(1).wait_for_line("no disk space for another log segment")
             cluster.kill_all()
             cluster.start()
             self.assert_holds(cluster, ready(cluster), kept)

@@ -70,7 +70,7 @@ class Rot(unittest.TestCase):
             eventually(lambda: "installed a snapshot" in log.read_text(),
                        lambda: f"it gets another state: {cluster.node(number).log_tail()}")
             for words in ("checksum mismatch", ".sst"):
-                self.assertIn(words, log.read_text())
+                cluster.node(number).wait_for_line(words)
             eventually(lambda: "damaged" not in (cluster.status(number) or {"damaged": 1}),
                        lambda: f"it is whole again: {cluster.node(number).log_tail()}")
         cluster.wait_until_equal()
@@ -158,7 +158,7 @@ class Rot(unittest.TestCase):
             for number in cluster.numbers():
                 self.assertTrue(cluster.node(number).runs())
                 self.assertIn("is damaged", cluster.status(number)["damaged"])
-                self.assertIn("raftbus restore", cluster.node(number).log.read_text())
+                cluster.node(number).wait_for_line("raftbus restore")
 
     def test_one_node_alone_says_what_is_wrong_and_lives(self):
         with Cluster(1, options=SMALL) as cluster:
@@ -168,7 +168,7 @@ class Rot(unittest.TestCase):
             self.assertEqual(self.errors(cluster, 1, read_by_get), {"DAMAGED"})
             self.assertIn("is damaged", cluster.status(1)["damaged"])
             self.assertEqual(cluster.ask(1, "SET", key="a", value="b")["error"], "DAMAGED")
-            self.assertIn("raftbus restore", cluster.node(1).log.read_text())
+            cluster.node(1).wait_for_line("raftbus restore")
             cluster.node(1).kill()
             cluster.start()
             cluster.wait_until_ready()

@@ -75,7 +75,7 @@ class Tls(unittest.TestCase):
         self.node.options = [word.replace("tls/node", "tls/brief") for word in self.node.options]
         eventually(lambda: time.time() > expired, "the certificate has expired")
         self.cluster.restart(1)
-        self.cluster.wait_for_line(1, "certificate has expired")
+        self.cluster.node(1).wait_for_line("certificate has expired")
 
     def test_unknown_users_and_authorities_get_nothing(self):
         self.issue("stranger")
@@ -86,7 +86,7 @@ class Tls(unittest.TestCase):
         for client in self.connect("admin", foreign), self.connect(None):
             with client, self.assertRaises(OSError):
                 client.ask("kv/range", key="k")
-        self.cluster.wait_for_line(1, "refused a TLS handshake from 127.0.0.1 (/CN=admin)")
+        self.cluster.node(1).wait_for_line("refused a TLS handshake from 127.0.0.1 (/CN=admin)")
         self.assertEqual(get(self.node.etcd, "/version"),
                          (400, "This port requires TLS. Use https:// instead of http://.\n"))
 
@@ -102,7 +102,7 @@ class Tls(unittest.TestCase):
         with self.assertRaises(OSError):
             self.connect(None).put("k")  # The warning about this handshake must not hide the next one.
         (self.files / "node.pem").write_text((self.files / "admin.pem").read_text())
-        self.cluster.wait_for_line(1, "is not a server's certificate")
+        self.cluster.node(1).wait_for_line("is not a server's certificate")
         self.assertEqual(serial_number(), first)
         self.issue("node", "--host", "127.0.0.1")
         eventually(lambda: serial_number() != first, "the node has its new certificate")

@@ -170,6 +170,10 @@ class Node:
         found = _SANITIZER_REPORT.search(log)
         return log[log.rfind(b"\n", 0, found.start()) + 1:][:20_000].decode(errors="replace") if found else ""
 
+    def wait_for_line(self, words):
+        """Waits until the log has the words. A line can appear later than the effect that it reports."""
+        eventually(lambda: words in self.log.read_text(), lambda: f"{words!r} in {self.log_tail()}")
+
     def log_tail(self, lines=25):
         if not self.log.exists():
             return "(no log)"

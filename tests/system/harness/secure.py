@@ -72,10 +72,6 @@ class SecureCluster(Cluster):
         self.node(number).process.wait()
         self.start(number)
 
-    def wait_for_line(self, number, words):
-        node = self.node(number)
-        eventually(lambda: words in node.log.read_text(), lambda: f"{words!r} in {node.log_tail()}")
-
 
 class Flawless:
     """A writer at each node, none of whose requests may fail. Each takes up the key file anew after

@@ -158,7 +158,7 @@ class ClientsThatDoNotRead(unittest.TestCase):
                 socket.send_multipart([b"", pack({"op": "SET", "key": f"{number}/{part}", "value": ""})])
                 eventually(lambda key=f"{number}/{part}": self.client.done("GET", key=key)["found"]
                            or "disconnected a client that is not reading" in self.node.log_tail(), "all are answered")
-        self.assertIn("disconnected a client that is not reading", self.node.log.read_text())
+        self.node.wait_for_line("disconnected a client that is not reading")
         self.assertTrue(self.client.done("GET", key="k")["found"])
 
     def test_short_events_wait_in_the_log_and_reach_those_that_read(self):

@@ -222,7 +222,7 @@ class Why(unittest.TestCase):
         with cluster.client(1, brief) as client:
             client.done("GET", key="k")
             offset.write_text("+2d")
-            cluster.wait_for_line(1, "the wall clock jumped forward")
+            cluster.node(1).wait_for_line("the wall clock jumped forward")
             self.assertEqual(client.ask("GET", key="k")["error"], "UNAUTHORIZED")
         self.why("refused", "clock", "expired.* < credentials expire by the clock of n1, where the wall clock jumped forward")
 

@@ -152,7 +152,7 @@ class WithNode(InDirectory):
         (self.directory / "data").rename(self.directory / '"data"')
         self.start('data = "data"\ncluster = "main"\n')
         self.assertEqual(self.client("get", "colour").strip(), "red")
-        self.assertIn("using the literal name", self.node.log.read_text())
+        self.node.wait_for_line("using the literal name")
 
     def test_config_set_reads_the_same_values(self):
         self.start("data = data\nhistory = 100,000\n")

@@ -68,7 +68,7 @@ class Discovery(unittest.TestCase):
 
         dns.targets = [host for host in ADDRESSES if not host.startswith("pod-1")]
         cluster.start(1, 3, 4)
-        cluster.wait_for_line(3, "no record names node 2")
+        cluster.node(3).wait_for_line("no record names node 2")
         cluster.node(3).terminate()
         self.assertEqual(cluster.node(3).process.wait(), 143)
         dns.targets = list(ADDRESSES)

@@ -131,7 +131,7 @@ class Files(unittest.TestCase):
                 node.prefix = few
             cluster.start()
             leader = cluster.wait_until_ready()
-            self.assertIn("--connections-max", cluster.node(leader).log.read_text())
+            cluster.node(leader).wait_for_line("--connections-max")
             address = cluster.node(leader).client
             idle = [socket.socket() for _ in range(self.LIMIT)]  # they say nothing
             for one in idle:
@@ -167,7 +167,7 @@ class Files(unittest.TestCase):
                     for _ in range(self.LIMIT):
                         crowd.enter_context(Client(address, kind))
                         self.assertTrue(cluster.ask(1, "SET", key="k", value="v" * 2_000)["ok"])
-                    self.assertIn(f"the port for {whose} temporarily rejects", node.log.read_text())
+                    node.wait_for_line(f"the port for {whose} temporarily rejects")
                     self.assertTrue(cluster.ask(1, "SNAPSHOT")["ok"])
                 eventually(lambda: f"the port for {whose} accepts new connections again" in node.log.read_text(),
                            "the port is open again")

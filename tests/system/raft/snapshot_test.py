@@ -93,7 +93,7 @@ class AFollowerIsFarBehind(unittest.TestCase):
             eventually(lambda: cluster.status(lost)["first"] > 5_000, "a snapshot was installed")
             cluster.wait_until_equal()
             load.check(self)
-            self.assertIn("installed a snapshot", cluster.node(lost).log.read_text())
+            cluster.node(lost).wait_for_line("installed a snapshot")
             with cluster.client(lost) as client:
                 items = client.scan_all(b"k00", limit=10_000, consistency="local")
                 self.assertEqual(len(items), 10_000)

@@ -181,7 +181,7 @@ class Login(unittest.TestCase):
         made = time.time()
         eventually(lambda: time.time() > made + 1, "the certificate has expired")
         (self.files / "expired.pem").rename(self.files / "node.pem")
-        self.cluster.wait_for_line(1, "has expired; the earlier certificate stays in use")
+        self.cluster.node(1).wait_for_line("has expired; the earlier certificate stays in use")
         self.assertEqual(self.days_until("raftbus_certificate_expiry"), [60, 60])
 
 

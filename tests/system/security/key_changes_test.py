@@ -16,7 +16,7 @@ SMALL_LOG = ["--segment-bytes", "64KiB", "--log-keep-bytes", "1", "--log-keep-en
 
 def rotate_node(cluster, number, *options):
     cluster.cli("keys", "rotate", f"n{number}", "--node-file", cluster.file(f"n{number}"), *options)
-    cluster.wait_for_line(number, "uses its new credential")
+    cluster.node(number).wait_for_line("uses its new credential")
 
 
 def wait_for_record(directory, words):
@@ -71,7 +71,7 @@ class Rotation(unittest.TestCase):
             with cluster.client(3, leaver) as client:
                 reply = client.ask("GET", key="k", consistency="local", timeout_ms=19_000)
             self.assertEqual(reply.get("error"), "UNAUTHORIZED", reply)
-            cluster.wait_for_line(3, "installed a snapshot")
+            cluster.node(3).wait_for_line("installed a snapshot")
 
     def test_a_node_that_knows_no_key_of_a_peer_gets_a_fresh_file(self):
         with SecureCluster() as cluster:
@@ -79,7 +79,7 @@ class Rotation(unittest.TestCase):
             for i in (1, 2):
                 rotate_node(cluster, i, "--force")
             cluster.start(3)
-            cluster.wait_for_line(3, "raftbus keys refresh")
+            cluster.node(3).wait_for_line("raftbus keys refresh")
             cluster.cli("keys", "refresh", "--node-file", cluster.file("n3"))
             cluster.restart(3)
             cluster.done(3, "NO-OP")
@@ -125,7 +125,7 @@ class Rotation(unittest.TestCase):
             cluster.done(1, "KEYS")
             removed = {**read_key(cluster.file("n4")), "server": read_key(cluster.file("n1"))["public"]}
             with Client(cluster.node(1).peer, key=removed):
-                cluster.wait_for_line(1, "its credential does not belong to a known node")
+                cluster.node(1).wait_for_line("its credential does not belong to a known node")
             self.assertRegex(cluster.cli("audit", "--by", "ops"), r"ops +members .*learners=\[n4")
 
 
@@ -150,7 +150,7 @@ class Losses(unittest.TestCase):
             cluster.cli("keys", "recover", "--node-file", cluster.file("n2"),
                         "--public=" + read_key(new)["public"], key="none")
             cluster.restart(2)
-            cluster.wait_for_line(3, "endorsed a new admin")
+            cluster.node(3).wait_for_line("endorsed a new admin")
             name = json.loads(cluster.cli("keys", "list", "-o", "json", key=new))["names"][-1]["name"]
             cluster.cli("keys", "revoke", name)
             cluster.kill_all()
@@ -236,7 +236,7 @@ class Upgrade(unittest.TestCase):
         self.assertIn("role admin", cluster.cli("keys", "list", at=plain[1], exits=6))
         cluster.node(3).options = []
         cluster.restart(3)
-        cluster.wait_for_line(1, "refused a peer")
+        cluster.node(1).wait_for_line("refused a peer")
 
 
 class Audit(unittest.TestCase):

@@ -112,6 +112,7 @@ class Keys(unittest.TestCase):
         status = client.done("STATUS")
         self.assertEqual((status["digest"], status["keys"], status["security"]), ("0" * 16, 0, "keys"))
         self.assertGreaterEqual(status["unauthorized"], 6)
+        self.cluster.node(2).wait_for_line("nosy lacks")
         self.assertEqual(self.cluster.node(2).log.read_text().count("nosy lacks"), 1)
 
     def test_revocation_reaches_open_connections_sessions_watches_and_traces(self):
@@ -166,7 +167,7 @@ class Keys(unittest.TestCase):
             for command in ("get k", "set k v", "status", "watch k"):
                 self.assertIn(says, cluster.cli(*command.split(), key=key, exits=6), command)
             # A client without a key may hang up before the node reads its greeting, and then "has no credential".
-            cluster.wait_for_line(1, "it has no " if key == "none" else says)
+            cluster.node(1).wait_for_line("it has no " if key == "none" else says)
         self.assertEqual(cluster.node(1).log.read_text().count("from 127.0.0.1: the credential of gone"), 1)
         cluster.cli("keys", "grant", "late", "--expires", "90d")
         cluster.cli("scan", key=cluster.file("late"))
@@ -229,7 +230,7 @@ class Keys(unittest.TestCase):
                           (read_key(cluster.file("n2")), "does not have the credential of node 3")):
             with Client(cluster.node(1).peer, key={**own, **server}) as peer:
                 peer.send_frames(msgpack.packb(["raftbus", 6, 0, 3, 1, 1]), b"")
-                cluster.wait_for_line(1, says)
+                cluster.node(1).wait_for_line(says)
                 self.assertFalse(peer.socket.poll(0))
 
     def test_a_node_refuses_to_start_unsafely(self):
@@ -259,7 +260,7 @@ class Limits(unittest.TestCase):
                              ("--handshakes-per-second", "connects too often")):
             with SecureCluster(1, [option, "10"]) as cluster:
                 crowd = self.connect(cluster, "127.0.0.2", 60)
-                cluster.wait_for_line(1, f"from 127.0.0.2: it {says}")
+                cluster.node(1).wait_for_line(f"from 127.0.0.2: it {says}")
                 cluster.done(1, "NO-OP")
                 eventually(lambda: all(map(hung_up, crowd)), "half-open connections are closed")
 
@@ -273,7 +274,7 @@ class Limits(unittest.TestCase):
             with cluster.client(1, cluster.unknown_key()) as stranger:
                 for _ in range(40):
                     stranger.send("GET", **large)
-                cluster.wait_for_line(1, "sent too much")
+                cluster.node(1).wait_for_line("sent too much")
 
     def test_a_stranger_is_told_so_and_then_hung_up_on(self):
         with SecureCluster(1) as cluster:

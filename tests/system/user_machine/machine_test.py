@@ -123,7 +123,7 @@ class Mistakes(Scene):
         cluster.wait_until_equal()
         [index] = [entry["index"] for entry in cluster.ask(1, "LOG")["entries"] if entry["value"] == b"boom"]
         for node in cluster.nodes.values():
-            self.assertIn(f"apply() at entry {index}: it went boom", node.log.read_text())
+            node.wait_for_line(f"apply() at entry {index}: it went boom")
 
     def test_a_failure_of_save_or_load_stops_the_node_and_loses_nothing(self):
         cluster = self.start(1, MACHINE_FLAW="fails_to_save")
@@ -231,7 +231,7 @@ class LargeAndSlow(Scene):
         cluster.join(4, at=leader, program=COUNTER)
         eventually(lambda: 4 in cluster.voters(leader), "the new member votes", seconds=600)
         cluster.wait_until_equal(seconds=600)
-        self.assertIn("installed a snapshot", cluster.node(4).log.read_text())
+        cluster.node(4).wait_for_line("installed a snapshot")
         self.assertEqual(cluster.ask(4, "QUERY", value="ballast", consistency="local")["value"], expected)
         self.assertEqual(cluster.ask(4, "QUERY", value="total", consistency="local")["value"], b"2000")
         self.assertEqual(self.terms(cluster), terms)
