@@ -213,7 +213,7 @@ class LostNodes(OnTerminal):
         frozen, other = cluster.others(leader)
         terminal = self.terminal(cluster, "trace", "--node", frozen)
         eventually(lambda: self.done(cluster, "NO-OP") and terminal.shows("Appended"), "the trace has begun")
-        cluster.node(frozen).process.send_signal(signal.SIGSTOP)
+        cluster.node(frozen).pause()
         terminal.read_until("fallen silent")
         terminal.read_until(f"→n{frozen}  replicator    Heartbeat")
         terminal.type(CTRL_C)
@@ -238,7 +238,7 @@ class LostNodes(OnTerminal):
         eventually(cluster.has_connected, "the nodes are connected")
         eventually(lambda: cluster.ask(1, "ELECT").get("leader") == 1, "n1 leads")
         cluster.wait_for_version()
-        cluster.node(2).process.send_signal(signal.SIGSTOP)
+        cluster.node(2).pause()
         for words, awaited in (("set", "k", "v"), "a quorum: only n1 stored"), (("get", "k"), "a quorum to confirm"):
             with Terminal([PROGRAM, *words, "--trace", "-t", "4s", "-e", cluster.node(1).client]) as terminal:
                 self.assertIn(f"it was waiting for {awaited}", flat(terminal.finish()[1]))
