@@ -17,7 +17,10 @@ from harness.timing import about_timing
 CALM = ["--allow-faults", "--election-timeout", "1s-2s"]
 
 
+@about_timing
 class Why(unittest.TestCase):
+    """A node that a busy machine stalls would be the true first cause of an incident."""
+
     def start(self, cluster=None):
         """The leader, and the followers."""
         self.cluster = self.enterContext(cluster or Cluster(options=CALM))
@@ -167,7 +170,6 @@ class Why(unittest.TestCase):
                    "the disk is full")
         self.why("refused", "disk-full", "NO_SPACE.* < the disk of n1 had no space")
 
-    @about_timing
     def test_a_priority(self):
         # n3 must answer within two heartbeats, each time for ten election timeouts, also on a busy machine.
         cluster = Cluster(options=["--election-timeout", "700ms-800ms", "--heartbeat", "300ms"])
