@@ -145,7 +145,7 @@ if [[ ${1:-} == pauses ]]; then
 fi
 
 if [[ ${1:-} == stalls ]]; then
-    RAFTBUS_STALL_PERIOD=${2:-2} exec "$top/tests/run.sh" system
+    RAFTBUS_STALL_PERIOD=${2:-2} exec "$top/tests/run.sh" system interop
 fi
 
 if [[ ${1:-} == memory ]]; then
