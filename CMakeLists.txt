@@ -1,4 +1,7 @@
 cmake_minimum_required(VERSION 3.24)
+if(POLICY CMP0174)
+    cmake_policy(SET CMP0174 NEW)  # The functions in cmake/ pass on arguments that may be empty.
+endif()
 # This is the one declaration of the version. After a change, run `cmake -P cmake/write_version.cmake`.
 project(raftbus VERSION 1.0.0 LANGUAGES CXX)
 
