@@ -72,7 +72,7 @@ std::vector<std::string> peer_urls_in(const nlohmann::json& member) {
 }
 
 // Returns the entries of a directory in a node of the v2 store; none if the directory is missing.
-const nlohmann::json& v2_directory(const nlohmann::json& parent, const std::string& name) {
+const nlohmann::json& v2_directory(const nlohmann::json& parent, std::string_view name) {
     static const nlohmann::json kEmpty = nlohmann::json::object();
     const auto node = parent.find(name);
     return node == parent.end() || node->at("Children").is_null() ? kEmpty : node->at("Children");
