@@ -8,6 +8,9 @@ if(RAFTBUS_SANITIZE AND NOT RAFTBUS_SANITIZE_TESTS)
     set(short_sanitizer_run ON)
 endif()
 
+# Tests whose names match this filter play many seeds, so ctest/tests.cmake adds them to the suite `seeds`.
+set(many_seeds Simulation.Seeds*:MachineSim.Seeds*)
+
 # raftbus_test(name LIBRARIES library... [ONLY regex] [EXCEPT regex] [SUITE suite] [PROPERTIES ...]):
 # defines a test program with those sources of the current folder. The default suite is `unit`.
 function(raftbus_test name)
@@ -27,7 +30,7 @@ function(raftbus_test name)
         add_test(NAME ${name} COMMAND ${name} --gtest_filter=-*KvTurns* WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
         set_tests_properties(${name} PROPERTIES LABELS unit TIMEOUT 1800 COST 3 ${ARG_PROPERTIES})
     else()
-        gtest_discover_tests(${name} TEST_PREFIX ${name}. NO_PRETTY_VALUES NO_PRETTY_TYPES
+        gtest_discover_tests(${name} TEST_PREFIX ${name}. TEST_FILTER -${many_seeds} NO_PRETTY_VALUES NO_PRETTY_TYPES
             DISCOVERY_MODE PRE_TEST DISCOVERY_TIMEOUT 60 WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}
             PROPERTIES LABELS ${ARG_SUITE} TIMEOUT 600 ${ARG_PROPERTIES})
     endif()

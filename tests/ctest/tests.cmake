@@ -64,6 +64,10 @@ foreach(file ${files})
     endif()
 endforeach()
 
+if(TARGET sim_test AND NOT short_sanitizer_run)
+    raftbus_check(seeds/sim_test seeds sim_test --gtest_filter=${many_seeds})
+endif()
+
 if(RAFTBUS_SANITIZE)
     raftbus_check(seeds/short sim ${run} seeds 1..16 --duration 5s)
     return()

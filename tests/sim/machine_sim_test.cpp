@@ -22,15 +22,24 @@ RunResult run_counter(Flaw flaw, RunOptions options) {
     return simulate(options);
 }
 
-TEST(MachineSim, ACorrectMachinePassesUnderAllFaults) {
+// Returns the number of commands that the runs have executed.
+std::size_t expect_seeds_to_pass(std::uint64_t first, std::uint64_t last) {
     std::size_t commands = 0;
-    for (std::uint64_t seed = 1; seed <= 30; ++seed) {
+    for (std::uint64_t seed = first; seed <= last; ++seed) {
         const RunResult result =
             run_counter(Flaw::none, {.seed = seed, .duration = 20s, .refine = seed % 6 == 0});
         EXPECT_EQ(result.ending, Ending::passed) << "seed " << seed << ": " << result.what;
         commands += result.machine_commands;
     }
-    EXPECT_GT(commands, 1'000U);
+    return commands;
+}
+
+TEST(MachineSim, ACorrectMachinePassesUnderAllFaults) {
+    EXPECT_GT(expect_seeds_to_pass(1, 6), 200U);
+}
+
+TEST(MachineSim, SeedsOfACorrectMachine) {
+    EXPECT_GT(expect_seeds_to_pass(7, 30), 800U);
 }
 
 TEST(MachineSim, EachMistakeIsNamed) {
