@@ -241,7 +241,7 @@ class MembersWithPasswords(WithMembers):
             token = client.raw("/v3/auth/authenticate", json.dumps({"name": "root", "password": "top"}))[1]["token"]
             request = json.dumps(encoded({"key": "large/0"}))
             self.assertIn("error", client.raw("/v3/kv/range", request, {"Authorization": token})[1])
-        damaged.logs("is intact again")
+        damaged.wait_for_line("is intact again")
         eventually(lambda: is_delivered("after the snapshot"), "the watch has resumed")
 
 

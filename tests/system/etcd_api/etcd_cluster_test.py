@@ -44,7 +44,7 @@ class Members(WithMembers):
         flag = second.arguments.index("--initial-advertise-peer-urls")
         del second.arguments[flag:flag + 2]
         second.start("")
-        second.wait().logs(f"the other members will connect to {second.peer_url}")
+        second.wait().wait_for_line(f"the other members will connect to {second.peer_url}")
         self.assertEqual(first.members()[second.peer_url]["name"], second.name)
 
     def test_the_leader_forgets_a_dead_member_whose_url_a_new_one_takes(self):
@@ -72,10 +72,10 @@ class Members(WithMembers):
             for learner in self.member(), self.member():
                 members[0].ctl("member", "add", learner.name, "--learner", "--peer-urls", learner.peer_url)
                 request = json.dumps({"ID": int(members[0].id_of(learner), 16)})
-                members[0].logs(f"{learner.peer_port} cannot be reached")
+                members[0].wait_for_line(f"{learner.peer_port} cannot be reached")
                 members.append(learner)
                 learner.start(cluster_of(*members), EXISTING)
-                learner.logs("ready to serve client requests")
+                learner.wait_for_line("ready to serve client requests")
                 status, body = client.raw("/v3/cluster/member/promote", request)
                 self.assertEqual(status, 200, body)
 
@@ -105,7 +105,7 @@ class Members(WithMembers):
         self.assertEqual(second.process.wait(PATIENCE), 0)
         second.start("")
         self.assertEqual(second.process.wait(PATIENCE), 0)
-        second.logs("this member was removed from the cluster, and stops")
+        second.wait_for_line("this member was removed from the cluster, and stops")
         self.assertEqual(eventually(first.healthy, "the first member leads") and first.value("k"), "moved")
         first.ctl("member", "add", second.name, "--peer-urls", second.peer_url)
         self.assertNotEqual(first.id_of(second), second_id)
@@ -157,7 +157,7 @@ class Members(WithMembers):
     def test_the_flags_of_a_first_start_that_has_found_no_peer_can_be_corrected(self):
         member = self.member()
         member.start(cluster_of(member, self.member()))
-        member.logs("serves clients at")
+        member.wait_for_line("serves clients at")
         member.kill()
         self.assertEqual(list(self.start(member)[0].members()), [member.peer_url])
 
@@ -166,7 +166,7 @@ class Members(WithMembers):
         for member in first, second:
             member.start(cluster_of(first, second))
         for text in "refuses this node: it belongs to cluster", "of another cluster; use the same --initial-cluster":
-            first.logs(text)
+            first.wait_for_line(text)
         self.assertNotRegex(first.log.read_text(), "--peers|--cluster|--join|raftbus keys")
 
     def test_a_damaged_member_gets_advice_in_the_terms_of_etcd(self):
@@ -227,7 +227,7 @@ class ClientTls(WithMembers):
         for files in None, self.certificate("bank"), self.certificate("stranger", "other", "DNS:shop.test"):
             self.assertEqual(fetch(f"{member.url}/version", self.context(files))[0], 0, files)
         self.assertEqual(fetch(f"{member.spare_url}/version")[0], 200)
-        member.logs("has no TLS, so its clients need no certificate")
+        member.wait_for_line("has no TLS, so its clients need no certificate")
 
     def test_only_an_alternative_name_with_at_most_a_whole_wildcard_is_an_allowed_host(self):
         member = self.with_tls("--trusted-ca-file", self.authority(), "--client-cert-allowed-hostname",
@@ -263,7 +263,7 @@ class PeerTls(WithMembers):
                 contextlib.suppress(ConnectionError):
             plain.sendall(b"\xff" + bytes(8) + b"\x7f\x03\x00NULL" + bytes(48))
             self.assertNotEqual(plain.recv(1), b"\xff")
-        member.logs("peer port: refused a TLS handshake")
+        member.wait_for_line("peer port: refused a TLS handshake")
 
     def test_silent_connections_do_not_keep_a_peer_out(self):
         member = self.start(self.tls_peer())[0]
@@ -276,19 +276,19 @@ class PeerTls(WithMembers):
         first, second = self.tls_peer(), self.tls_peer(files=files)
         for member in first, second:
             member.start(cluster_of(first, second))
-        first.logs("the TLS handshake has failed: IP address mismatch")
+        first.wait_for_line("the TLS handshake has failed: IP address mismatch")
         self.assertFalse(first.healthy())
         for source, target in zip(self.certificate("peer"), files):
             shutil.copy(source, target)
         first.wait()
-        second.logs("peer port: loaded new certificates")
+        second.wait_for_line("peer port: loaded new certificates")
 
     def test_the_common_name_does_not_prove_the_host_of_a_peer(self):
         first, second = self.tls_peer(), self.tls_peer(files=self.certificate("localhost"))
         second.peer_url = second.peer_url.replace("127.0.0.1", "localhost")
         for member in first, second:
             member.start(cluster_of(first, second))
-        first.logs("the TLS handshake has failed: hostname mismatch")
+        first.wait_for_line("the TLS handshake has failed: hostname mismatch")
 
     def test_members_connect_across_a_round_trip_of_400_ms(self):
         members = [self.tls_peer("--heartbeat-interval", "200", "--election-timeout", "1500") for _ in range(2)]

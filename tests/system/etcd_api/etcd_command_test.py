@@ -33,7 +33,7 @@ class Sources(WithMembers):
                             "--listen-peer-urls=http://localhost:0", "--unsafe-no-fsync=true"]
         self.start(member)
         self.assertEqual(member.members()["http://localhost:2380"]["clientURLs"], [member.url])
-        member.logs("ignoring flags that only tune etcd: --unsafe-no-fsync")
+        member.wait_for_line("ignoring flags that only tune etcd: --unsafe-no-fsync")
 
     def test_a_single_member_may_advertise_wildcards_as_container_images_do(self):
         member = self.one("--initial-advertise-peer-urls=http://0.0.0.0:1", "--advertise-client-urls=http://0.0.0.0:2",
@@ -48,7 +48,7 @@ class Sources(WithMembers):
         member.arguments = ["unshare", "--net", "sh", "-c", 'ip link set lo up && cd "$1" && exec "$0" etcd',
                             os.path.abspath(PROGRAM), self.directory]
         member.start("")
-        member.logs("ready to serve")
+        member.wait_for_line("ready to serve")
         self.assertEqual(member.listening_ports(), {2379, 2380})
         listed = subprocess.check_output(["nsenter", f"--target={member.process.pid}", "--net", "etcdctl", "member",
                                           "list"], text=True, timeout=PATIENCE)
@@ -63,7 +63,7 @@ class Sources(WithMembers):
         member.arguments = [*isolated, PROGRAM, "etcd", "--data-dir", member.data,
                             *(f"--listen-{kind}-urls=http://0.0.0.0:{port}" for kind, port in ports.items())]
         member.start("")
-        member.logs("ready to serve")
+        member.wait_for_line("ready to serve")
         connections = [f"3</dev/tcp/{host}/{port}" for host in ("127.0.0.1", "::1") for port in ports.values()]
         subprocess.run(["nsenter", f"--target={member.process.pid}", "--net", "bash", "-c",
                         " ".join([":", *connections])], timeout=PATIENCE, check=True)
@@ -75,9 +75,9 @@ class Sources(WithMembers):
                               "ETCD_TRUSTED_CAFILE": "ca.pem", "ETCD_CLIENT_CERT_AUTH": "", "ETCD_ENABLE_V2": "true",
                               "RAFTBUS_BACKUP_DRI": "backups"}
         self.start(member)
-        member.logs("did you mean ETCD_TRUSTED_CA_FILE?")
-        member.logs("did you mean RAFTBUS_BACKUP_DIR?")
-        member.logs("ETCD_ENABLE_V2 has no effect")
+        member.wait_for_line("did you mean ETCD_TRUSTED_CA_FILE?")
+        member.wait_for_line("did you mean RAFTBUS_BACKUP_DIR?")
+        member.wait_for_line("ETCD_ENABLE_V2 has no effect")
         self.assertNotRegex(member.log.read_text(), "ETCD_PORT|RAFTBUS_KEY|RAFTBUS_SCAN")
         self.assertEqual(member.members()[member.peer_url]["clientURLs"], [member.spare_url])
         self.assertRegex(member.tool("config"), r"scan-items-max +77 ")
@@ -101,8 +101,8 @@ class Sources(WithMembers):
         member.wait()
         self.assertEqual([one["name"] for one in member.members().values()], ["filed"])
         self.assertEqual(fetch(f"{member.spare_url}/health")[0], 200)
-        member.logs("--name and its variable have no effect")
-        member.logs("line 6, is unknown")
+        member.wait_for_line("--name and its variable have no effect")
+        member.wait_for_line("line 6, is unknown")
 
     def test_the_file_may_use_the_spellings_that_etcd_reads(self):
         member = self.with_file("<<: [{name: first}, {name: second, max-txn-ops: 0x400}]\nenable-grpc-gateway: y\n"
@@ -192,7 +192,7 @@ class Limits(WithMembers):
         member.kill()
         member.options = ["--max-request-bytes", "33554432"]
         self.start(member)
-        member.logs("exceeds the maximum, so 15728640 applies")
+        member.wait_for_line("exceeds the maximum, so 15728640 applies")
         self.assertEqual(member.value("k2999"), "v")
         self.assertIn("too many operations", txn(129)["error"])
 

@@ -82,16 +82,16 @@ class Quota(WithMembers):
     def test_the_alarm_can_be_disarmed_and_the_quota_follows_the_flag(self):
         member = self.one("--quota-backend-bytes=35000")
         self.fill(member)
-        member.logs("alarm NOSPACE: the keys and values have 30000 bytes")
+        member.wait_for_line("alarm NOSPACE: the keys and values have 30000 bytes")
         self.assertIn("alarm:NOSPACE", member.ctl("alarm", "disarm"))
-        member.logs("the alarm NOSPACE has ended")
+        member.wait_for_line("the alarm NOSPACE has ended")
         self.assertEqual(alarms_of(member), [])
         self.assertEqual((error_of_put(member, "k3"), alarms_of(member)), (NO_SPACE, ["NOSPACE"]))
         self.restart(member, "--quota-backend-bytes=45000")
         self.assertEqual([error_of_put(member, key) for key in ("k3", "k4")], [None, NO_SPACE])
         self.restart(member, "--quota-backend-bytes=-1")
         self.assertEqual((error_of_put(member, "k4"), alarms_of(member)), (None, []))
-        member.logs("has changed the cluster's quota from 45000 bytes to none")
+        member.wait_for_line("has changed the cluster's quota from 45000 bytes to none")
         self.assertNotIn("keys_max", member.tool("quota", "-o", "json"))
 
     def test_an_alarm_that_a_client_raises_lasts_until_it_is_disarmed(self):
@@ -125,14 +125,15 @@ class Quota(WithMembers):
         for key in "k2", "k3":
             self.restart(member, "--quota-backend-bytes=15000")
             self.assertEqual((error_of_put(member, key), alarms_of(member)), (None, []))
-        member.logs("--quota-backend-bytes 15000 is not enforced, because the keys and values already have 20000 bytes")
+        member.wait_for_line(
+            "--quota-backend-bytes 15000 is not enforced, because the keys and values already have 20000 bytes")
 
     def test_an_outgrown_quota_is_enforced_after_either_remedy(self):
         for deleted, quota, kept in ("k1", 15_000, ["k0"]), ("none", 25_000, ["k0", "k1"]):
             member = self.one()
             self.assertEqual([error_of_put(member, key) for key in ("k0", "k1")], [None, None])
             self.restart(member, "--quota-backend-bytes=15000")
-            member.logs("raise the quota or delete keys, and restart a member")
+            member.wait_for_line("raise the quota or delete keys, and restart a member")
             member.ctl("del", deleted)
             self.restart(member, f"--quota-backend-bytes={quota}")
             self.assertEqual(error_of_put(member, "k2"), NO_SPACE)
@@ -142,7 +143,7 @@ class Quota(WithMembers):
         member = self.one()
         member.tool("quota", "set", "", "--bytes", "35000")
         self.restart(member, "--quota-backend-bytes=15000")
-        member.logs("--quota-backend-bytes has no effect")
+        member.wait_for_line("--quota-backend-bytes has no effect")
         self.restart(member)
         self.fill(member)
         self.assertEqual(alarms_of(member), [])
@@ -151,7 +152,7 @@ class Quota(WithMembers):
 class Flags(WithMembers):
     def test_progress_follows_the_interval(self):
         member = self.one("--experimental-watch-progress-notify-interval=1ms")
-        member.logs("so 100ms applies")
+        member.wait_for_line("so 100ms applies")
         with JsonClient(address_of(member)) as client, concurrent.futures.ThreadPoolExecutor() as pool:
             responses = client.stream("watch", {"create_request": {"key": "idle", "progress_notify": True}})
             self.assertTrue(next(responses)["created"])
@@ -224,7 +225,7 @@ class Flags(WithMembers):
 
     def test_the_log_is_json_except_on_a_terminal(self):
         member = self.one()
-        member.logs("ready to serve")
+        member.wait_for_line("ready to serve")
         member.stop()
         lines = [json.loads(line) for line in member.log.read_text().splitlines()]
         self.assertTrue(all({"level", "ts", "msg"} <= set(line) for line in lines), lines)

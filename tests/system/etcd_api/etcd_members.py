@@ -70,9 +70,6 @@ class Member(Node):
         assert self.process.wait(PATIENCE) == 2, self.log_tail()
         return self.log_tail()
 
-    def logs(self, text):
-        eventually(lambda: text in self.log.read_text(), lambda: f"the log has {text!r}: {self.log_tail()}")
-
     def ctl(self, *words, **how):
         return etcdctl(self.url, *words, **how)
 

@@ -185,14 +185,14 @@ class PeerCertificates(WithMembers):
         lenient.kill()
         lenient.environment = {"SSL_CERT_FILE": str(self.certificate("other", None)[0])}
         lenient.start("")
-        lenient.logs("cannot be reached: the TLS handshake has failed")
+        lenient.wait_for_line("cannot be reached: the TLS handshake has failed")
 
     def test_a_cluster_moves_to_tls_one_member_at_a_time(self):
         certificate, key = self.certificate("peer")
         flags = ["--peer-cert-file", certificate, "--peer-key-file", key, "--peer-trusted-ca-file", self.authority()]
         members = first, second = self.start(self.member(*flags), self.member(*flags))
         initial_cluster = cluster_of(*members)
-        first.logs("flags protect only URLs with https")
+        first.wait_for_line("flags protect only URLs with https")
         # The first member moves to another port, and the second one only changes its scheme.
         first.ctl("member", "update", first.id_of(first), "--peer-urls", with_tls(first.spare_url))
         for member, url in (first, first.spare_url), (second, second.peer_url):
@@ -222,7 +222,7 @@ class PeerCertificates(WithMembers):
         with socket.create_server(("127.0.0.1", second.peer_port)) as listener:
             first.options = ["--listen-peer-urls", first.peer_url.replace("https", "http")]
             first.start("")
-            first.logs("its URL has TLS, but this member has no peer certificate")
+            first.wait_for_line("its URL has TLS, but this member has no peer certificate")
             first.kill()
             listener.setblocking(False)
             self.assertRaises(BlockingIOError, listener.accept)

@@ -373,9 +373,9 @@ class Tokens(Scene):
         wrong = self.send_logins("shop", ["outdated"] * 100)
         self.user("shop", "till").put("shop/a")
         self.assertEqual({one.getresponse().status for one in wrong}, {400})
-        self.first.logs(r'failed login of the user \"shop\" from 127.0.0.1: the password is wrong')
+        self.first.wait_for_line(r'failed login of the user \"shop\" from 127.0.0.1: the password is wrong')
         self.guest().auth("authenticate", name="eve\n", password="guess")
-        self.first.logs(r'failed login of the user \"eve\\x0a\" from 127.0.0.1: the user is unknown')
+        self.first.wait_for_line(r'failed login of the user \"eve\\x0a\" from 127.0.0.1: the user is unknown')
         self.assertNotIn("guess", self.first.log.read_text())
 
     def test_guesses_are_slowed_down_for_that_user_alone(self):

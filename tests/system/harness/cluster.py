@@ -171,8 +171,9 @@ class Node:
         return log[log.rfind(b"\n", 0, found.start()) + 1:][:20_000].decode(errors="replace") if found else ""
 
     def wait_for_line(self, words):
-        """Waits until the log has the words. A line can appear later than the effect that it reports."""
-        eventually(lambda: words in self.log.read_text(), lambda: f"{words!r} in {self.log_tail()}")
+        """Returns the last log line with the words. A line can appear later than the effect that it reports."""
+        return eventually(lambda: [line for line in self.log.read_text().splitlines(keepends=True) if words in line],
+                          lambda: f"{words!r} in {self.log_tail()}")[-1]
 
     def log_tail(self, lines=25):
         if not self.log.exists():

@@ -307,7 +307,7 @@ class EtcdRunbooks(WithMembers):
             flags = flags.replace("/var/lib/etcd", str(member.data))
             member.arguments = [PROGRAM, *self.on_loopback(flags + flag + cluster).split()]
         for member in self.start(*self.members):
-            member.logs("ready to serve client requests")
+            member.wait_for_line("ready to serve client requests")
         self.open_shell()
         self.follow("Start a cluster", slice(1, 2))
         [status] = PROCEDURES["Use raftbus's commands"]

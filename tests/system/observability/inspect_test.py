@@ -14,11 +14,6 @@ from observability.metrics_test import get, run, with_http
 from harness.secure import SecureCluster
 
 
-def logs(node, words):
-    return eventually(lambda: [line for line in node.log.read_text().splitlines() if words in line],
-                      lambda: f"{words!r} in {node.log_tail()}")[-1]
-
-
 class Logs(unittest.TestCase):
     def test_levels_change_by_actor_and_by_node(self):
         with Cluster(2) as cluster:
@@ -37,7 +32,7 @@ class Logs(unittest.TestCase):
                 each.log.write_text("")
             for leader in (2, 1):
                 eventually(lambda: cluster.ask(leader, "ELECT")["ok"], "it leads")
-            logs(node, "leader of term")
+            node.wait_for_line("leader of term")
             self.assertNotRegex(node.log.read_text(), "actor=(?!election)")
             self.assertEqual(cluster.node(2).log.read_text(), "")
 
@@ -68,11 +63,11 @@ class Logs(unittest.TestCase):
                                ("slow-request = 200ms", "slow-request is now 200ms")):
                 config.write_text(text)
                 node.process.send_signal(signal.SIGHUP)
-                logs(node, says)
+                node.wait_for_line(says)
             self.assertIn("slow-request = 200ms", ask_node(node, ask="options")["answer"])
             ask_node(node, ask="faults", sync_us=250_000)
             request = cluster.ask(1, "SET", key="k", value="v", trace=True)["request"]
-            self.assertRegex(logs(node, request), r"SET took .* Propose, .* storage Append, [\d.]{3,} replicator Appended, .*OutcomesReady")
+            self.assertRegex(node.wait_for_line(request), r"SET took .* Propose, .* storage Append, [\d.]{3,} replicator Appended, .*OutcomesReady")
 
 
 class WithKeys(unittest.TestCase):

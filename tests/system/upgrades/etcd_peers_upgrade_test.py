@@ -66,7 +66,7 @@ class LenientPeers(WithMembers):
         first, *_ = self.start_old_cluster()
         self.upgrade()
         for member in self.all:
-            member.logs(ENFORCES)
+            member.wait_for_line(ENFORCES)
             self.assertFalse(self.admits(member, "another-address"))
         self.all.pop().kill()
         self.restart(first)
@@ -75,7 +75,7 @@ class LenientPeers(WithMembers):
     def test_a_peer_with_the_certificate_of_another_host_stays_even_if_it_was_down(self):
         first, second, third = self.start_old_cluster(*self.as_client("another-domain"))
         self.upgrade()
-        first.logs(f"add the address to its certificate, or set {SKIP_HOSTS} on all members")
+        first.wait_for_line(f"add the address to its certificate, or set {SKIP_HOSTS} on all members")
         self.assertFalse(self.admits(first, "unknown-authority"))
         self.all.pop().kill()
         self.restart(first, second)
@@ -86,15 +86,15 @@ class LenientPeers(WithMembers):
         for member in self.all:
             member.options.append(SKIP_HOSTS)
         self.restart(*self.all)
-        first.logs(ENFORCES)
+        first.wait_for_line(ENFORCES)
 
     def test_a_certificate_that_go_refuses_stays_until_it_is_reissued(self):
         first, second, third = self.start_old_cluster(*self.as_client("sha224"))
         self.upgrade()
-        first.logs("/CN=sha224 or its authority is faulty")
+        first.wait_for_line("/CN=sha224 or its authority is faulty")
         third.options = self.usual
         self.restart(third, first, second)
-        first.logs(ENFORCES)
+        first.wait_for_line(ENFORCES)
         self.assertFalse(self.admits(first, "sha224"))
 
     def test_a_member_without_a_certificate_keeps_a_plain_peer_that_is_listed_with_https(self):
@@ -105,10 +105,10 @@ class LenientPeers(WithMembers):
         first.ctl(*update, first.peer_url.replace("http", "https"))
         self.install_new_release()
         self.upgrade()
-        second.logs("or correct the URL with etcdctl member update; then restart")
+        second.wait_for_line("or correct the URL with etcdctl member update; then restart")
         first.ctl(*update, first.peer_url)
         self.restart(*self.all)
-        second.logs(ENFORCES)
+        second.wait_for_line(ENFORCES)
 
 
 if __name__ == "__main__":
