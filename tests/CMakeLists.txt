@@ -8,13 +8,11 @@ if(RAFTBUS_SANITIZE AND NOT RAFTBUS_SANITIZE_TESTS)
     set(short_sanitizer_run ON)
 endif()
 
-# Tests whose names match this filter play many seeds, so ctest/tests.cmake adds them to the suite `seeds`.
-set(many_seeds Simulation.Seeds*:MachineSim.Seeds*)
-
-# raftbus_test(name LIBRARIES library... [ONLY regex] [EXCEPT regex] [SUITE suite] [PROPERTIES ...]):
-# defines a test program with those sources of the current folder. The default suite is `unit`.
+# raftbus_test(name LIBRARIES library... [ONLY regex] [EXCEPT regex] [SUITE suite] [SEEDS filter] [PROPERTIES ...]):
+# defines a test program with those sources of the current folder. The default suite is `unit`. The
+# tests that match GoogleTest's filter SEEDS belong to the suite `seeds` instead.
 function(raftbus_test name)
-    cmake_parse_arguments(PARSE_ARGV 1 ARG "" "ONLY;EXCEPT;SUITE" "LIBRARIES;PROPERTIES")
+    cmake_parse_arguments(PARSE_ARGV 1 ARG "" "ONLY;EXCEPT;SUITE;SEEDS" "LIBRARIES;PROPERTIES")
     raftbus_sources(sources ONLY "${ARG_ONLY}" EXCEPT "${ARG_EXCEPT}")
     add_executable(${name})
     raftbus_unit(${name} ${sources})
@@ -30,9 +28,13 @@ function(raftbus_test name)
         add_test(NAME ${name} COMMAND ${name} --gtest_filter=-*KvTurns* WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
         set_tests_properties(${name} PROPERTIES LABELS unit TIMEOUT 1800 COST 3 ${ARG_PROPERTIES})
     else()
-        gtest_discover_tests(${name} TEST_PREFIX ${name}. TEST_FILTER -${many_seeds} NO_PRETTY_VALUES NO_PRETTY_TYPES
-            DISCOVERY_MODE PRE_TEST DISCOVERY_TIMEOUT 60 WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}
+        set(discovery ${name} TEST_PREFIX ${name}. NO_PRETTY_VALUES NO_PRETTY_TYPES
+            DISCOVERY_MODE PRE_TEST DISCOVERY_TIMEOUT 60 WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+        gtest_discover_tests(${discovery} TEST_FILTER *-${ARG_SEEDS}
             PROPERTIES LABELS ${ARG_SUITE} TIMEOUT 600 ${ARG_PROPERTIES})
+        if(ARG_SEEDS)
+            gtest_discover_tests(${discovery} TEST_FILTER ${ARG_SEEDS} PROPERTIES LABELS seeds TIMEOUT 1800)
+        endif()
     endif()
 endfunction()
 

@@ -17,7 +17,8 @@ main use. "extra" runs all other tests, and "all" runs both sets. These are the 
   sim         the tests in virtual time, and 16 short seeds
   bats        launch/cluster.sh and the commands, as typed
   system      real clusters: the protocols, failures, random faults, garbage
-  seeds       200 simulated minutes, and 50 that are replayed and checked against Raft
+  seeds       200 simulated minutes, 50 that are replayed and checked against Raft, and the
+              tests of sim_test that play many seeds
   sanitizers  the unit tests and whole nodes under ASan and UBSan, and the bus under TSan
   interop     the clients in other languages, and other programs that read our formats
   lint        the syntax of the benchmarks and planted bugs, clang-tidy, linters and type checkers
@@ -123,8 +124,8 @@ run_suite() {
     esac
     build quick test_programs
     case $1 in
-    main) run_tests quick -LE '^extra$' ;;
-    rest) run_tests quick -L '^extra$' -LE '^lint$' ;;
+    main) run_tests quick -LE '^(extra|seeds)$' ;;
+    rest) run_tests quick -L '^(extra|seeds)$' -LE '^lint$' ;;
     any) run_tests quick ;;
     quick) run_tests quick -L '^(unit|quick)$' ;;
     *) run_tests quick -L "^$1\$" ;;

@@ -1,7 +1,7 @@
 # tests: registers the tests that are not GoogleTest programs: seeds, linters, and each file of bats
 # tests and of system tests.
 #
-# Each test has the label of its suite. `tests/run.sh` leaves out the tests that also have the label
+# Each test has the label of its suite. `tests/run.sh` leaves out the tests with the label `seeds` or
 # `extra`, and `tests/run.sh extra` runs exactly those. A new file is therefore always part of CI.
 
 # `tests/run.sh` runs these files, which cover each main use.
@@ -63,10 +63,6 @@ foreach(file ${files})
         raftbus_check(${name} ${suite} ${run} system ${module})
     endif()
 endforeach()
-
-if(TARGET sim_test AND NOT short_sanitizer_run)
-    raftbus_check(seeds/sim_test seeds sim_test --gtest_filter=${many_seeds})
-endif()
 
 if(RAFTBUS_SANITIZE)
     raftbus_check(seeds/short sim ${run} seeds 1..16 --duration 5s)
