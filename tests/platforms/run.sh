@@ -19,7 +19,7 @@ Tests the last commit in a Debian 13 that debootstrap creates. Needs root and mi
   crc       checks under qemu that CRC32C is correct on arm64, and uses the CPU's instructions
   seeds     compares the simulator's runs in each of the three builds with those of build/raftbus
   exchange  exchanges data directories, snapshots and backups between each build and build/raftbus
-  readme    runs both commands of the README in Debian 13
+  readme    runs both commands of the README in Debian 13, and then the other tests of CI
 
 By default all steps run, in this order.
   RAFTBUS_DEBIAN13  the folder of that system, which is kept (default /var/tmp/raftbus-debian13)
