@@ -5,6 +5,7 @@
 #include <linux/filter.h>
 #include <sys/socket.h>
 
+#include <algorithm>
 #include <cstring>
 
 #include "bus/open_files.hpp"
@@ -47,7 +48,10 @@ void PortLimit::take(const Frames& event) {
     std::memcpy(&value, static_cast<const char*>(event[0].data()) + sizeof kind, sizeof value);
     constexpr std::string_view kRaise = "raise the open file limit (ulimit -n, LimitNOFILE)";
     const Moment now = steady_now();
-    visitors_.on_event(kind, value, now);
+    if (kind == ZMQ_EVENT_ACCEPTED && shut_ && !filtered_)
+        visitors_.reject(value);
+    else
+        visitors_.on_event(kind, value, now);
     if (kind == ZMQ_EVENT_LISTENING) listeners_.insert(value);
     if (kind == ZMQ_EVENT_CLOSED) {  // with all its connections, which are not reported
         listeners_.erase(value);
@@ -67,13 +71,16 @@ void PortLimit::take(const Frames& event) {
 }
 
 // With a filter that passes nothing, the kernel drops attempts to connect; open connections do not
-// notice. Unbinding, which is libzmq's own way, would end them all.
+// notice. Unbinding, which is libzmq's own way, would end them all. Newer kernels allow the filter
+// only with CAP_NET_ADMIN. Without it, take() closes each connection that libzmq accepts.
 void PortLimit::shut(std::string_view why) {
     if (shut_ || listeners_.empty()) return;
     sock_filter nothing = BPF_STMT(BPF_RET | BPF_K, 0);
     const sock_fprog program{1, &nothing};
-    for (const int listener : listeners_)
-        shut_ |= setsockopt(listener, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program) == 0;
+    shut_ = true;
+    filtered_ = std::ranges::all_of(listeners_, [&](int listener) {
+        return setsockopt(listener, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program) == 0;
+    });
     complaints_.say(
         LogLevel::error, "port shut to " + whose_,
         fmt::format("the port for {} temporarily rejects new connections: {}", whose_, why),

@@ -54,6 +54,7 @@ private:
     std::set<int> listeners_;  // libzmq's descriptors of the port
     std::set<int> open_;       // those of its connections
     bool shut_ = false;
+    bool filtered_ = false;  // While the port is shut: whether the kernel drops new connections.
 };
 
 }  // namespace raftbus

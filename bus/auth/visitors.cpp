@@ -29,12 +29,13 @@ tcp_info traffic_of(int fd) {
 }
 
 // libzmq's thread may close the descriptor at any time, and its number may be used again. A
-// duplicate stays what it is.
+// duplicate stays what it is. If no descriptor is free for one, closing matters more than that
+// race.
 void hang_up(int fd, std::uint64_t cookie) {
     const int held = ::fcntl(fd, F_DUPFD_CLOEXEC, 0);
-    if (held < 0) return;
-    if (cookie && cookie_of(held) == cookie) ::shutdown(held, SHUT_RDWR);
-    ::close(held);
+    const int socket = held < 0 ? fd : held;
+    if (cookie && cookie_of(socket) == cookie) ::shutdown(socket, SHUT_RDWR);
+    if (held >= 0) ::close(held);
 }
 
 // `value` of ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL.
@@ -87,6 +88,11 @@ void Visitors::accepted(int fd, Moment now) {
     }
     from.handshakes.spend(1, limits_.handshakes_per_second, now);
     handshakes_.spend(1, 2 * limits_.handshakes_per_second, now);
+}
+
+void Visitors::reject(int fd) {
+    const std::uint64_t cookie = cookie_of(fd);
+    if (ports_.contains(local_name(fd).port)) hang_up(fd, cookie);
 }
 
 void Visitors::closed(int fd) {

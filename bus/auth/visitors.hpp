@@ -27,6 +27,9 @@ public:
                                    ZMQ_EVENT_DISCONNECTED | ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL |
                                    ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL;
     void on_event(int kind, int value, Moment now);
+    // Closes a connection that was just accepted, in the place of on_event(). The connection counts
+    // against no limit, because clients that retry would otherwise keep the port overrun.
+    void reject(int fd);
     // All addresses together have begun too many handshakes.
     bool overrun(Moment now) const { return !handshakes_.left(now, kBurst); }
     std::uint64_t refused() const { return refused_; }  // since the start

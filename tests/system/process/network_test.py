@@ -122,13 +122,13 @@ class Files(unittest.TestCase):
     """Clients use up the files that a node may open."""
 
     LIMIT = 256
+    PREFIX = ["prlimit", f"--nofile={LIMIT}:{LIMIT}"]
 
     def test_a_node_keeps_the_files_that_it_needs(self):
-        few = ["prlimit", f"--nofile={self.LIMIT}:{self.LIMIT}"]
         with Cluster(options=["--segment-bytes", "64KiB"]) as cluster:
             for node in cluster.nodes.values():
                 node.kill()
-                node.prefix = few
+                node.prefix = self.PREFIX
             cluster.start()
             leader = cluster.wait_until_ready()
             cluster.node(leader).wait_for_line("--connections-max")
@@ -159,7 +159,7 @@ class Files(unittest.TestCase):
         with Cluster(1, options=["--segment-bytes", "64KiB"]) as cluster:
             node = cluster.node(1)
             node.kill()
-            node.prefix = ["prlimit", f"--nofile={self.LIMIT}:{self.LIMIT}"]
+            node.prefix = self.PREFIX
             cluster.start()
             cluster.wait_until_ready()
             for whose, address, kind in (("peers", node.peer, zmq.DEALER), ("tracers", node.trace, zmq.SUB)):
@@ -176,6 +176,12 @@ class Files(unittest.TestCase):
     def _ticks(node):
         fields = pathlib.Path(f"/proc/{node.process.pid}/stat").read_text().rpartition(")")[2]
         return sum(int(field) for field in fields.split()[11:13])
+
+
+class FilesWithoutPrivileges(Files):
+    """A service has no capabilities, so a newer kernel does not let it attach a filter to its ports."""
+
+    PREFIX = [*Files.PREFIX, *(["setpriv", "--bounding-set=-net_admin"] if os.geteuid() == 0 else [])]
 
 
 class SixAndNames(unittest.TestCase):
