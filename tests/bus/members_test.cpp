@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 // Connections that follow the membership while the node runs, and which nodes are refused.
+#include "bus/open_files.hpp"
 #include "tests/bus/toy_node.hpp"
 
 namespace raftbus::testing {
@@ -71,6 +72,7 @@ TEST_F(ThreeNodes, AnAddressThatNobodyCanUseEndsNoNode) {
 }
 
 TEST_F(ThreeNodes, MoreMembersThanLibzmqHasSocketsForByItselfEndNoNode) {
+    raise_open_files();  // A node's process does so too. The usual soft limit of 1,024 is too low.
     Reconfigured news{.index = LogIndex(1)};
     for (std::uint32_t node = 10; node < 360; ++node)
         news.peers.push_back({.node = NodeId(node), .peer = loopback(ports[1])});
