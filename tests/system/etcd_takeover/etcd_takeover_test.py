@@ -250,8 +250,11 @@ class MovingIn(Switching):
         self.members.stop()
         for member in self.members.all:
             database, name = member.data / "member/snap/db", b'"name":"%s"' % second.name.encode()
-            self.assertIn(name, database.read_bytes())
-            database.write_bytes(database.read_bytes().replace(name, mark + b'"name":"m2"'))
+            # etcd 3.5.16 keeps the learner's first record, which has no name. Other versions need this edit.
+            stale = database.read_bytes().replace(name, mark + b'"name":"m2"')
+            self.assertNotIn(second.name.encode(), stale)
+            self.assertIn(b'"isLearner":true', stale)
+            database.write_bytes(stale)
         self.members.start(RAFTBUS)
         self.assertEqual(self.members.roles(), {self.first.peer: True, second.peer: True})
 
