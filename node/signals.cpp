@@ -55,7 +55,6 @@ void survive_signals() {
     // A user's machine already runs while the state is opened.
     use_signal_stack();
     for (const int signal : kFaultSignals) handle(signal, on_crash_signal);
-    handle(SIGABRT, on_crash_signal);
 }
 
 NodeSignals::NodeSignals(NodeInstance& node) {

@@ -19,9 +19,9 @@ inline bool pin_thread(int cpu) {
     return pthread_setaffinity_np(pthread_self(), sizeof cpus, &cpus) == 0;
 }
 
-// The signals that a thread's own instruction raises. If one of them is blocked, the kernel ends
-// the process without calling a handler.
-inline constexpr int kFaultSignals[] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL};
+// The signals that a thread's own fault raises. If one of them is blocked, the kernel or a newer
+// glibc's abort() ends the process without calling a handler.
+inline constexpr int kFaultSignals[] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT};
 
 // Gives the calling thread a stack for signal handlers, so that they run after an overflow of its
 // own. A thread that has one, such as a sanitizer's, keeps that.
