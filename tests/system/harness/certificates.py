@@ -10,6 +10,8 @@ their alternative names, none of which needs a name server.
 """
 
 import dataclasses
+import glob
+import os
 import pathlib
 import ssl
 import subprocess
@@ -27,15 +29,16 @@ class Kind:
     key: str = "P-256"  # A curve, an argument of -newkey, or the kind whose key is used again.
     options: tuple = ()  # Further options of `openssl x509`.
     trusted: tuple = ()  # The authorities to configure. The default is the root of the chain.
+    expired: bool = False
 
 
 AUTHORITIES = {
     "ca": Kind(issuer=""),
     "twin-ca": Kind(issuer="", subject="/CN=ca"),
     "untrusted-twin-ca": Kind(issuer="", subject="/CN=ca"),
-    "expired-copy-of-ca": Kind(issuer="", subject="/CN=ca", key="ca", options=("-days", "-1")),
+    "expired-copy-of-ca": Kind(issuer="", subject="/CN=ca", key="ca", expired=True),
     "other-ca": Kind(issuer=""),
-    "expired-ca": Kind(issuer="", options=("-days", "-1")),
+    "expired-ca": Kind(issuer="", expired=True),
     "weak-ca": Kind(issuer="", key="rsa:1024"),
     "unmarked-ca": Kind({"basicConstraints": None}, issuer=""),
     "intermediate-ca": Kind({"basicConstraints": "critical,CA:TRUE,pathlen:0"}),
@@ -71,7 +74,7 @@ WEAK = {
 REFUSED = {
     "server-only": Kind({"extendedKeyUsage": "serverAuth"}),
     "server-only-authority": Kind(issuer="server-ca"),
-    "expired": Kind(options=("-days", "-1")),
+    "expired": Kind(expired=True),
     "expired-authority": Kind(issuer="expired-ca"),
     "unknown-authority": Kind(issuer="other-ca", trusted=("ca",)),
     "untrusted-twin-authority": Kind({"authorityKeyIdentifier": "none"}, "untrusted-twin-ca", trusted=("ca",)),
@@ -79,7 +82,7 @@ REFUSED = {
     "named-like-a-trusted-authority": Kind({"authorityKeyIdentifier": "none"}, "untrusted-twin-ca", "/CN=ca",
                                            trusted=("ca",)),
     "expired-and-named-like-its-authority": Kind({"authorityKeyIdentifier": "none"}, subject="/CN=ca",
-                                                 options=("-days", "-1")),
+                                                 expired=True),
     "signed-by-a-leaf": Kind(issuer="no-usage"),
     "unmarked-authority": Kind(issuer="unmarked-ca"),
     "list-signing-authority": Kind(issuer="list-signing-ca"),
@@ -158,8 +161,9 @@ class Certificates:
             context.load_cert_chain(identity.certificate, identity.key)
         return context
 
-    def _openssl(self, *words):
-        done = subprocess.run(["openssl", *words], cwd=self.directory, capture_output=True, text=True, check=False)
+    def _openssl(self, *words, **variables):
+        done = subprocess.run(["openssl", *words], cwd=self.directory, env=os.environ | variables,
+                              capture_output=True, text=True, check=False)
         assert done.returncode == 0, f"{words}: {done.stderr}"
 
     def _text_of(self, name):
@@ -183,8 +187,11 @@ class Certificates:
         (self.directory / f"{name}.ext").write_text(
             "".join(f"{extension}={value}\n" for extension, value in extensions.items() if value))
         signer = ("-CA", f"{kind.issuer}.crt", "-CAkey", f"{kind.issuer}.key")
+        clock = {}
+        if kind.expired:  # OpenSSL 3.0 has no option for the dates, and 3.5 refuses a negative number of days.
+            clock = {"LD_PRELOAD": glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")[0], "FAKETIME": "-31d"}
         self._openssl("x509", "-req", "-in", f"{name}.csr", *(signer if kind.issuer else ("-key", f"{name}.key")),
-                      "-days", "30", "-extfile", f"{name}.ext", "-out", f"{name}.crt", *kind.options)
+                      "-days", "30", "-extfile", f"{name}.ext", "-out", f"{name}.crt", *kind.options, **clock)
 
 
 def _chain_of(name):
