@@ -10,8 +10,8 @@ import unittest
 from harness.cluster import PATIENCE
 from etcd_api.etcd_port import EtcdCluster, JsonClient
 
-SOURCES = pathlib.Path("/usr/share/gocode/src/go.etcd.io/etcd")  # golang-etcd-server-dev has etcd 3.4.
-PROTOS = ("etcdserver/etcdserverpb/rpc.proto", "auth/authpb/auth.proto")
+SOURCES = pathlib.Path("/usr/share/gocode/src/go.etcd.io/etcd")  # golang-etcd-server-dev installs them.
+PROTOS = ("*/etcdserverpb/rpc.proto", "*/authpb/auth.proto")  # The first folder differs between etcd 3.4 and 3.5.
 MANUAL = pathlib.Path(__file__).resolve().parents[3] / "docs/reference/etcd.md"
 # etcd has added these methods and fields up to version 3.6. In 3.4, HashKV has the path of Hash.
 NEWER_METHODS = {"/v3/auth/status": "AuthStatusRequest", "/v3/maintenance/downgrade": "DowngradeRequest",
@@ -26,7 +26,7 @@ WRONG_FOR_EVERY_TYPE = [[1]]
 
 def read_api():
     """Returns the request of each JSON path, and each message's fields as {name: type}."""
-    text = re.sub(r"//.*", "", "".join((SOURCES / name).read_text() for name in PROTOS))
+    text = re.sub(r"//.*", "", "".join(next(SOURCES.glob(name)).read_text() for name in PROTOS))
     methods = {path: request for request, path in re.findall(r'rpc \w+\((?:stream )?(\w+)\)[^"]*"(.*?)"', text)}
     messages = {name: {field: kind for kind, field in re.findall(r"((?:repeated )?[\w.]+) (\w+) = \d+", body)}
                 for name, body in re.findall(r"^message (\w+) \{(.*?)^\}", text, re.MULTILINE | re.DOTALL)}
