@@ -115,7 +115,7 @@ class Rehearsals(unittest.TestCase):
                             (files("peer-client-", "another-address"), "the voter m2 .* closes the connection"),
                             (files("peer-", "no-host"), "the client reports: IP address mismatch"),
                             (files("peer-", "unknown-authority"), "unable to get local issuer"),
-                            (files("peer-", "sha1"), "weak signature"),
+                            (files("peer-", "sha1"), "weak signature|signature digest algorithm too weak"),
                             (["--peer-cert-allowed-cn=other"], "the voter m2 .* certificate rejected"),
                             (["--tls-max-version=TLS1.2", "--cipher-suites=TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256"],
                              "clients cannot connect .* no shared cipher")):
