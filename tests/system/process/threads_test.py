@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: MPL-2.0
-"""How a real node's threads are scheduled."""
+"""How a real node's threads are scheduled, and which signals they accept."""
 
 import contextlib
 import os
 import pathlib
+import signal
 import subprocess
 import sys
 import unittest
@@ -15,6 +16,17 @@ from harness.timing import about_timing
 def policies(node):
     tasks = pathlib.Path(f"/proc/{node.process.pid}/task").iterdir()
     return {os.sched_getscheduler(int(task.name)) for task in tasks}
+
+
+def blocked_signals(node):
+    """Returns a set for the name of each thread."""
+    blocked = {}
+    for path in pathlib.Path(f"/proc/{node.process.pid}/task").glob("*/status"):
+        with contextlib.suppress(OSError):  # The thread may just have ended.
+            words = path.read_text().split()
+            mask = int(words[words.index("SigBlk:") + 1], 16)
+            blocked[words[1]] = {number for number in signal.Signals if mask & (1 << (number - 1))}
+    return blocked
 
 
 @contextlib.contextmanager
@@ -67,3 +79,14 @@ class Threads(unittest.TestCase):
             cluster.start(1)
             cluster.wait_until_ready()
             self.assertEqual(policies(node), {os.SCHED_IDLE})
+
+
+class SignalMasks(unittest.TestCase):
+    def test_the_threads_of_the_actors_block_no_signal_of_a_crash(self):
+        """A blocked signal would end the process without its report, for SIGABRT only with a newer glibc."""
+        crashes = signal.SIGSEGV, signal.SIGBUS, signal.SIGFPE, signal.SIGILL, signal.SIGABRT
+        with Cluster(size=1) as cluster:
+            node = cluster.node(cluster.wait_until_ready())
+            for thread in "raftbus-main", "raftbus-storage":
+                # A thread blocks all signals for a moment while it starts another one.
+                eventually(lambda: blocked_signals(node)[thread].isdisjoint(crashes), f"{thread} accepts {crashes}")
