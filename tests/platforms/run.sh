@@ -70,9 +70,9 @@ conda() {
     [[ -d $root/opt/$1/lib ]] || micromamba create -y -q -p "$root/opt/$1" -c conda-forge "${@:2}"
 }
 
-# program BUILD: prints the path of a script that runs the build outside of Debian 13.
+# program BUILD NAME: prints the path of a script that runs that program of the build outside of Debian 13.
 program() {
-    local binary=$root$tree/build/$1/raftbus libraries=$root/usr/lib/x86_64-linux-gnu loader
+    local binary=$root$tree/build/$1/$2 libraries=$root/usr/lib/x86_64-linux-gnu loader
     case $1 in
     gcc) loader=("$libraries/ld-linux-x86-64.so.2" --library-path "$libraries") ;;
     clang) loader=("$libraries/ld-linux-x86-64.so.2" --library-path "$root/opt/newest/lib:$libraries") ;;
@@ -118,7 +118,8 @@ step_seeds() {
     local build expected=$root$tree/build/seeds
     runs_of "$reference" >"$expected"
     for build in "${builds[@]}"; do
-        runs_of "$(program "$build")" | diff "$expected" -
+        # Under a loader or qemu, raftbus cannot start its simulator.
+        runs_of "$(program "$build" raftbus-sim)" | diff "$expected" -
         echo "$build: $(grep -c ' hash ' "$expected") runs are identical"
     done
 }
@@ -128,7 +129,7 @@ step_exchange() {
     install_missing <(printf '%s\n' python3-zmq python3-msgpack)
     for build in "${builds[@]}"; do
         echo "---- $build"
-        RAFTBUS_BIN=$reference RAFTBUS_OTHER_BIN=$(program "$build") PYTHONPATH=tests/platforms \
+        RAFTBUS_BIN=$reference RAFTBUS_OTHER_BIN=$(program "$build" raftbus) PYTHONPATH=tests/platforms \
             /usr/bin/python3 tests/system/run.py exchange_test
     done
 }
