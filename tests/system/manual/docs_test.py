@@ -18,6 +18,7 @@ from manual.pages import LOCAL_CLUSTER, REVISIONS, blocks_of, missing, pages
 from manual.reader import Reader, file_of
 from harness.secure import SecureCluster
 from harness.terminal import Terminal
+from harness.timing import about_timing
 from observability.diagnosis_test import ask_node
 
 RUN_HERE = {"console", "sh", "python"}
@@ -348,11 +349,16 @@ class Pages(unittest.TestCase):
                 except AssertionError as failure:
                     raise AssertionError(f"{block}: {failure}") from None
 
+    @about_timing
+    def test_docs_operations_debugging(self):
+        """On a busy machine, `trace why` would rightly report a stall instead of the staged cause."""
+        self.follow("docs/operations/debugging.md")
+
 
 for name in pages():
-    if blocks_run("here", name):
-        setattr(Pages, "test_" + re.sub(r"\W", "_", name.removesuffix(".md").lower()),
-                lambda self, page=name: self.follow(page))
+    method = "test_" + re.sub(r"\W", "_", name.removesuffix(".md").lower())
+    if blocks_run("here", name) and not hasattr(Pages, method):
+        setattr(Pages, method, lambda self, page=name: self.follow(page))
 
 if __name__ == "__main__":
     unittest.main()
