@@ -10,7 +10,7 @@ import time
 import unittest
 
 from harness.cluster import Cluster, eventually
-from harness.commands import HOUR_MS, WithClusters
+from harness.commands import HOUR_MS, WithClusters, refusal_without_quorum
 from harness.secure import SecureCluster
 
 SHORT_REVISION_END = 10**14  # Lua's JSON encoder rounds longer numbers.
@@ -251,7 +251,7 @@ class Copies(WithClusters):
         self.done(cluster, "SET", key="k", value="v")
         cluster.node(2).kill()
         eventually(lambda: cluster.ask(1, "STATUS")["leader"] == 0, "the survivor knows that it has no leader")
-        self.cli(cluster, "backup", self.file, "-t", "1s", "--consistency", "linearizable", exits=4)
+        refusal_without_quorum(cluster.node(1), "backup", self.file, "--consistency", "linearizable")
         made = self.cli(cluster, "backup", self.file, "-t", "1s", "-o", "json")
         self.assertIn("without a quorum", made.stderr)
         self.assertIs(json.loads(made.stdout)["local"], True)

@@ -15,7 +15,7 @@ from durability import rot_test
 from durability.full_disk_test import FullDisks, may_mount
 from durability.repair_test import FIRST_RECORD, flip, raftbus
 from harness.cluster import PATIENCE, Cluster, Node, eventually, free_ports
-from harness.commands import WithClusters
+from harness.commands import WithClusters, refusal_without_quorum
 from harness.secure import SecureCluster
 from raft.digest_test import spoil
 from security.key_changes_test import rotate_node
@@ -237,8 +237,7 @@ class Grown(Scene):
         self.diagnosed("If they are lost permanently, read `raftbus recover --help`")
         flip(min(self.first.data.glob("seg-*")), FIRST_RECORD)
         self.assertIn("raftbus recover on an intact directory", raftbus("check", self.first.data).stdout)
-        self.assertIn("see `raftbus recover`",
-                      self.cli(self.nodes, "repair", self.first.data, "-t", "3s", exits=4).stderr)
+        self.assertIn("see `raftbus recover`", refusal_without_quorum(survivor, "repair", self.first.data))
         self.assertIn("choose another surviving node", raftbus("recover", self.first.data, "--yes").stderr)
         survivor.kill()
         self.assertIn("Start it, then add nodes with --join", raftbus("recover", survivor.data, "--yes").stdout)

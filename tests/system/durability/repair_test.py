@@ -9,6 +9,7 @@ import subprocess
 import unittest
 
 from harness.cluster import PROGRAM, Cluster, eventually
+from harness.commands import refusal_without_quorum
 
 # In the first record of a segment, whatever its size: how far a segment is full depends on how many
 # writes came together, and behind its end nothing is damage.
@@ -157,10 +158,8 @@ class Damaged(unittest.TestCase):
             sound = self.repair(cluster, victim, leader)
             self.assertEqual(sound.returncode, 2)
             self.assertIn("nothing is damaged", sound.stderr)
-            alone = raftbus("repair", cluster.node(victim).data, "-e", cluster.node(leader).client,
-                            "-t", "2s", "--force")
-            self.assertEqual(alone.returncode, 4, alone)
-            self.assertIn("raftbus recover", alone.stderr)
+            alone = refusal_without_quorum(cluster.node(leader), "repair", cluster.node(victim).data, "--force")
+            self.assertIn("raftbus recover", alone)
             self.assertEqual(self.check(cluster, victim)["sound"], True, "nothing was changed")
             cluster.start(victim)
             cluster.wait_until_equal()

@@ -8,9 +8,25 @@ import tempfile
 import unittest
 from typing import Any
 
-from harness.cluster import PROGRAM, Cluster
+from harness.cluster import PROGRAM, Cluster, Node, eventually
 
 HOUR_MS = 3_600_000
+NOT_EXECUTED, UNANSWERED = 4, 5  # These are exit codes.
+
+
+def refusal_without_quorum(node: Node, *words: object) -> str:
+    """Runs a command that the node refuses at its deadline, and returns the error.
+
+    A node that is stalled at that moment gives no answer at all, so the command is repeated until the node answers.
+    """
+    def answered() -> subprocess.CompletedProcess[str] | None:
+        done = subprocess.run([PROGRAM, *map(str, words), "-e", node.client, "-t", "2s"], capture_output=True,
+                              text=True, timeout=120, check=False)
+        return None if done.returncode == UNANSWERED else done
+
+    done = eventually(answered, "the node answers before the deadline")
+    assert done.returncode == NOT_EXECUTED, done
+    return str(done.stderr)
 
 
 class WithClusters(unittest.TestCase):
