@@ -17,7 +17,8 @@ class OnThreeNodes(unittest.TestCase):
         cls.cluster = Cluster()
         cls.addClassCleanup(cls.cluster.close)
         cls.cluster.start()
-        cls.cluster.wait_until_ready()
+        cls.cluster.wait_until_ready()  # This call ignores a node that has exited.
+        assert all(node.runs() for node in cls.cluster.nodes.values()), cls.cluster.log_tails()
 
     def run(self, result=None):
         # New sockets for every test: what one leaves unread must not answer the next.
@@ -34,7 +35,7 @@ class OnThreeNodes(unittest.TestCase):
             try:
                 yield client
             except GeneratorExit:  # the loop was left by an exception
-                print(f"(at node {i}, {client.address})")
+                print(f"(at node {i}, {client.address}){self.cluster.log_tails()}")
                 raise
 
     def key(self, name):
