@@ -31,12 +31,11 @@ constexpr Duration kStopWithin = 500ms;
 
 Failure not_served(const StateJudged& judged) {
     if (judged.damaged) return state_damaged();
-    return {
-        .code = ErrorCode::busy,
-        .message =
-            "this node's state has diverged, so the node serves no data: send the request to "
-            "another node (the server log has details; raftbus repair --force rebuilds the state)",
-        .reason = Incident::Reason::state_wrong};
+    return {.code = ErrorCode::busy,
+            .message =
+                "this node's state has diverged, so the node serves no data: send the request to "
+                "another node (the server log has the details and the next step)",
+            .reason = Incident::Reason::state_wrong};
 }
 
 // What a request counts against the limit: its id is stored a second time, and a lease may take one

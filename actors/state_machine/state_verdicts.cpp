@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "messages/peers/member_advice.hpp"
 #include "messages/raft/versions.hpp"
 #include "messages/text.hpp"
 #include "storage/kv/metadata/parts.hpp"
@@ -146,7 +147,8 @@ std::string StateVerdicts::explanation() const {
            (found.by_majority ? ", a majority has " : ", the node that prevails has ") +
            hex(found.expected) +
            ". It no longer serves clients: stop it and run raftbus repair --force, so that it gets "
-           "its state from the others again";
+           "its state from the others again. " +
+           etcd_member_advice();
 }
 
 }  // namespace raftbus

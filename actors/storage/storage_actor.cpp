@@ -6,6 +6,7 @@
 
 #include "actors/dispatch.hpp"
 #include "messages/check.hpp"
+#include "messages/peers/member_advice.hpp"
 
 namespace raftbus {
 
@@ -67,7 +68,8 @@ void StorageActor::on(const SaveDivergence& save, const Envelope&) {
     context_.log(LogLevel::error,
                  "the disk is full, so this node would forget at a restart that its state has "
                  "diverged: stop the node, free some space, and run raftbus repair --force before "
-                 "you start it again");
+                 "you start it again. " +
+                     etcd_member_advice());
 }
 
 void StorageActor::on(const Append& append, const Envelope& envelope) {

@@ -21,6 +21,12 @@ inline std::string replace_member_advice() {
     return "replace the member: stop it, run etcdctl member remove, " + add_member_advice();
 }
 
+// Returns the sentence that follows the advice to run `raftbus repair`, in code that does not know
+// which command has started the node.
+inline std::string etcd_member_advice() {
+    return "With raftbus etcd, replace the member instead (docs/operations/membership.md)";
+}
+
 // Returns the steps for a member whose files of etcd cannot take part in the switch.
 inline std::string unusable_member_advice() {
     return "if the other members do not serve, start them again: with raftbus etcd if one of them "

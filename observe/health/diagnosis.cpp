@@ -6,6 +6,7 @@
 #include "messages/check.hpp"
 #include "messages/duration.hpp"
 #include "messages/incident.hpp"
+#include "messages/peers/member_advice.hpp"
 #include "messages/protocol/field.hpp"
 #include "observe/health/mismatch.hpp"
 #include "toolkit/display.hpp"
@@ -137,27 +138,29 @@ private:
     // ---- the rules
 
     void state(const NodeLook& node) {
-        constexpr std::string_view kRepair =
-            "Stop the node, and rebuild it from its peers: `raftbus repair DIRECTORY --force`.";
+        const std::string repair =
+            "Stop the node, and rebuild it from its peers: `raftbus repair DIRECTORY --force`. " +
+            etcd_member_advice() + ".";
         if (node.health().diverged)
             add_from_status(
                 "diverged", node,
                 fmt::format("'s data differs from the other nodes' data at entry {}.",
                             node[Field::diverged][Field::index].number()),
                 node[Field::diverged][Field::by_majority].is_true()
-                    ? kRepair
+                    ? repair
                     : "No majority agrees on the correct state. Compare the nodes with `raftbus "
                       "status` before you repair any of them.");
         if (node.health().damaged)
             add_from_status(
                 "damaged", node, " cannot read part of its data.",
                 "Check the node's disk. If a snapshot from the leader does not fix the damage, "
-                "stop the node and run `raftbus repair DIRECTORY`.");
+                "stop the node and run `raftbus repair DIRECTORY`. " +
+                    etcd_member_advice() + ".");
         if (node.health().kept_out)
             add_from_status(
                 "kept-out", node,
                 " has a different data directory from the one that the cluster has on record.",
-                kRepair);
+                repair);
     }
 
     void presence(const NodeLook& node) {

@@ -283,7 +283,7 @@ TEST(GatewayDigest, AnswersNothingFromAStateThatDiffers) {
     scene.ask(set(3, "k"));
     const Json refused = scene.reply();
     expect_failure(refused, "BUSY", "no");
-    EXPECT_NE(refused["message"].get<std::string>().find("raftbus repair"), std::string::npos);
+    EXPECT_NE(refused["message"].get<std::string>().find("the server log"), std::string::npos);
     scene.ask({{"op", "STATUS"}});
     EXPECT_EQ(scene.count<AskReport>(), 3u) << "it needs no state";
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "messages/crc32c.hpp"
+#include "messages/peers/member_advice.hpp"
 #include "messages/text.hpp"
 
 namespace raftbus {
@@ -481,12 +482,13 @@ void Leader::reset_progress(NodeId node, PeerProgress& peer) {
 // A follower keeps what it has acknowledged in a term. If it lacks some of that, it was given an
 // older copy of its data, or its disk has lost writes. It counts once it has acknowledged it again.
 void Leader::lacks_acknowledged(NodeId node, PeerProgress& peer) {
-    context_.log(LogLevel::error, to_text(node) +
-                                      " lacks entries that it had acknowledged, up to " +
-                                      std::to_string(peer.match().value) +
-                                      ": its data directory is an older copy, or its disk has lost "
-                                      "writes. The leader resends the entries; to be safe, stop "
-                                      "that node and run raftbus repair --force on its directory");
+    context_.log(LogLevel::error,
+                 to_text(node) + " lacks entries that it had acknowledged, up to " +
+                     std::to_string(peer.match().value) +
+                     ": its data directory is an older copy, or its disk has lost "
+                     "writes. The leader resends the entries; to be safe, stop "
+                     "that node and run raftbus repair --force on its directory. " +
+                     etcd_member_advice());
     reset_progress(node, peer);
 }
 

@@ -210,7 +210,8 @@ class Grown(Scene):
         self.nodes.start(1)
         spoil(self.nodes, 1)
         command = self.logged("stop it and run (raftbus repair --force)")
-        eventually(lambda: command in self.nodes.ask(1, "GET", key="key0").get("message", ""), "clients are told")
+        eventually(lambda: "the server log has" in self.nodes.ask(1, "GET", key="key0").get("message", ""),
+                   "clients are told")
         self.assertEqual(self.diagnosed("rebuild it from its peers: `(.*?)`").replace(" DIRECTORY", ""), command)
         self.repair(command)
         self.assertTrue(self.done(self.nodes, "GET", key="forgotten")["found"])

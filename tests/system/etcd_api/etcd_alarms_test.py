@@ -67,6 +67,7 @@ class Alarms(WithMembers):
         for number in range(25):
             error_of_put(first, f"k{number}")
         self.expect(members, raised)
+        third.wait_for_line("With raftbus etcd, replace the member instead")
         first.wait()
         second.wait()
 
