@@ -100,8 +100,9 @@ private:
     void check_peers(const StateReport& report) {
         const bool has_peers = report.members.size() > 1 && !member_.recover;
         const ReportedMember* const self = report.find(report.member);
+        // Healthy peers would refuse a faulty certificate too, and would then be reported as down.
         if (self != nullptr && has_usable_peer_files_)
-            rehearse_peer_handshake(
+            has_usable_peer_files_ = rehearse_peer_handshake(
                 member_, etcd::parse_urls(self->url, etcd::UrlUse::advertise).value().front(),
                 has_peers, findings_);
         if (!has_peers) return;

@@ -85,10 +85,10 @@ bool rehearse_peer_files(const EtcdMemberSettings& member, Findings& findings) {
     return rehearse_tls_files(net::TlsRole::relay_client, client, findings) && serves;
 }
 
-void rehearse_peer_handshake(const EtcdMemberSettings& member, const etcd::Url& url, bool has_peers,
+bool rehearse_peer_handshake(const EtcdMemberSettings& member, const etcd::Url& url, bool has_peers,
                              Findings& findings) {
     if (!member.peer_tls || !url.tls || is_automatic_certificate(member, member.peer_tls->server))
-        return;
+        return true;
     PeerTls tls = *member.peer_tls;
     // The allowed names need to list only the other members.
     for (net::TlsPolicy* const policy : {&tls.server.policy, &tls.client.policy}) {
@@ -96,18 +96,23 @@ void rehearse_peer_handshake(const EtcdMemberSettings& member, const etcd::Url& 
         policy->hosts.clear();
     }
     const Status tried = net::try_handshake(tls.server, tls.client, url.address.host);
-    if (tried) return findings.print("handshake", "as a server and as a client for peers");
+    if (tried) {
+        findings.print("handshake", "as a server and as a client for peers");
+        return true;
+    }
     const Failure failure(
         Exit::refused,
         fmt::format("a handshake of peers fails with {} as the server and {} as the client: {}",
                     tls.server.certificate, tls.client.certificate, tried.error().message),
-        fmt::format("have an authority of --peer-trusted-ca-file issue a certificate for {}, with "
-                    "the usages digitalSignature, serverAuth and clientAuth",
-                    url.address.host));
+        fmt::format(
+            "have an authority of --peer-trusted-ca-file issue a certificate for {}, with "
+            "a SHA-256 signature and the usages digitalSignature, serverAuth and clientAuth",
+            url.address.host));
     if (has_peers)
         findings.object(failure);
     else
         findings.warn(failure);
+    return false;
 }
 
 }  // namespace raftbus::cli::drop_in

@@ -12,8 +12,9 @@ void rehearse_client_tls(const EtcdMemberSettings& member, Findings& findings);
 // Returns false if the files for the peers cannot be loaded.
 bool rehearse_peer_files(const EtcdMemberSettings& member, Findings& findings);
 
-// Connects the member to itself at its peer URL, as a peer with the same flags would.
-void rehearse_peer_handshake(const EtcdMemberSettings& member, const etcd::Url& url, bool has_peers,
+// Connects the member to itself at its peer URL, as a peer with the same flags would. Returns
+// false if that handshake fails.
+bool rehearse_peer_handshake(const EtcdMemberSettings& member, const etcd::Url& url, bool has_peers,
                              Findings& findings);
 
 // Returns true if the member creates these files itself, so that they need not exist yet.

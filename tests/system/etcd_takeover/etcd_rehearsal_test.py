@@ -39,6 +39,7 @@ class Rehearsals(unittest.TestCase):
         actual, report = self.members.rehearse(self.members.all[0], *flags)
         self.assertEqual(actual, code, report)
         self.assertRegex(report, pattern)
+        return report
 
     def switch(self):
         self.members.stop()
@@ -115,12 +116,14 @@ class Rehearsals(unittest.TestCase):
                             (files("peer-client-", "another-address"), "the voter m2 .* closes the connection"),
                             (files("peer-", "no-host"), "the client reports: IP address mismatch"),
                             (files("peer-", "unknown-authority"), "unable to get local issuer"),
-                            (files("peer-", "sha1"), "weak signature|signature digest algorithm too weak"),
+                            (files("peer-", "sha1"), "weak.*SHA-256"),
                             (["--peer-cert-allowed-cn=other"], "the voter m2 .* certificate rejected"),
                             (["--tls-max-version=TLS1.2", "--cipher-suites=TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256"],
                              "clients cannot connect .* no shared cipher")):
             with self.subTest(text):
-                self.assert_report(2, text, *flags)
+                report = self.assert_report(2, text, *flags)
+                if "a handshake of peers fails" in report:
+                    self.assertNotIn("etcdctl member remove", report)
         self.switch()
 
     def test_a_single_member_needs_no_certificate_for_connections_to_peers(self):
