@@ -112,6 +112,19 @@ TEST(HistoryReferences, ALimitOfBytesCountsTheFiles) {
     }
 }
 
+TEST(HistoryReferences, OverwritesOfOldValuesDoNotEmptyAFullHistory) {
+    constexpr int kKeys = 600, kStride = 157;  // Successive overwrites hit different files.
+    Store store({.bytes = 600'000});
+    for (int write = 0; write < 3 * kKeys; ++write) {
+        store.overwrite(std::to_string(write * (write < kKeys ? 1 : kStride) % kKeys), 1);
+        const std::uint64_t kept =
+            store.applied().value - store.history().first(store.applied()).value;
+        if (write >= kKeys) {
+            ASSERT_GE(kept, 150U) << "after write " << write;
+        }
+    }
+}
+
 TEST(HistoryReferences, RareLargeValuesDoNotKeepManyFiles) {
     Store store;
     for (int i = 0; i < 30; ++i) {

@@ -20,6 +20,10 @@ constexpr std::uint64_t kSegmentsPerLimit = 8;
 // The first segments that refer to a file need only a part of it. The files may therefore be too
 // large by the size of this many segments, or by a quarter of the limit if that is less.
 constexpr std::uint64_t kSlackSegments = 8, kSlacksPerLimit = 4;
+// A reference keeps a file until the referring segment leaves. If new segments referred to the
+// oldest files, only dropping the whole history would free those. A reference therefore reaches
+// back by at most a quarter of the limit.
+constexpr std::uint64_t kReachesPerLimit = 4;
 
 }  // namespace
 
@@ -28,6 +32,7 @@ constexpr std::uint64_t kSlackSegments = 8, kSlacksPerLimit = 4;
 void HistoryLog::fit(std::uint64_t bytes_max) {
     if (bytes_max == 0) bytes_max = UINT64_MAX;
     segment_bytes_ = std::min(bytes_max / kSegmentsPerLimit, write_bytes_);
+    reach_bytes_ = bytes_max / kReachesPerLimit;
     files_.allow_slack(std::min(bytes_max / kSlacksPerLimit, kSlackSegments * write_bytes_));
 }
 
@@ -197,6 +202,17 @@ std::shared_ptr<HistoryWrite> HistoryLog::begin_write(bool sealed_only) {
     return write;
 }
 
+// `begin_page` is the first page of the segment that follows all others.
+std::uint64_t HistoryLog::first_page_in_reach(std::uint64_t begin_page) const {
+    std::uint64_t bytes = 0;
+    for (auto segment = segments_.rbegin(); segment != segments_.rend(); ++segment) {
+        bytes += segment->bytes + segment->referenced;
+        if (bytes > reach_bytes_) break;
+        begin_page = segment->begin_page;
+    }
+    return begin_page;
+}
+
 // Assigns pages before `end` to a new segment, until that has its size.
 NewSegment HistoryLog::next_segment(std::uint64_t end) {
     NewSegment segment;
@@ -211,7 +227,7 @@ NewSegment HistoryLog::next_segment(std::uint64_t end) {
     info.last = segment.pages.back()->last;
     info.previous = std::exchange(before_unassigned_, info.last);
     unassigned_bytes_ -= info.bytes;
-    files_.add(segment, segments_.empty() ? info.begin_page : segments_.front().begin_page);
+    files_.add(segment, first_page_in_reach(info.begin_page));
     info.bytes -= info.referenced;
     bytes_ -= info.referenced;
     segments_.push_back(info);

@@ -103,9 +103,12 @@ private:
 
     std::uint64_t end_page() const { return first_in_memory_ + pages_.size(); }
     void release_pages_before(std::uint64_t page);
+    std::uint64_t first_page_in_reach(std::uint64_t begin_page) const;
     NewSegment next_segment(std::uint64_t end);
 
     std::uint64_t write_bytes_, segment_bytes_ = write_bytes_;
+    // A new segment refers only to values that this much of the newest history has written.
+    std::uint64_t reach_bytes_ = UINT64_MAX;
 
     // The segments include those that are being written, whose pages are still in memory.
     std::deque<SegmentInfo> segments_;

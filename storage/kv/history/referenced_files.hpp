@@ -2,9 +2,9 @@
 // referenced_files: the value files to which the segments of the history refer.
 //
 // One reference keeps a whole file. A segment therefore copies a value instead if the files would
-// be much larger than the values, or if the change that wrote the value has left the history. In
-// the second case the copy replaces the file, so the value is still stored once. A long
-// deletion that removes most values of a file keeps the file, because a copy would free little.
+// be much larger than the values, or if the change that wrote the value is so old that its file
+// should leave the history soon. A long deletion that removes most values of a file keeps the file,
+// because a copy would free little.
 //
 // Owns: that choice, and the pins. Must not know: how a reference is stored.
 #pragma once
@@ -28,7 +28,7 @@ public:
     void allow_slack(std::uint64_t bytes) { slack_bytes_ = bytes; }
 
     // Chooses the values of a new segment that stay in their files, and sets `segment.files` and
-    // `referenced` of its header. `first_page` is the oldest page of the history.
+    // `referenced` of its header. Values that were written before `first_page` are copied.
     void add(NewSegment& segment, std::uint64_t first_page);
     // Pins the files of a stored segment. If a file is missing, it throws StateDamaged and changes
     // nothing.
