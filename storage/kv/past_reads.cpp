@@ -391,9 +391,12 @@ bool serves_next_page(const HistorySearch& search, const RangeQuery& rest, const
     constexpr std::size_t kLongPageItems = 64;
     if (!search.images->shortened()) return true;
     if (page.items.size() < kLongPageItems) return false;
-    std::size_t left = 0;
-    for (ChangedKeys key(search.images->images(), rest.scan); key.valid(); key.next()) ++left;
-    return 2 * left >= search.images->images().size();
+    const ImageSearch::Images& images = search.images->images();
+    const ScanQuery& scan = rest.scan;
+    const auto passed =
+        scan.reverse ? std::distance(images.lower_bound(scan.end.value().view()), images.end())
+                     : std::distance(images.begin(), images.lower_bound(scan.start.view()));
+    return 2 * passed <= std::ssize(images);
 }
 
 std::optional<Answer> read_range(KvReading& state, RangeQuery& query, SharedSearch& search,

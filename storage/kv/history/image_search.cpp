@@ -34,7 +34,10 @@ bool ImageSearch::advance(const HistoryView& view, SegmentSource& source,
     for (std::size_t i = view.page_at(next_); i < end && !settled(); ++i)
         search_page(*view.pages[i]);
     next_ = stops_at_gap ? ChangePosition{view.gap->revision} : view.end;
-    return read_records(source, segments_left > 0) && read_values(source, segments_left > 0);
+    if (may_lack_values_)
+        may_lack_values_ =
+            !read_records(source, segments_left > 0) || !read_values(source, segments_left > 0);
+    return !may_lack_values_;
 }
 
 // Records and values are read last, because the search drops most of the images that it finds. The
@@ -138,6 +141,7 @@ ImageSearch::Image ImageSearch::image_of(const ChangeRecord& change) const {
 }
 
 void ImageSearch::add(std::string_view key, Image image) {
+    if (image.record || image.unread) may_lack_values_ = true;
     existing_ += image.revision != 0;
     bytes_ += key.size() + image.size();
     images_.emplace(key, std::move(image));

@@ -80,6 +80,7 @@ private:
     ChangePosition next_;
     Images images_;
     std::uint64_t existing_ = 0, bytes_ = 0;  // The images with a revision, and the bytes of all.
+    bool may_lack_values_ = false;            // If it is false, no image has `record` or `unread`.
 };
 
 }  // namespace raftbus
