@@ -15,6 +15,11 @@ std::uint64_t tables_open_max(std::uint64_t files_max) {
     return std::clamp<std::uint64_t>(files_max / 16, least, 1 << 20);
 }
 
+// Open value files only save time, so clients get these descriptors under a low limit.
+std::uint64_t value_files_open_max(std::uint64_t files_max) {
+    return files_max < 4'096 ? 0 : files_max / 16;
+}
+
 std::uint64_t other_connections_max() {
     constexpr std::uint64_t kPart = 32, kLeast = 8, kMost = 4'096;
     return std::clamp(open_files_limit() / kPart, kLeast, kMost);
@@ -30,8 +35,8 @@ ClientFiles files_for_clients(const NodeSettings& settings, std::size_t members,
         open_files() + kSockets + kOfMember * members + 2 * other_connections_max() +
         EtcdPort::connections_max(settings) + HttpPorts::files_max(settings, members) +
         program_files + (settings.backups.directory.empty() ? 0 : BackupScheduler::kFilesMax);
-    const ClientFiles files =
-        share_files(limit, used, tables_open_max(limit) + kReserve, settings.connections_max);
+    const std::uint64_t for_data = tables_open_max(limit) + value_files_open_max(limit) + kReserve;
+    const ClientFiles files = share_files(limit, used, for_data, settings.connections_max);
     // Only the tools use the native port of `raftbus etcd`.
     if (files.connections < settings.connections_max && !settings.ports.etcd.member &&
         !settings.client_bind.empty())
@@ -39,8 +44,7 @@ ClientFiles files_for_clients(const NodeSettings& settings, std::size_t members,
             "open files are limited to {}, and the node itself needs {}, so it serves at most {} "
             "clients instead of {} (--connections-max); raise the limit with ulimit -n, or "
             "LimitNOFILE in the service file",
-            limit, used + tables_open_max(limit) + kReserve, files.connections,
-            settings.connections_max);
+            limit, used + for_data, files.connections, settings.connections_max);
     return files;
 }
 

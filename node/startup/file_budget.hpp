@@ -11,6 +11,8 @@ namespace raftbus::cli {
 
 // Returns how many tables of the state are kept open.
 std::uint64_t tables_open_max(std::uint64_t files_max);
+// Returns how many value files are kept open.
+std::uint64_t value_files_open_max(std::uint64_t files_max);
 
 // Limits the connections to the trace port, and those to the peer port besides the members' own.
 std::uint64_t other_connections_max();

@@ -119,9 +119,10 @@ NodeData open_node_data(const NodeSettings& settings, Inspector& inspector, cons
     data.identity = establish_identity(*data.disk, settings, data.keys, log);
     LogOptions log_options = settings.log;
     log_options.align_bodies = settings.disk.direct_appends;
-    log_options.values =
-        std::make_shared<ValueFiles>(open_posix_value_disk(settings.data, data.disk.get()),
-                                     settings.log.segment_bytes, settings.state.values.threshold);
+    log_options.values = std::make_shared<ValueFiles>(
+        open_posix_value_disk(settings.data, data.disk.get(),
+                              value_files_open_max(open_files_limit())),
+        settings.log.segment_bytes, settings.state.values.threshold);
     data.versions = spoken_versions(log);
     refuse_lost_log(*data.disk, data.identity, settings.data, log);
     data.log = open_known_log(data, log_options, settings.data);

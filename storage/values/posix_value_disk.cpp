@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: MPL-2.0
-// posix_value_disk: value files in a directory of a POSIX file system. A thread has one of them
-// open at a time, and none between two calls.
+// posix_value_disk: value files in a directory of a POSIX file system. Besides the files that
+// stay open, a thread has one file open at a time.
 #include <fcntl.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <cstdio>
 #include <filesystem>
+#include <mutex>
+#include <unordered_map>
 
 #include "messages/check.hpp"
 #include "storage/disk/gentle_pace.hpp"
@@ -22,10 +24,42 @@ constexpr std::uint32_t kNeighbours = 16 << 10;
 // Of a longer range, the kernel may read ahead only a part.
 constexpr std::uint64_t kAdvisedAtOnce = 128 << 10;
 
+using SharedFd = std::shared_ptr<const posix::Fd>;
+
+// The value files that stay open between reads. A scan of a large store finds each value in another
+// file, and opening a file costs about as much as reading a value. Any thread may call the methods.
+//
+// Invariant: at most `files_max` files are kept. Further ones are opened for each read.
+class KeptFiles {
+public:
+    explicit KeptFiles(std::size_t files_max) : files_max_(files_max) {}
+
+    // Returns null if the file is not kept.
+    SharedFd find(FileNumber file) const {
+        const std::lock_guard guard(mutex_);
+        const auto found = files_.find(file);
+        return found == files_.end() ? nullptr : found->second;
+    }
+    void offer(FileNumber file, const SharedFd& fd) {
+        const std::lock_guard guard(mutex_);
+        if (files_.size() < files_max_) files_.try_emplace(file, fd);
+    }
+    void forget(FileNumber file) {
+        SharedFd fd;  // Closing a file may wait for the disk, so it happens without the lock.
+        const std::lock_guard guard(mutex_);
+        if (auto entry = files_.extract(file)) fd = std::move(entry.mapped());
+    }
+
+private:
+    const std::size_t files_max_;
+    mutable std::mutex mutex_;
+    std::unordered_map<FileNumber, SharedFd> files_;
+};
+
 class PosixValueDisk final : public ValueDisk {
 public:
-    PosixValueDisk(std::string directory, Disk* disk)
-        : directory_(std::move(directory)), disk_(disk) {}
+    PosixValueDisk(std::string directory, Disk* disk, std::size_t open_files_max)
+        : directory_(std::move(directory)), disk_(disk), kept_(open_files_max) {}
 
     std::map<FileNumber, std::uint64_t> list() override {
         std::map<FileNumber, std::uint64_t> files;
@@ -74,12 +108,14 @@ public:
         const std::string name = path(segment_name(segment));
         if (std::rename(name.c_str(), path(value_file_name(segment)).c_str()) != 0)
             posix::fail("cannot rename", name, errno);
+        kept_.forget(segment);  // The segment may have replaced a file of an earlier log.
         sync_names();
     }
 
     void remove(FileNumber file, OldFile how) override {
         CHECK(disk_, "this directory is only read");
         const std::string name = value_file_name(file);
+        kept_.forget(file);
         if (::access(path(name).c_str(), F_OK) != 0 && errno == ENOENT) return;  // it was lost
         if (how == OldFile::recycled && begins_like_a_segment(file))
             disk_->recycle(name);
@@ -95,37 +131,42 @@ private:
         return std::filesystem::space(directory_, unknown).available;
     }
 
-    // None if it is missing or unreadable. Most files have left the log, and a segment may be
-    // retired between two attempts.
-    posix::Fd open(FileNumber file) const {
-        const std::string name = path(value_file_name(file));
-        int fd = ::open(name.c_str(), O_RDONLY | O_CLOEXEC);
-        if (fd < 0 && file < kFirstOwnFile) {
-            fd = ::open(path(segment_name(file)).c_str(), O_RDONLY | O_CLOEXEC);
-            if (fd < 0) fd = ::open(name.c_str(), O_RDONLY | O_CLOEXEC);
-        }
-        if (fd < 0 && errno != ENOENT && errno != EIO) posix::fail("cannot open", name, errno);
-        return posix::Fd(fd);
+    // Returns null if the file is missing or unreadable.
+    SharedFd open_name(const std::string& name) const {
+        const std::string file = path(name);
+        const int fd = ::open(file.c_str(), O_RDONLY | O_CLOEXEC);
+        if (fd < 0 && errno != ENOENT && errno != EIO) posix::fail("cannot open", file, errno);
+        return fd < 0 ? nullptr : std::make_shared<const posix::Fd>(fd);
+    }
+
+    // Most files have left the log, and a segment may be retired between two attempts. A segment is
+    // not kept open, because the log removes it without this class.
+    SharedFd open(FileNumber file) {
+        if (SharedFd kept = kept_.find(file)) return kept;
+        SharedFd fd = open_name(value_file_name(file));
+        if (fd) kept_.offer(file, fd);
+        if (!fd && file < kFirstOwnFile) fd = open_name(segment_name(file));
+        return fd ? fd : open_name(value_file_name(file));
     }
 
     // The log tells a recycled file by its old header, which nobody has looked at for a long time.
     bool begins_like_a_segment(FileNumber file) const {
         char bytes[kSegmentHeaderBytes];
         ValueRead head{.ref = {.size = sizeof bytes}, .into = bytes};
-        complete(open(file).get(), head);
+        if (const SharedFd fd = open_name(value_file_name(file))) complete(fd->get(), head);
         const auto header = decode_segment_header({bytes, head.got});
         return header && *header && (*header)->id.number == file;
     }
 
     // Skips the files whose reads are complete. The reads of one file are completed in order.
     template <class Use>
-    void each_file(std::span<ValueRead> reads, Use use) const {
+    void each_file(std::span<ValueRead> reads, Use use) {
         while (!reads.empty()) {
             const FileNumber file = reads.front().ref.place.file;
             std::size_t count = 1;
             while (count < reads.size() && reads[count].ref.place.file == file) ++count;
             if (const ValueRead& last = reads[count - 1]; last.got < last.ref.size)
-                if (const posix::Fd fd = open(file)) use(fd.get(), reads.first(count));
+                if (const SharedFd fd = open(file)) use(fd->get(), reads.first(count));
             reads = reads.subspan(count);
         }
     }
@@ -194,12 +235,14 @@ private:
 
     const std::string directory_;
     Disk* const disk_;
+    KeptFiles kept_;
 };
 
 }  // namespace
 
-std::unique_ptr<ValueDisk> open_posix_value_disk(std::string directory, Disk* disk) {
-    return std::make_unique<PosixValueDisk>(std::move(directory), disk);
+std::unique_ptr<ValueDisk> open_posix_value_disk(std::string directory, Disk* disk,
+                                                 std::size_t open_files_max) {
+    return std::make_unique<PosixValueDisk>(std::move(directory), disk, open_files_max);
 }
 
 }  // namespace raftbus

@@ -43,6 +43,8 @@ public:
 };
 
 // `disk` is that of the same directory, and outlives the result; null if values are only read.
-std::unique_ptr<ValueDisk> open_posix_value_disk(std::string directory, Disk* disk);
+// Up to `open_files_max` value files stay open between reads.
+std::unique_ptr<ValueDisk> open_posix_value_disk(std::string directory, Disk* disk,
+                                                 std::size_t open_files_max = 0);
 
 }  // namespace raftbus

@@ -116,7 +116,7 @@ includes() {
 @test "what the simulator runs has no clock, no randomness, no thread and no socket" {
     grep -rnE '_clock::now|clock_gettime|random_device|sleep_for|thread_local|std::(mutex|thread|async|atomic)|#include <zmq' \
         messages storage actors recording sim --include='*.?pp' |
-        grep -vE '^storage/(disk/(posix_disk.cpp|posix_reserve.hpp|gentle_pace.hpp):|(values/(files|cache|live_cache|cache_meter).hpp|kv/rocksdb/(read_ahead.hpp|room_merge.cpp|state_memory.hpp)):.*std::(atomic|mutex)|kv/rocksdb/table_file.cpp:.*thread_local)' | none
+        grep -vE '^storage/(disk/(posix_disk.cpp|posix_reserve.hpp|gentle_pace.hpp):|(values/(files|cache|live_cache|cache_meter).hpp|values/posix_value_disk.cpp|kv/rocksdb/(read_ahead.hpp|room_merge.cpp|state_memory.hpp)):.*std::(atomic|mutex)|kv/rocksdb/table_file.cpp:.*thread_local)' | none
 }
 
 @test "the translation of etcd's API has no clock, no thread and no socket" {
@@ -129,7 +129,7 @@ includes() {
     grep -rlE 'std::(jthread|thread\b[^:]|async|mutex|shared_mutex|condition_variable|counting_semaphore)' "${layers[@]}" --exclude-dir=cpp |
         only bus/workers/{job_runner.cpp,job_runner.hpp,worker.cpp,worker.hpp} os/resolver.cpp bus/client_port/receive_hook.cpp \
             bus/client_port/local_clients.hpp net/{relay,server}.?pp etcd/transport/scrapes.?pp node/etcd_port.?pp node/drop_in/{peer_leniency.hpp,tls_tunnels.hpp,peer_survey.?pp} etcd/auth/password_hasher.?pp \
-            storage/values/files.hpp bus/recent_marks.hpp bus/metrics/{client_sockets,journal,vitals}.hpp node/http/metrics.cpp observe/page/{login,sampler}.?pp node/backup/scheduler.?pp \
+            storage/values/{files.hpp,posix_value_disk.cpp} bus/recent_marks.hpp bus/metrics/{client_sockets,journal,vitals}.hpp node/http/metrics.cpp observe/page/{login,sampler}.?pp node/backup/scheduler.?pp \
             storage/disk/posix_{disk.cpp,reserve.hpp} cli/sim/seeds.cpp node/{black_box.hpp,host/{data_watch,log_writer}.?pp,inspector.?pp,instance.cpp,logger.cpp,value_recording.?pp} \
             bus/metrics/load_meter.hpp observe/page/{calls,faults,feed,gatherer,server,site,trends}.hpp cli/running/demo.cpp node/library/{private_logging.cpp,embedded/{call_thread.hpp,callback_thread.hpp,exit_hook.cpp,late_callbacks.hpp,running_node.?pp}} node/machine/call_watch.?pp
 }

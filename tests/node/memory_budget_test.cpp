@@ -58,6 +58,11 @@ TEST(FileBudgetTest, TheOpenTablesGrowWithTheLimitOnOpenFiles) {
     EXPECT_EQ(tables_open_max(65'536), 4'096U);
 }
 
+TEST(FileBudgetTest, ValueFilesStayOpenOnlyUnderAHighLimit) {
+    EXPECT_EQ(value_files_open_max(1'024), 0U);
+    EXPECT_EQ(value_files_open_max(65'536), 4'096U);
+}
+
 TEST(MemoryBudgetTest, TheSmallestBudgetShrinksTablesButStillAcceptsTheLargestRequest) {
     const NodeSettings settings = settings_with({"--memory", "256MiB"});
     EXPECT_EQ(settings.state.flush_bytes, 24 * kMiB);

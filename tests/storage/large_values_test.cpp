@@ -48,6 +48,28 @@ TEST(LargeValues, ASegmentOutlivesTheLogWhileSomethingInItIsLive) {
     EXPECT_EQ(store.get("a"), "");
 }
 
+TEST(LargeValues, AFewFilesStayOpenUntilTheyAreRemoved) {
+    ValueStore store;
+    const auto open_value_files = [&] {
+        std::size_t count = 0;
+        std::error_code closed;
+        for (const auto& fd : std::filesystem::directory_iterator("/proc/self/fd"))
+            count += read_symlink(fd.path(), closed).string().starts_with(store.path() + "/val-");
+        return count;
+    };
+    for (const char* key : {"a", "b", "c"}) {
+        store.write(set(key, large(*key)));
+        store.flush();
+    }
+    store.open();
+    for (const char* key : {"a", "b", "c"}) EXPECT_EQ(store.get(key), large(*key));
+    EXPECT_EQ(open_value_files(), ValueStore::kOpenFilesMax);
+
+    for (const char* key : {"a", "b", "c"}) store.write(erase(key));
+    store.flush();
+    EXPECT_EQ(open_value_files(), 0U);
+}
+
 TEST(LargeValues, NoneAreMadeWhileAMemberMayNotKnowThem) {
     ValueStore store(kKnowsReferences - 1);
     store.write(set("a", large('a')));

@@ -23,6 +23,7 @@ inline std::string large(char letter, std::size_t bytes = 1'000) {
 class ValueStore {
 public:
     static constexpr std::uint64_t kSegmentBytes = 16 << 10;
+    static constexpr std::size_t kOpenFilesMax = 2;
 
     explicit ValueStore(std::uint32_t version = kKnowsReferences) {
         open();
@@ -44,8 +45,9 @@ public:
         KvRocksdbOptions of_state;
         of_state.layers = layers;
         of_state.layers.values = options;
-        of_state.values = std::make_shared<ValueFiles>(open_posix_value_disk(path(), disk.get()),
-                                                       kSegmentBytes, options.threshold);
+        of_state.values =
+            std::make_shared<ValueFiles>(open_posix_value_disk(path(), disk.get(), kOpenFilesMax),
+                                         kSegmentBytes, options.threshold);
         log =
             std::move(Log::open(*disk, {.segment_bytes = kSegmentBytes, .values = of_state.values},
                                 kCommandPolicy)
