@@ -41,7 +41,7 @@ class AFollowerDiffers(unittest.TestCase):
                                ("SCAN", dict(prefix=b"k")), ("SET", dict(key=b"k", value=b"v"))):
                 reply = cluster.ask(wrong, op, **fields)
                 self.assertEqual((reply["error"], reply["executed"]), ("BUSY", NO), op)
-                self.assertIn("raftbus repair", reply["message"])
+                self.assertIn("the server log", reply["message"])
             self.assertIn("differs from the others'", cluster.node(wrong).log_tail())
             for other in cluster.others(wrong):
                 self.assertIsNone(diverged(cluster, other))
