@@ -26,7 +26,7 @@ machine idle otherwise.
                     instead of those; each load lasts at least 5 seconds. If RAFTBUS_KUBE_BIN is
                     the folder of kube-apiserver, also the time until that server is ready
   --workloads       lists, counts, calls, watches, leases, locks, logins and restarts on `raftbus etcd`
-                    beside the etcd in PATH, instead of those; a round takes about ten minutes
+                    beside the etcd in PATH, instead of those; a round has about 130 loads
   --scenarios REGEX with --workloads, only the matching scenarios, for example 'lists 50000'
   --rounds N        default 3
   --seconds N       how long each load is measured, after a second of warm-up (default 3)
@@ -303,8 +303,8 @@ measure_control_plane() {
 measure_workloads() {
     build_go_program etcd/workloads
     isolate
-    "$python" "$here/etcd/workloads.py" "$build/bench/workloads" "$bin" --rounds "$rounds" --scenarios "$scenarios" \
-        --port "$port" --directory "$work" 9>&- | tee "$out/table.md"
+    "$python" "$here/etcd/workloads.py" "$build/bench/workloads" "$bin" --rounds "$rounds" --seconds "$seconds" \
+        --scenarios "$scenarios" --port "$port" --directory "$work" 9>&- | tee "$out/table.md"
 }
 
 # usual_works WORK...: each of them with one value size at all concurrencies.

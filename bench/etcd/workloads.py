@@ -50,7 +50,8 @@ def measure(options: argparse.Namespace) -> Results:
             for store in STORES:
                 print(f"round {number}, {store}: {scenario}", file=sys.stderr)
                 for line in output_of(options.generator, "-server", servers[store], "-scenario", name, "-size", size,
-                                      "-port", str(options.port), "-dir", options.directory):
+                                      "-for", f"{options.seconds}s", "-port", str(options.port),
+                                      "-dir", options.directory):
                     print(f"  {line}", file=sys.stderr)
                     work, value, unit, latency = line.split("\t")
                     samples = results[scenario, work, unit][store]
@@ -87,6 +88,7 @@ def main() -> None:
     parser.add_argument("generator", help="the program that is built from bench/etcd/workloads/")
     parser.add_argument("raftbus", help="the program to measure")
     parser.add_argument("--rounds", type=int, default=3, help="how often each store runs each scenario")
+    parser.add_argument("--seconds", type=int, default=3, help="how long a row repeats its operation")
     parser.add_argument("--scenarios", default="", help="a regular expression that selects scenarios, such as 'lists'")
     parser.add_argument("--port", type=int, default=17700, help="the first of six free ports")
     parser.add_argument("--directory", default="/var/tmp", help="where the members keep their data")
