@@ -165,7 +165,8 @@ figures_full() {
 
 figures_crowded() {
     knows "$1" connections || return 0
-    call "$1" start
+    # The default limit depends on the machine's memory.
+    RAFTBUS_CONNECTIONS_MAX=$many_connections call "$1" start
     call "$1" fill "$keys"
     figure_connections "$1"
     call "$1" stop
