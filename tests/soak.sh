@@ -14,6 +14,7 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
        tests/soak.sh stalls [SECONDS]
        tests/soak.sh memory
        tests/soak.sh large [KEYS]
+       tests/soak.sh bench
        tests/soak.sh permissions [N]
        tests/soak.sh clients [KILLS]
        tests/soak.sh etcd [SECONDS]
@@ -49,6 +50,7 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
   memory      fills every limit of real nodes that have 1 GiB of memory each
   large       runs each load of `bench/compare.sh --large` on real nodes with KEYS keys, and fails
               if a request does (default 100000000, which needs about 70 GB of disk)
+  bench       runs each load and figure of `bench/compare.sh` briefly, and fails if one cannot be measured
   permissions sends N drawn requests under drawn roles to real nodes (default 10000000)
   clients     kills the leader under the Python, JavaScript, C++ and C clients, KILLS times for each
               (default 1000), after 10000 writes each time
@@ -369,6 +371,10 @@ if [[ ${1:-} == large ]]; then
         exit 1
     fi
     exit
+fi
+
+if [[ ${1:-} == bench ]]; then
+    exec "$top/bench/compare.sh" --only raftbus --quick --out "$top/build/soak-bench"
 fi
 
 if [[ ${1:-} == clang-tidy ]]; then
