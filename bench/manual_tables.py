@@ -1,13 +1,24 @@
 # SPDX-License-Identifier: MPL-2.0
-"""Formats the output of the benchmarks for performance.md, and derives the README's figures from that page.
+"""Formats the output of the benchmarks for performance.md, and derives the figures of other pages from that page.
 
 A region is the text between the lines `<!-- begin NAME -->` and `<!-- end NAME -->`. Every function raises ValueError
 if its input lacks what it needs, so that no page keeps an old figure unnoticed.
 """
 
 import re
+from collections.abc import Callable, Iterable
 
 Row = list[str]
+
+LARGEST_STORE_GB = 6.3
+LARGE_STORES = ("0.63 GB", "2.1 GB", f"{LARGEST_STORE_GB} GB", "etcd, 2.1 GB")
+# The steps of large_store.py, by their names in the manual.
+TASKS = {"fill": "Fill the store", "list": "List all keys", "stream": "Send a snapshot to a client",
+         "snapshot": "`etcdctl snapshot save`", "hash": "`etcdctl endpoint hashkv`",
+         "restart": "Kill and restart the leader", "replace": "Replace a member", "delete": "Delete all keys",
+         "backup": "`raftbus backup`", "restore": "`raftbus restore`"}
+# The scenarios and clients of overload/run.py.
+OVERLOADS = {("disk", "go"): "Writes, raftbus", ("lists", "go"): "Lists, raftbus", ("lists", "etcd"): "Lists, etcd"}
 
 
 def find(pattern: str, text: str) -> re.Match[str]:
@@ -34,6 +45,12 @@ def first_table(output: str) -> str:
 
 def rows_of(table: str) -> list[Row]:
     return [line[2:-2].split(" | ") for line in table.splitlines()]
+
+
+def records_of(output: str) -> list[dict[str, str]]:
+    """Returns the rows of the first table, with each cell under the title of its column."""
+    head, _, *rows = rows_of(first_table(output))
+    return [dict(zip(head, row, strict=True)) for row in rows]
 
 
 def markdown(rows: list[Row]) -> str:
@@ -76,6 +93,55 @@ def workloads(output: str) -> str:
         find(r"^The geometric mean .*", output)[0],
         "The command prints all rows. In these, raftbus needs more than etcd, or has a higher median latency:",
         markdown([head, rule, *filter(is_behind, rows)])])
+
+
+def large_store(*outputs: str) -> str:
+    """Takes one output for each of LARGE_STORES. Shows the times of the tasks, and then what clients have noticed."""
+    runs = [{record["Step"]: record for record in records_of(output)} for output in outputs]
+
+    def table(title: str, rows: list[Row]) -> str:
+        return markdown([[title, *LARGE_STORES], ["---", *("---:" for _ in LARGE_STORES)], *rows])
+
+    def task_row(step: str, cell: str) -> Row:
+        return [TASKS[step], *(cell.format_map(run[step]) if step in run else "–" for run in runs)]
+
+    def day_row(title: str, column: str, combine: Callable[[Iterable[float]], float]) -> Row:
+        # A killed leader always causes an election and failed updates, and a restore begins with a new cluster.
+        return [title, *(f"{combine(float(run[step][column]) for step in run.keys() - {'restart', 'restore'}):,.0f}"
+                         for run in runs)]
+
+    with_updates = [step for step in TASKS if step not in ("fill", "restore")]
+    return "\n\n".join([
+        table("Seconds (CPU seconds)", [task_row(step, "{Seconds} ({CPU s})") for step in TASKS]),
+        table("Slowest update, ms", [task_row(step, "{Worst ms}") for step in with_updates]),
+        table("In the other tasks than the restart and the restore",
+              [day_row("Failed updates", "Failed updates", sum), day_row("Elections", "Elections", sum),
+               day_row("Largest heap of a member, MB", "Heap MB", max),
+               day_row("Largest data directory, MB", "Disk MB", max)])])
+
+
+def overload(output: str) -> str:
+    """Shows one column for each load."""
+    records = records_of(output)
+    loads = list(dict.fromkeys(record["Load"] for record in records))
+    rows = [["Calls", "Figure", *(f"{load}× the capacity" for load in loads)], ["---", "---", *("---:" for _ in loads)]]
+    for (scenario, client), title in OVERLOADS.items():
+        curve = [record for record in records if (record["Scenario"], record["Client"]) == (scenario, client)]
+        if len(curve) != len(loads):
+            raise ValueError(f"the output has {len(curve)} of {len(loads)} loads for {title!r}")
+        rows += [[title, "Useful work", *(f"{100 * float(record['Useful work']):.0f} %" for record in curve)],
+                 ["", "Calls that fail without effect", *(record["Not executed"] for record in curve)],
+                 ["", "Calls with an unknown outcome", *(record["Unknown"] for record in curve)]]
+    return markdown(rows)
+
+
+def sizing_regions(page: str) -> dict[str, str]:
+    times = {row[0]: row for row in rows_of(first_table(find_region(page, "large")[1]))}
+    rows = [["Task", "Seconds", "CPU seconds"], ["---", "---:", "---:"]]
+    for step in "backup", "stream", "replace", "restore":
+        totals = find(r"(\S+) \((\S+)\)", times[TASKS[step]][-2]).groups()  # The last column is etcd's.
+        rows.append([TASKS[step], *(f"{float(total) / LARGEST_STORE_GB:.0f}" for total in totals)])
+    return {"maintenance": markdown(rows)}
 
 
 def readme_regions(page: str) -> dict[str, str]:

@@ -1,9 +1,9 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: MPL-2.0
-"""Runs the benchmarks of the manual, and writes their figures into performance.md and the README.
+"""Runs the benchmarks of the manual, and writes their figures into performance.md, sizing.md and the README.
 
-The run needs root, an idle machine, etcd 3.5 in PATH, and an hour. An interrupted run continues with the first
-benchmark that has no result. All results in the directory must come from the same program.
+The run needs root, an idle machine, etcd 3.5 in PATH, 50 GB of disk, and two hours. An interrupted run continues with
+the first command that has no result. All results in the directory must come from the same program.
 """
 
 import argparse
@@ -20,20 +20,27 @@ import manual_tables as tables
 from optimized import PROGRAM, ROOT
 
 PAGE = ROOT / "docs/reference/performance.md"
+README = ROOT / "README.md"
+SIZING = ROOT / "docs/operations/sizing.md"
 
 
 @dataclasses.dataclass(frozen=True)
 class Benchmark:
     name: str  # This is also the name of its region in the page.
-    command: str
-    format_output: Callable[[str], str] = tables.first_table
+    commands: tuple[str, ...]
+    format_outputs: Callable[..., str] = tables.first_table  # It receives the output of each command.
 
 
 BENCHMARKS = (
-    Benchmark("native", "bench/compare.sh --only raftbus,etcd --seconds 1 --trials 3 --overwrites 4",
+    Benchmark("large", ("bench/etcd/large_store.py --keys 210000", "bench/etcd/large_store.py --keys 700000",
+                        "bench/etcd/large_store.py --keys 2100000", "bench/etcd/large_store.py --keys 700000 --etcd"),
+              tables.large_store),
+    Benchmark("native", ("bench/compare.sh --only raftbus,etcd --seconds 10 --trials 3 --overwrites 4",),
               tables.native),
-    Benchmark("control-plane", "bench/compare.sh --control-plane"),
-    Benchmark("workloads", "bench/compare.sh --workloads", tables.workloads),
+    Benchmark("control-plane", ("bench/compare.sh --control-plane --seconds 10",)),
+    Benchmark("workloads", ("bench/compare.sh --workloads --seconds 10 --rounds 1",), tables.workloads),
+    Benchmark("overload", ("bench/overload/run.py --scenarios disk lists --clients go etcd --loads 0.5 1 3 10",),
+              tables.overload),
 )
 
 
@@ -46,18 +53,26 @@ def claim(results: pathlib.Path) -> None:
     record.write_text(digest)
 
 
-def output_of(benchmark: Benchmark, results: pathlib.Path) -> str:
-    saved = results / f"{benchmark.name}.txt"
+def output_of(command: str, place: pathlib.Path) -> str:
+    """Runs the command, unless its output is saved beside `place`. Its further results go into that directory."""
+    saved = place.with_suffix(".txt")
     if not saved.exists():
-        words = benchmark.command.split()
+        words = command.split()
         if words[0] == "bench/compare.sh":
-            words += ["--out", str(results / benchmark.name)]
-        print(f"running {benchmark.command}", file=sys.stderr)
+            words += ["--out", str(place)]
+        print(f"running {command}", file=sys.stderr)
         done = subprocess.run(words, cwd=ROOT, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True, check=False)
         if done.returncode:
-            sys.exit(f"'{benchmark.command}' has failed (above). Correct the cause, and run this script again.")
+            sys.exit(f"{done.stdout}'{command}' has failed (above). Correct the cause, and run this script again.")
         saved.write_text(done.stdout)
     return saved.read_text()
+
+
+def region_of(benchmark: Benchmark, results: pathlib.Path) -> str:
+    outputs = [output_of(command, results / f"{benchmark.name}-{number}")
+               for number, command in enumerate(benchmark.commands, 1)]
+    label = "Command" if len(outputs) == 1 else "Commands"
+    return f"{label}: `{'`, `'.join(benchmark.commands)}`\n\n{benchmark.format_outputs(*outputs)}"
 
 
 def main() -> None:
@@ -68,14 +83,15 @@ def main() -> None:
     if not os.path.exists(PROGRAM):
         sys.exit(1)  # The module `optimized` has printed the cause.
     claim(results)
-    regions = {benchmark.name: f"Command: `{benchmark.command}`\n\n"
-                               + benchmark.format_output(output_of(benchmark, results)) for benchmark in BENCHMARKS}
-    regions["machine"] = tables.machine((results / "native/settings.txt").read_text())
+    regions = {benchmark.name: region_of(benchmark, results) for benchmark in BENCHMARKS}
+    regions["machine"] = tables.machine((results / "native-1/settings.txt").read_text())
     page = tables.with_regions(PAGE.read_text(), regions)
-    readme = tables.with_regions((ROOT / "README.md").read_text(), tables.readme_regions(page))
+    readme = tables.with_regions(README.read_text(), tables.readme_regions(page))
+    sizing = tables.with_regions(SIZING.read_text(), tables.sizing_regions(page))
     PAGE.write_text(page)
-    (ROOT / "README.md").write_text(readme)
-    shutil.copy(results / "native/throughput.svg", PAGE.parent)
+    README.write_text(readme)
+    SIZING.write_text(sizing)
+    shutil.copy(results / "native-1/throughput.svg", PAGE.parent)
 
 
 if __name__ == "__main__":

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MPL-2.0
-"""The README's figures are those of performance.md, and that page hides no row in which raftbus is behind."""
+"""Other pages have the figures of performance.md, and that page hides no row in which raftbus is behind."""
 
 import re
 import sys
@@ -31,10 +31,14 @@ class Figures(unittest.TestCase):
         readme = (ROOT / "README.md").read_text()
         self.assertEqual(readme, tables.with_regions(readme, tables.readme_regions(PAGE)))
 
+    def test_the_times_per_gigabyte_follow_from_the_page(self):
+        sizing = (ROOT / "docs/operations/sizing.md").read_text()
+        self.assertEqual(sizing, tables.with_regions(sizing, tables.sizing_regions(PAGE)))
+
     def test_the_page_has_the_current_command_of_each_benchmark(self):
-        commands = re.findall(r'Benchmark\("[\w-]+", "([^"]+)"', (ROOT / "bench/publish.py").read_text())
+        commands = re.findall(r'"(bench/\S+ --[^"]+)"', (ROOT / "bench/publish.py").read_text())
         self.assertTrue(commands)
-        self.assertCountEqual(re.findall(r"(?m)^Command: `(.*)`$", PAGE), commands)
+        self.assertCountEqual("`, `".join(re.findall(r"(?m)^Commands?: `(.*)`$", PAGE)).split("`, `"), commands)
 
     def test_every_row_in_which_raftbus_is_behind_is_shown(self):
         [behind] = (part for part in tables.workloads(WORKLOADS).split("\n\n") if part.startswith("|"))
