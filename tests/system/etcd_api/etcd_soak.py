@@ -168,8 +168,9 @@ class PatroniWithPassword(Patroni, WithMembers):
                         "role grant-permission databases --prefix readwrite /service/", "user add patroni:secret",
                         "user grant-role patroni databases", "auth enable"):
             self.members[0].ctl(*command.split())
+        # Without use_proxies, Patroni 3.0 asks for the members before it logs in, which etcd 3.5.30 refuses too.
         self.store = {"hosts": [member.url.removeprefix("http://") for member in self.members],
-                      "username": "patroni", "password": "secret"}
+                      "username": "patroni", "password": "secret", "use_proxies": True}
 
     def under_faults(self, seconds):
         """Kills and restarts the members in turn. A restart makes the tokens of that member invalid."""
