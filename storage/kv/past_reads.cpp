@@ -5,6 +5,7 @@
 #include <array>
 
 #include "storage/kv/key_hash.hpp"
+#include "storage/kv/lookups/key_lookups.hpp"
 #include "storage/kv/metadata/parts.hpp"
 #include "storage/kv/scan.hpp"
 
@@ -307,12 +308,13 @@ std::optional<Answer> get_as_of(KvReading& state, const GetQuery& query, SharedS
     const std::string_view key = query.key.view();
     const KeyInterval keys = KeyInterval::of_key(key);
     if (auto beyond = out_of_reach(state, keys, query.as_of, query.pin)) return *beyond;
-    const auto unchanged = [&] {
+    // After a missed look-up the caller discards the answer, so no search begins.
+    const auto needs_no_search = [&] {
         const std::uint64_t revision = state.revision_of(key, work);
-        return revision != 0 && revision <= query.as_of.value;
+        return state.lookups().missed() || (revision != 0 && revision <= query.as_of.value);
     };
     std::optional<Held> held;
-    if (is_present(state, query.as_of) || (!search && unchanged())) {
+    if (is_present(state, query.as_of) || (!search && needs_no_search())) {
         held = state.get_some(key, work);
     } else {
         if (!search) search = std::make_shared<HistorySearch>(HistorySearch{query.as_of});
@@ -328,12 +330,15 @@ std::optional<Answer> get_many(KvReading& state, const KeysQuery& query, SharedS
     const bool present = !query.as_of || is_present(state, query.as_of);
     ScanAnswer page{.as_of = query.as_of, .with_version = query.with_version};
     page.items.reserve(query.keys.size());
+    KeyLookups& lookups = state.lookups();
     for (const SharedBytes& key : query.keys) {
         const std::size_t done = page.items.size();
         // The number of keys bounds the work in the present, but not the searches of the past.
         if (done > 0 && (page.bytes_read >= query.bytes_max || (!present && !work.left()))) break;
         if (done % ExpectedKeys::kKeysMax == 0)
             prefetch(state, std::span(query.keys).subspan(done));
+        // Another wait would replace the loaded keys, and the query might then wait forever.
+        const bool ends_at_miss = done > 0 && lookups.has_loaded_set() && !lookups.missed();
         Held held;
         if (present) {
             held = state.get_some(key.view(), work);
@@ -348,6 +353,7 @@ std::optional<Answer> get_many(KvReading& state, const KeysQuery& query, SharedS
             if (found == nullptr) break;
             held = std::move(found->item);
         }
+        if (ends_at_miss && lookups.take_miss()) break;
         Item& item = page.items.emplace_back(std::move(held).value_or(Item()));
         item.key = key;
         page.bytes_read += key.size() + item.value.size();

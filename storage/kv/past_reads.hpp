@@ -17,7 +17,8 @@ namespace raftbus {
 std::optional<Answer> get_as_of(KvReading& state, const GetQuery& query, SharedSearch& search,
                                 Work& work);
 // ScanAnswer, or OutOfReach. The search is that of the first key. The answer ends before any other
-// key whose search needs a job.
+// key whose search needs a job. If the query has waited for its keys, the answer also ends before
+// any other key that is still not in memory.
 std::optional<Answer> get_many(KvReading& state, const KeysQuery& query, SharedSearch& search,
                                Work& work);
 // HistoryAnswer, RevisionTooLarge, or OutOfReach.

@@ -79,6 +79,24 @@ protected:
     void finish_jobs() {
         for (node.run(actor, {}); !node.jobs.empty(); node.run(actor, {})) node.finish_job(actor);
     }
+    // Reads the keys with one query, and returns the values of the first page. The page is empty if
+    // the read keeps waiting.
+    Texts read_together(const Texts& keys, LogIndex as_of = {}) {
+        KeysQuery query{.bytes_max = 4 << 20, .as_of = as_of};
+        for (const std::string& key : keys) query.keys.push_back(SharedBytes::copy(key));
+        give(ReadState{number = number.next(), {}, {query}});
+        for (int job = 0; job < 1'000 && !node.jobs.empty(); ++job) {
+            node.finish_job(actor);
+            node.run(actor, {});
+        }
+        const std::vector<StateRead> replies = node.take<StateRead>();
+        Texts values;
+        if (const auto* page = std::get_if<ScanAnswer>(&replies.back().answers.at(0))) {
+            EXPECT_EQ(page->more, page->items.size() < keys.size());
+            for (const Item& item : page->items) values.emplace_back(item.value.view());
+        }
+        return values;
+    }
     void expect_applied_after_lookups() {
         EXPECT_LT(state.applied().index, last);
         finish_jobs();
@@ -224,6 +242,31 @@ TEST_F(StateMachineLookupsWithHistory, TheOldValueOfAPlainSetIsLoadedFirst) {
     finish_jobs();
     EXPECT_EQ(state.applied().index, last);
     EXPECT_EQ(state.lookups().blocking(), blocking);
+}
+
+class StateMachineLookupsWithLongHistory : public StateMachineLookups {
+protected:
+    StateMachineLookupsWithLongHistory()
+        : StateMachineLookups({.history = {.revisions = 100'000}}) {}
+};
+
+TEST_F(StateMachineLookupsWithLongHistory, SeveralKeysOfAPastRevisionAreLoadedTogether) {
+    store({set("c", "3")});
+    const LogIndex as_of = last;
+    store(std::vector(5'000, set("other", "v")));  // A search of these changes needs a job.
+    EXPECT_EQ(read_together({"a", "b", "c"}, as_of), (Texts{"1", "2", "3"}));
+    EXPECT_EQ(read_together({"absent", "a", "b"}, as_of), (Texts{"", "1", "2"}));
+}
+
+TEST_F(StateMachineLookups, AQueryOfSeveralKeysIsAnsweredAsFarAsItsKeysWereLoaded) {
+    // One round of jobs loads only a third of these values.
+    for (Texts keys = store_many(200, 16 << 10); !keys.empty();) {
+        const Texts values = read_together(keys);
+        ASSERT_FALSE(values.empty());
+        EXPECT_EQ(values, Texts(values.size(), std::string(16 << 10, 'v')));
+        keys.erase(keys.begin(), keys.begin() + std::ssize(values));
+    }
+    EXPECT_EQ(state.lookups().blocking(), 0U);
 }
 
 TEST_F(StateMachineLookups, BatchesWhoseValuesExceedTheBoundAreLoadedInSeveralRounds) {

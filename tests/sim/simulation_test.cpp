@@ -153,6 +153,12 @@ TEST(Simulation, SeedsWithANewNodeThatIsNeeded) {
     }
 }
 
+// A node without a cache reads several keys at a past revision.
+TEST(Simulation, AReadOfSeveralKeysFromTheDiskEnds) {
+    const RunResult result = simulate(run_of(734, 60s));
+    EXPECT_FALSE(result.failed()) << result.what;
+}
+
 // In these runs, some syncs are much faster than the others.
 TEST(Simulation, OneFastSyncDoesNotEndTheHandlingOfOverload) {
     for (const std::uint64_t seed : {239U, 495U})

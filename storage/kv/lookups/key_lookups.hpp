@@ -76,6 +76,10 @@ public:
     // Returns true if a look-up of this pass has missed its key since the last call. Such a look-up
     // reports the key as absent, so everything that was computed from it must be discarded.
     bool take_miss() { return std::exchange(missed_, false); }
+    // Returns what take_miss() would return, but does not reset it.
+    bool missed() const { return missed_; }
+    // Returns true if the current pass uses a set that jobs have loaded.
+    bool has_loaded_set() const { return loaded_ != nullptr; }
     // Returns the number of look-ups since the start that were allowed to block.
     std::uint64_t blocking() const { return blocking_; }
 
