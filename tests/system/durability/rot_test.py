@@ -16,8 +16,11 @@ def value_of(key):
 
 
 def rot(cluster, number, third=1):
-    """Flips a bit of a value in each file of the node's state; none of them has been read yet."""
-    files = list((cluster.node(number).data / "state").glob("*.sst"))
+    """Flips a bit of a value in each large file of the node's state; none of them has been read yet.
+
+    In a small file the bit could hit the metadata, without which the node refuses to start.
+    """
+    files = [path for path in (cluster.node(number).data / "state").glob("*.sst") if path.stat().st_size > 24 << 10]
     assert files
     for path in files:
         with open(path, "r+b") as file:
