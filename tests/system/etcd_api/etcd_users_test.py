@@ -272,6 +272,8 @@ class Tokens(Scene):
         self.prepare(3)
         self.enable()
         for at in 2, 3:
+            # As in etcd, a member ignores tokens until it has applied AuthEnable. A read waits for that.
+            self.guest(at, self.shop.token).ask("kv/range", key="shop/a")
             self.guest(at, self.shop.token).put("shop/a")
         forged = self.shop.token[:5] + ("A" if self.shop.token[5] != "A" else "B") + self.shop.token[6:]
         self.assertEqual(self.guest(2, forged).error("kv/put", key="shop/a"), BAD_TOKEN)
