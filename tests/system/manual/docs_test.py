@@ -354,6 +354,11 @@ class Pages(unittest.TestCase):
         """On a busy machine, `trace why` would rightly report a stall instead of the staged cause."""
         self.follow("docs/operations/debugging.md")
 
+    @about_timing
+    def test_docs_operations_tracing(self):
+        """The client leaves a stalled node, so its write would take another path than the page shows."""
+        self.follow("docs/operations/tracing.md")
+
 
 for name in pages():
     method = "test_" + re.sub(r"\W", "_", name.removesuffix(".md").lower())
