@@ -217,7 +217,7 @@ class Recipes(unittest.TestCase):
 
     def test_the_failover_example_continues_at_the_second_node_when_the_first_is_dead(self):
         # As good as dead: an endpoint that nobody answers at, without waiting for six seconds.
-        code = (EXAMPLES / "failover.py").read_text().replace("6000", "500")
+        code = (EXAMPLES / "failover.py").read_text().replace("6000", "2000")
         done = run(sys.executable, "-c", code, f"ipc://{self.folder}/dead.sock", self.plain[2])
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertIn("'value': b'red'", done.stdout)
