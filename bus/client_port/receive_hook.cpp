@@ -21,7 +21,13 @@ struct BudgetedEndpoint {
 };
 
 std::mutex budgeted_mutex;
-std::vector<BudgetedEndpoint> budgeted_endpoints;
+
+// The list is never destroyed, because the I/O threads of a context that the program has not closed
+// still read it while the process exits.
+std::vector<BudgetedEndpoint>& budgeted_endpoints() {
+    static auto& endpoints = *new std::vector<BudgetedEndpoint>;
+    return endpoints;
+}
 
 // The budget of the client port that this thread serves. Only an I/O thread of libzmq has one.
 thread_local std::shared_ptr<ReceiveBudget> budget_of_thread;
@@ -38,7 +44,7 @@ void on_greeting(int fd) {
     if (budget_of_thread) budget_of_thread->remove(fd);
     const SocketName local = local_name(fd);
     const std::lock_guard lock(budgeted_mutex);
-    for (const BudgetedEndpoint& budgeted : budgeted_endpoints) {
+    for (const BudgetedEndpoint& budgeted : budgeted_endpoints()) {
         auto budget = accepted_at(local, budgeted.endpoint) ? budgeted.budget.lock() : nullptr;
         if (!budget) continue;
         budget_of_thread = std::move(budget);
@@ -52,10 +58,10 @@ void bind_with_budget(const std::shared_ptr<ReceiveBudget>& budget,
                       const std::function<std::vector<std::string>()>& bind) {
     const std::lock_guard lock(budgeted_mutex);
     for (const std::string& endpoint : bind()) {
-        std::erase_if(budgeted_endpoints, [&](const BudgetedEndpoint& old) {
+        std::erase_if(budgeted_endpoints(), [&](const BudgetedEndpoint& old) {
             return old.budget.expired() || old.endpoint == endpoint;
         });
-        budgeted_endpoints.push_back({endpoint, budget});
+        budgeted_endpoints().push_back({endpoint, budget});
     }
 }
 
