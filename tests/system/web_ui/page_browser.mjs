@@ -35,6 +35,12 @@ export async function enter(selector, text) {
   await page.press(selector, "Enter");
 }
 
+/** Waits until the button is visible: unlike a user, setInputFiles() also fills a form that is still hidden and has no handler. */
+export async function chooseFile(selector, path) {
+  await sees(`label:has(${selector})`);
+  await page.setInputFiles(selector, path);
+}
+
 export async function until(what, holds) {
   for (const end = Date.now() + 60_000; !await holds(); await page.waitForTimeout(200)) assert(Date.now() < end, what);
 }

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import {
-  browser, complaints, confirm, enter, examine, follow, more, open, page, press, raftbus, scene, sees, until,
+  browser, chooseFile, complaints, confirm, enter, examine, follow, more, open, page, press, raftbus, scene, sees, until,
 } from "./page_browser.mjs";
 import {
   binaryValues, browsing, compactedHistory, editing, keepingTheBytes, keepingTheExpiry, leasesAndLocks, longValues, openKey, save,
@@ -70,7 +70,7 @@ async function election() {
 async function recording() {
   raftbus("trace", "record", "-n", "300", "-w", "live.rbt");
   await follow("Raft");
-  await page.setInputFiles("#file", "live.rbt");
+  await chooseFile("#file", "live.rbt");
   await sees("#sentence", /live.rbt: .* of 3 nodes/);
   await sees("#logs .applied");
   const drop = (name, bytes) => page.evaluate(([name, base64]) => {
@@ -199,7 +199,7 @@ const scenes = {
     page.on("dialog", dialog => dialog.accept());  // The refused edit is still unsaved.
     raftbus("keys", "revoke", "shop", "--key-file", adminKey);
     await sees("#login-reason", "session has ended");
-    await page.setInputFiles("#key-file", adminKey);
+    await chooseFile("#key-file", adminKey);
     await follow("18446744073709551615", "#leases");
     await sees("#lease", "0 keys");
     await follow("Overview");
@@ -209,7 +209,7 @@ const scenes = {
     await follow("Keys");
     process.kill(Number(processOfN1), "SIGKILL");
     await follow("Open n2");
-    await page.setInputFiles("#key-file", adminKey);
+    await chooseFile("#key-file", adminKey);
     await sees("#keys", "shop/");
     await sees("#health", "impaired");
     assert.deepEqual((await samples())[0].nodes.map(({ node }) => node), [2], "n2 measured itself before the login");
