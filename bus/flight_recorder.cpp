@@ -94,9 +94,6 @@ Recorded recorded_by(const std::vector<const FlightRecorder*>& recorders,
         const std::vector<FlightEvent> more = recorder->recent(keep);
         covered = std::max(covered, recorder->covered());
         const auto middle = all.insert(all.end(), more.begin(), more.end());
-        // A turn keeps its time, also after another actor has had a turn within it.
-        for (auto at = middle; at != all.end(); ++at)
-            if (at != middle) at->when = std::max(at->when, std::prev(at)->when);
         std::ranges::inplace_merge(all, middle, {}, &FlightEvent::when);
     }
     std::erase_if(all, [&](const FlightEvent& event) { return event.when < covered; });

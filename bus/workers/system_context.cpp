@@ -58,7 +58,8 @@ void SystemContext::post(Address to, AnyMessage&& message, const Cause& cause) {
                             .cause = cause.message,
                             .request = cause.request,
                             .sent = wall_now()};
-    parts_.recorder.record({.when = now_,
+    // now_ is the start of the turn, and the handler may have blocked since, as in a disk sync.
+    parts_.recorder.record({.when = steady_now(),
                             .kind = FlightKind::sent,
                             .actor = self_.actor,
                             .other = to,

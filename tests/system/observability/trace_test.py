@@ -85,6 +85,17 @@ class Trace(unittest.TestCase):
         self.assertIn(f"n{self.leader}.", self.trace("--node", self.leader, "-n", 5).stdout)
         self.assertIn("is not a member", self.trace("--node", 9, exits=2).stderr)
 
+    def test_a_remembered_message_has_the_time_at_which_it_was_sent(self):
+        ask_node(self.cluster.node(self.leader), ask="faults", sync_us=200_000)
+        request = self.client.done("SET", key="k", value="v", trace=True)["request"]
+
+        def steps():
+            events = self.events("last", "1m", "--request", request, "--node", self.leader, "--actor", "storage")
+            times = {event["type"]: event["steady_us"] for event in events}
+            return "Appended" in times and times
+        times = eventually(steps, "the leader has synced the entry")
+        self.assertGreaterEqual(times["Appended"] - times["Append"], 200_000, "the injected delay lies between them")
+
     def test_a_trace_context_reaches_watchers_now_and_from_the_past(self):
         parent = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01"
         eventually(lambda: self.client.ask("NO-OP", needs_version=7)["ok"], "it speaks version 7")
