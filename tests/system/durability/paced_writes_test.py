@@ -33,6 +33,7 @@ class PacedWrites(unittest.TestCase):
                 writes = [("SET", {"key": f"{size}/{number}", "value": os.urandom(size), "timeout_ms": 60_000})
                           for number in range(DATA_BYTES // size + 1)]
                 self.assertEqual([reply for reply in client.ask_all(writes) if not reply["ok"]], [])
+        cluster.wait_until_equal()  # A snapshot holds only the entries that its node has applied.
         for number in 1, 2:
             self.assertTrue(cluster.ask(number, "SNAPSHOT", timeout_ms=60_000)["ok"])
         cluster.kill_all()  # The leader would otherwise send the entries from its memory.
