@@ -44,8 +44,10 @@ class Traces(OnTerminal):
         terminals = {locale: self.live(cluster, locale=locale) for locale in LOCALES}
         everything = self.live(cluster, "--all")
         cluster.wait_until_equal()
-        self.cli(cluster, "set", "colour", "blue")
-        index = cluster.wait_until_equal()["applied"]
+        # The command opens a session first, and a delayed follower would store both entries in one Append.
+        index = self.done(cluster, "SET", key="colour", value="blue")["revision"]
+        cluster.wait_until_equal()
+        self.cli(cluster, "delete", "colour")
         everything.read_until("AppendEntriesReply term=")
         self.assertRegex(everything.read_until("AskReport"), r"disk=\d+")
         everything.type(CTRL_C)
