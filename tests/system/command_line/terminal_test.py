@@ -194,10 +194,15 @@ class Inspection(OnTerminal):
 
         def recorded(*options: str) -> int:
             return len(re.findall("Append|Appl|Outcomes", self.cli(cluster, "trace", "last", "1m", *options).stdout))
-        shown, total = recorded(), recorded("--heartbeats")
-        self.assertGreater(shown, 0)
-        eventually(lambda: recorded("--heartbeats") >= total + 38, "another tick has been replicated")
-        self.assertEqual(recorded(), shown)
+
+        # A remembered message is hidden only if its causes lead to a tick. They do not at a follower
+        # that was delayed, and then handled a heartbeat in the same burst.
+        def hides_a_tick() -> bool:
+            shown, total = recorded(), recorded("--heartbeats")
+            self.assertGreater(shown, 0)
+            eventually(lambda: recorded("--heartbeats") >= total + 38, "another tick has been replicated")
+            return recorded() == shown
+        eventually(hides_a_tick, "a tick adds no line to the plain trace")
         self.done(cluster, "SET", key="colour", value="red")
         self.assertNotIn("tick]", plain.read_until("Set colour"))
         plain.read_until("Applied")
