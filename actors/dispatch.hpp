@@ -16,7 +16,7 @@ bool hand_over(Self& self, const Envelope& envelope, const AnyMessage& message, 
     const auto to_handler = [&]<class One>(const One* one) {
         if (!one) return false;
         // Never inlined, so that a debugger can stop in each handler (`raftbus replay --gdb`).
-        void (Self::*volatile handler)(const One&, const Envelope&) = &Self::on;
+        void (Self::* volatile handler)(const One&, const Envelope&) = &Self::on;
         (self.*handler)(*one, envelope);
         return true;
     };

@@ -59,9 +59,8 @@ Result<HostKind> ipv6_kind(std::string_view host) {
 // RFC 1123, and the underscore, which some name services allow.
 Result<HostKind> name_kind(std::string_view host) {
     if (!all_of(host, "-_.")) {
-        const auto bad = std::find_if(host.begin(), host.end(), [](char c) {
-            return !all_of({&c, 1}, "-_.");
-        });
+        const auto bad =
+            std::find_if(host.begin(), host.end(), [](char c) { return !all_of({&c, 1}, "-_."); });
         return Error{"its host contains " + quoted({&*bad, 1}) +
                      ", which is not allowed in a host name"};
     }

@@ -50,7 +50,7 @@ std::optional<std::set<std::string>> serials_in(BIO* text, BIO* file) {
 }  // namespace
 
 Status RevocationList::refresh() {
-    struct stat about {};
+    struct stat about{};
     const bool exists = ::stat(path_.c_str(), &about) == 0 && S_ISREG(about.st_mode);
     const Stamp stamp{static_cast<std::int64_t>(about.st_ino), about.st_size, about.st_ctim.tv_sec,
                       about.st_ctim.tv_nsec};

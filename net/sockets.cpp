@@ -94,7 +94,7 @@ Result<int> listen_unix(const std::string& path) {
 }
 
 Status remove_stale_socket(const std::string& path) {
-    struct stat about {};
+    struct stat about{};
     if (::lstat(path.c_str(), &about) != 0) return Done{};
     if (!S_ISSOCK(about.st_mode)) return Error{"a file that is not a socket has this name"};
     bool is_stale = false;

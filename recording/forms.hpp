@@ -42,7 +42,7 @@ inline constexpr bool kIsA<Template<Parts...>, Template> = true;
 
 template <class T>
 concept Plain = wire::Number<T> || wire::Enumerator<T> || wire::StrongNumber<T> ||
-    std::same_as<T, Duration> || std::same_as<T, std::string>;
+                std::same_as<T, Duration> || std::same_as<T, std::string>;
 using BodyMemory = std::shared_ptr<char[]>;
 using Seconds = std::chrono::duration<double>;
 
@@ -81,11 +81,11 @@ enum class Form : std::uint8_t {
 
 template <class T>
 concept Scalar = wire::Number<T> || wire::Enumerator<T> || wire::StrongNumber<T> ||
-    std::same_as<T, Duration> || std::same_as<T, Moment>;
+                 std::same_as<T, Duration> || std::same_as<T, Moment>;
 // Frequent structs that have only scalars, and structs of them.
 template <class T>
 concept Flat = std::same_as<T, Envelope> || std::same_as<T, Cause> || std::same_as<T, Address> ||
-    std::same_as<T, BatchHeader>;
+               std::same_as<T, BatchHeader>;
 
 // Each request passes through here, so it writes msgpack itself.
 class Writer {

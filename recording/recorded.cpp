@@ -24,9 +24,8 @@ Listening Recorded::begin_with(auto write_it) {
 }
 
 Listening Recorded::begin(decltype(Turn::given) given) {
-    return begin_with([&] {
-        return write_step(memory_, Turn{self_.actor, now(), std::move(given)});
-    });
+    return begin_with(
+        [&] { return write_step(memory_, Turn{self_.actor, now(), std::move(given)}); });
 }
 
 void Recorded::adopt(Made made, const std::function<std::unique_ptr<Actor>()>& make) {

@@ -89,7 +89,7 @@ void GatewayStatus::on_report(const StateReport& report) {
 }
 
 template <class Report>
-void GatewayStatus::take(const Report& report, std::optional<Report> Asked::*place) {
+void GatewayStatus::take(const Report& report, std::optional<Report> Asked::* place) {
     CHECK(report.ask <= last_ask_, "only what was asked is answered");
     const auto found = asked_.find(report.ask);
     if (found == asked_.end()) return;  // GatewayElections asked for it

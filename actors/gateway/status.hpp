@@ -62,7 +62,7 @@ private:
     };
 
     template <class Report>
-    void take(const Report& report, std::optional<Report> Asked::*place);
+    void take(const Report& report, std::optional<Report> Asked::* place);
     void answer(const Asked& asked);
     void tell_bus(const Asked& asked, const client::StatusReply& status);
     client::StatusReply shown_to(auth::Caller caller, client::StatusReply status) const;

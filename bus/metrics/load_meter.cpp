@@ -102,7 +102,7 @@ LoadReport LoadMeter::report(Moment now) {
     report.covered += std::max(now - began_, Duration());
     lock.unlock();
     report.total += newest.total;
-    for (LoadTable LoadReport::*const table : {&LoadReport::prefixes, &LoadReport::clients}) {
+    for (LoadTable LoadReport::* const table : {&LoadReport::prefixes, &LoadReport::clients}) {
         (report.*table).add_all(newest.*table);
         (report.*table).keep_largest(kReportedNamesMax, report.total);
     }

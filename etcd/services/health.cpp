@@ -176,9 +176,8 @@ void serve_health(Exchange& exchange, const Empty&) {
 
 // Any reply shows that the node's main thread runs.
 void serve_liveness(Exchange& exchange, const Empty&) {
-    exchange.with_status([&exchange](const ValueView&) {
-        report_checks(exchange, {{"serializable_read", {}}});
-    });
+    exchange.with_status(
+        [&exchange](const ValueView&) { report_checks(exchange, {{"serializable_read", {}}}); });
 }
 
 void serve_readiness(Exchange& exchange, const Empty&) {

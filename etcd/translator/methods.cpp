@@ -113,7 +113,7 @@ constexpr Alternative kAlternatives[] = {
     {"/etcdserverpb.Cluster/", "/v3/cluster/", "raftbus members"},
 };
 
-const Method* find_method(std::string_view name, std::string_view Method::*column) {
+const Method* find_method(std::string_view name, std::string_view Method::* column) {
     const auto* found = std::ranges::find(kMethods, name, column);
     return found == std::end(kMethods) || name.empty() ? nullptr : found;
 }

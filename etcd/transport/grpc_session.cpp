@@ -347,9 +347,7 @@ private:
         connection_.context.on_output();
     }
 
-    static GrpcSession& self(void* session) {
-        return *static_cast<GrpcSession*>(session);
-    }
+    static GrpcSession& self(void* session) { return *static_cast<GrpcSession*>(session); }
     static GrpcStream* stream_of(void* session, std::int32_t id) {
         const auto found = self(session).streams_.find(id);
         return found == self(session).streams_.end() ? nullptr : found->second.get();

@@ -308,7 +308,7 @@ std::optional<Rejection> change_accounts(Accounts& accounts, const AccountChange
                                          const SignerRetention& retention) {
     AccountEditor editor(accounts, change);
     switch (change.action) {
-        // clang-format off
+            // clang-format off
         case AccountAction::add_user: return editor.add_user();
         case AccountAction::delete_user: return editor.delete_user();
         case AccountAction::set_password: return editor.set_password();

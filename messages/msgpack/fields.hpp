@@ -27,9 +27,7 @@
 namespace raftbus::wire {
 
 template <class T>
-concept Fielded = requires {
-    T::kFieldNames;
-};
+concept Fielded = requires { T::kFieldNames; };
 template <class T>
 concept StrongNumber = requires(T& t) {
     typename T::rep;

@@ -137,7 +137,10 @@ private:
 
     // An operation without fields needs no function of its own.
     template <class T>
-    requires std::is_empty_v<T> T read(As<T>) { return {}; }
+        requires std::is_empty_v<T>
+    T read(As<T>) {
+        return {};
+    }
 
     // ---- keys
 

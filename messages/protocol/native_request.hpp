@@ -50,9 +50,7 @@ private:
 
 // An operation, or a part of one, for which request_encoding.hpp has a function.
 template <class T>
-concept Encodable = requires(FieldWriter out, const T& operation) {
-    encode_into(out, operation);
-};
+concept Encodable = requires(FieldWriter out, const T& operation) { encode_into(out, operation); };
 
 // Appends items to one list of a request, under the same rules.
 class ListWriter {

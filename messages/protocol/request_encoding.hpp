@@ -42,7 +42,7 @@ private:
 
 // An operation without fields needs no function of its own.
 template <class T>
-requires std::is_empty_v<T>
+    requires std::is_empty_v<T>
 void encode_into(FieldWriter out, const T& /*operation*/) {
     out.add(Field::op, kInfo<T>.name);
 }

@@ -75,8 +75,10 @@ struct Value {
     }
     // The field that an enumerator names. The enumeration must have a function to_string().
     template <class Name>
-    requires std::is_enum_v<Name> && requires(Name name) { to_string(name); }
-    const Value& operator[](Name field) const { return (*this)[to_string(field)]; }
+        requires std::is_enum_v<Name> && requires(Name name) { to_string(name); }
+    const Value& operator[](Name field) const {
+        return (*this)[to_string(field)];
+    }
     // The n-th item of a list.
     const Value& operator[](std::size_t n) const {
         static const Value none;

@@ -40,8 +40,7 @@ NativeRequest linearizable_read() {
 BackupScheduler::BackupScheduler(BackupSettings settings, spdlog::logger& log)
     : settings_(std::move(settings)),
       log_(log),
-      retention_(
-          settings_.keep, [this] { pause(0s); }, log) {
+      retention_(settings_.keep, [this] { pause(0s); }, log) {
     meters_.started_seconds = unix_seconds();
 }
 

@@ -11,10 +11,7 @@
 
 // The accessor for a member of NodeSettings. The member's initial value is the option's default.
 // NOLINTBEGIN(bugprone-macro-parentheses): the macro is a lambda, which needs no parentheses.
-#define RAFTBUS_AT(member)             \
-    [](NodeSettings & node) -> auto& { \
-        return node.member;            \
-    }
+#define RAFTBUS_AT(member) [](NodeSettings& node) -> auto& { return node.member; }
 // NOLINTEND(bugprone-macro-parentheses)
 
 namespace raftbus::cli::node_config {

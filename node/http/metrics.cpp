@@ -211,7 +211,7 @@ void add_etcd_port(Exposition& out, const etcd::Meters* meters) {
 }
 
 void add_peers(Exposition& out, const Vitals& vitals) {
-    const auto each = [&](const char* name, const char* help, std::uint64_t PeerTraffic::*field) {
+    const auto each = [&](const char* name, const char* help, std::uint64_t PeerTraffic::* field) {
         out.family(name, help);
         for (const auto& [peer, traffic] : vitals.peers)
             out.sample(traffic.*field, peer_label(peer));

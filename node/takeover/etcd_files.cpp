@@ -33,7 +33,7 @@ class EtcdFile final : public etcd::database::File {
 public:
     explicit EtcdFile(std::string path)
         : path_(std::move(path)), fd_(::open(path_.c_str(), O_RDONLY | O_CLOEXEC)) {
-        struct stat status {};
+        struct stat status{};
         if (!fd_ || ::fstat(fd_.get(), &status) != 0) fail();
         size_ = static_cast<std::uint64_t>(status.st_size);
     }

@@ -14,7 +14,7 @@ namespace {
 using NodeNames = std::set<std::string>;
 
 // Returns the nodes that have sent, or that were sent, such a message before the path's end.
-NodeNames nodes_of_hops(const TracePath& path, std::string_view type, NodeId Hop::*end) {
+NodeNames nodes_of_hops(const TracePath& path, std::string_view type, NodeId Hop::* end) {
     NodeNames nodes;
     for (const Hop& hop : path.hops)
         if (!hop.mark && hop.type == type && hop.at_us <= path.total_us)

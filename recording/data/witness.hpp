@@ -32,8 +32,7 @@ public:
     // The same for a call without a result.
     template <class Real, class... Arguments>
     void tell(std::string_view call, Real real, const Arguments&... arguments) const {
-        ask(
-            call, [&] { return real(), true; }, arguments...);
+        ask(call, [&] { return real(), true; }, arguments...);
     }
     // The same for a call that returns a Status.
     template <class Real, class... Arguments>

@@ -19,8 +19,7 @@ public:
         shown_.clear();
     }
     void seek(std::string_view key) override {
-        witness_.tell(
-            "cursor.seek", [&] { real_->seek(key); }, key);
+        witness_.tell("cursor.seek", [&] { real_->seek(key); }, key);
     }
     bool valid() const override { return get("cursor.valid", &KvCursor::valid); }
     bool lost() const override { return get("cursor.lost", &KvCursor::lost); }
@@ -61,8 +60,7 @@ public:
         return witness_.ask("snapshot.size", [&] { return real_->size(); });
     }
     std::string read(std::uint64_t from, std::size_t count) override {
-        return witness_.ask(
-            "snapshot.read", [&] { return real_->read(from, count); }, from, count);
+        return witness_.ask("snapshot.read", [&] { return real_->read(from, count); }, from, count);
     }
 
 private:
@@ -73,12 +71,10 @@ private:
 struct WitnessedIncoming final : IncomingSnapshot {
     explicit WitnessedIncoming(Witness by) : witness(by) {}
     bool expect(std::uint64_t bytes) override {
-        return witness.ask(
-            "incoming.expect", [&] { return real->expect(bytes); }, bytes);
+        return witness.ask("incoming.expect", [&] { return real->expect(bytes); }, bytes);
     }
     bool append(std::string_view bytes) override {
-        return witness.ask(
-            "incoming.append", [&] { return real->append(bytes); }, bytes);
+        return witness.ask("incoming.append", [&] { return real->append(bytes); }, bytes);
     }
 
     const Witness witness;
@@ -94,8 +90,7 @@ public:
         return witness_.ask("attachments.sizes", [&] { return real_->sizes(); });
     }
     std::string take(std::size_t which) override {
-        return witness_.ask(
-            "attachments.take", [&] { return real_->take(which); }, which);
+        return witness_.ask("attachments.take", [&] { return real_->take(which); }, which);
     }
 
 private:
@@ -109,8 +104,7 @@ public:
         : witness_(witness), real_(std::move(real)) {}
 
     std::optional<KvFound> find(std::string_view key) override {
-        found_ = witness_.ask(
-            "base.find", [&] { return record_of(real_->find(key)); }, key);
+        found_ = witness_.ask("base.find", [&] { return record_of(real_->find(key)); }, key);
         return shown();
     }
     bool find_cached(std::string_view key, std::optional<KvFound>& found) override {
@@ -124,16 +118,14 @@ public:
         return cached;
     }
     MaybeRecord load(std::string_view key) override {
-        return witness_.ask(
-            "base.load", [&] { return real_->load(key); }, key);
+        return witness_.ask("base.load", [&] { return real_->load(key); }, key);
     }
     std::uint64_t find_cost() const override {
         return witness_.ask("base.find_cost", [&] { return real_->find_cost(); });
     }
     std::unique_ptr<KvCursor> cursor(const ScanQuery& query, std::uint64_t hidden_max) override {
         std::unique_ptr<KvCursor> made;
-        witness_.tell(
-            "base.cursor", [&] { made = real_->cursor(query, hidden_max); }, query);
+        witness_.tell("base.cursor", [&] { made = real_->cursor(query, hidden_max); }, query);
         return std::make_unique<WitnessedCursor>(witness_, std::move(made));
     }
     std::unique_ptr<KvCursor> cached_cursor(const ScanQuery& query,
@@ -145,8 +137,7 @@ public:
     }
 
     std::uint64_t keys(std::uint64_t references) override {
-        return witness_.ask(
-            "base.keys", [&] { return real_->keys(references); }, references);
+        return witness_.ask("base.keys", [&] { return real_->keys(references); }, references);
     }
     BaseDemands demands() override {
         const auto [index_bytes, merges_behind] = witness_.ask("base.demands", [&] {
@@ -157,8 +148,7 @@ public:
     }
     void each_note(char space, const UseNote& use) override;
     bool write(const KvTable& table, const KvProgress& progress) override {
-        return witness_.ask(
-            "base.write", [&] { return real_->write(table, progress); }, progress);
+        return witness_.ask("base.write", [&] { return real_->write(table, progress); }, progress);
     }
     std::optional<std::string> read_block(std::uint64_t segment, std::uint64_t block) override {
         return witness_.ask(

@@ -12,22 +12,19 @@ public:
         : witness_(tape), real_(std::move(real)) {}
 
     std::optional<ValuePlace> body_of(EntryId first) const override {
-        return witness_.ask(
-            "files.body_of", [&] { return real_->body_of(first); }, first);
+        return witness_.ask("files.body_of", [&] { return real_->body_of(first); }, first);
     }
     FileNumber newest_segment() const override {
         return witness_.ask("files.newest_segment", [&] { return real_->newest_segment(); });
     }
     FilePin pin(FileNumber file) const override {
-        return one_pin(
-            "files.pin", [&] { return real_->pin(file); }, file);
+        return one_pin("files.pin", [&] { return real_->pin(file); }, file);
     }
     FilePins pin_all() const override {
         return pins("files.pin_all", [&] { return real_->pin_all(); });
     }
     bool in_log(const ValueFile& file) const override {
-        return witness_.ask(
-            "files.in_log", [&] { return real_->in_log(file); }, file.number);
+        return witness_.ask("files.in_log", [&] { return real_->in_log(file); }, file.number);
     }
     void read(std::vector<ValueRead> reads) const override {
         std::vector<std::pair<ValuePlace, std::uint32_t>> places;
@@ -44,8 +41,7 @@ public:
         for (const ValueRead& read : reads) at += bytes.copy(read.into, read.ref.size, at);
     }
     FilePin write(std::string_view bytes, std::uint64_t besides) override {
-        return one_pin(
-            "files.write", [&] { return real_->write(bytes, besides); }, bytes, besides);
+        return one_pin("files.write", [&] { return real_->write(bytes, besides); }, bytes, besides);
     }
     void sweep() override {
         witness_.tell("files.sweep", [&] { real_->sweep(); });

@@ -10,8 +10,7 @@ public:
     WitnessedLog(Tape& tape, Log* real, EntryId last) : witness_(tape), real_(real), last_(last) {}
 
     bool stage(const HardState& state) override {
-        return witness_.ask(
-            "log.stage", [&] { return real_->stage(state); }, state);
+        return witness_.ask("log.stage", [&] { return real_->stage(state); }, state);
     }
     bool stage(LogIndex from, const std::vector<Batch>& batches, bool essential) override {
         return witness_.ask<Form::sizes>(
@@ -20,8 +19,7 @@ public:
     // The actor only carries the result to offer().
     SideloadedBody sideload(SharedBytes body) const override {
         SideloadedBody made{body, nullptr};
-        witness_.tell(
-            "log.sideload", [&] { made = real_->sideload(body); }, body.size());
+        witness_.tell("log.sideload", [&] { made = real_->sideload(body); }, body.size());
         return made;
     }
     void offer(SideloadedBody made) override {
@@ -46,8 +44,7 @@ public:
                             [&] { return real_->store_divergence(diverged); });
     }
     void compact(LogIndex flushed, Keep keep) override {
-        witness_.tell(
-            "log.compact", [&] { real_->compact(flushed, keep); }, flushed, keep);
+        witness_.tell("log.compact", [&] { real_->compact(flushed, keep); }, flushed, keep);
     }
     LogRoom room() override {
         return witness_.ask("log.room", [&] { return real_->room(); });

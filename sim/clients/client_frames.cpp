@@ -97,9 +97,7 @@ OpFields fields_of(const Ask& ask, std::string_view key, Reading reading, const 
             },
             [](const NoOperation&) { return OpFields{"NO-OP"}; },
             [](const AskStatus&) { return OpFields{"STATUS"}; },
-            [](const AskLog&) {
-                return OpFields{"LOG", {{"from", std::uint64_t{0}}}};
-            },
+            [](const AskLog&) { return OpFields{"LOG", {{"from", std::uint64_t{0}}}}; },
             [](const AskHeartbeat&) { return OpFields{"HEARTBEAT"}; },
             [&](const AskElection& elect) { return on_node("ELECT", elect.node); },
             [&](const AskToAdd& add) {

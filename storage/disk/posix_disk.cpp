@@ -50,7 +50,7 @@ class PosixFile : public DiskFile {
 public:
     PosixFile(std::string name, Fd fd, bool direct) : name_(std::move(name)), fd_(std::move(fd)) {
         if (direct) direct_.emplace(fd_.get());
-        struct stat status {};
+        struct stat status{};
         if (::fstat(fd_.get(), &status) != 0) fail("cannot read the size of", name_, errno);
         size_ = static_cast<std::uint64_t>(status.st_size);
     }
@@ -151,7 +151,7 @@ public:
         std::vector<std::string> names;
         errno = 0;
         while (const dirent* entry = ::readdir(listing.get())) {
-            struct stat status {};
+            struct stat status{};
             const bool there = ::fstatat(directory_.get(), entry->d_name, &status, 0) == 0;
             const std::string_view name = entry->d_name;
             if (there && S_ISREG(status.st_mode) && name != kLockName && name != kReserveFile)
@@ -249,7 +249,7 @@ public:
     }
 
     void recycle(const std::string& name) override {
-        struct stat status {};
+        struct stat status{};
         if (::fstatat(directory_.get(), name.c_str(), &status, 0) != 0)
             fail("cannot read the size of", in_path(name), errno);
         const auto bytes = static_cast<std::uint64_t>(status.st_size);

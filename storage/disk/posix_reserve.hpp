@@ -36,7 +36,7 @@ inline std::uint64_t minus(std::uint64_t bytes, std::uint64_t taken) {
 
 // The free bytes on the file system of `fd`; very many if that is unknown.
 inline std::uint64_t free_bytes(int fd) {
-    struct statvfs space {};
+    struct statvfs space{};
     if (::fstatvfs(fd, &space) != 0 || space.f_blocks == 0) return UINT64_MAX / 2;
     return space.f_bavail * space.f_frsize;
 }
@@ -104,7 +104,7 @@ private:
     std::uint64_t last() const { return std::min(bytes_ / 2, kLastReserveBytes); }
 
     std::uint64_t allocated() const {
-        struct stat status {};
+        struct stat status{};
         if (!fd_ || ::fstat(fd_.get(), &status) != 0) return 0;
         return static_cast<std::uint64_t>(std::min<off_t>(status.st_size, status.st_blocks * 512));
     }

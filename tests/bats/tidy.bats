@@ -199,8 +199,8 @@ END
 
 # bats test_tags=linters
 @test "clang-format changes nothing" {
-    command -v clang-format-14 >/dev/null || skip "clang-format-14 is not installed"
-    clang-format-14 --dry-run -Werror "${sources[@]}"
+    command -v clang-format-22 >/dev/null || skip "clang-format-22 is not installed"
+    clang-format-22 --dry-run -Werror "${sources[@]}"
 }
 
 # Idioms of the authors' first language. A line that quotes one of them has to say it otherwise.

@@ -17,8 +17,7 @@ using testing::HasSubstr;
 
 SimSettings settings(const std::vector<std::string>& arguments, bool watched = false) {
     const Options options = parse_arguments(sim_option_specs(), arguments);
-    return sim_settings(
-        options, [] { return 4711; }, watched);
+    return sim_settings(options, [] { return 4711; }, watched);
 }
 
 std::string refusal(const std::vector<std::string>& arguments) {

@@ -181,7 +181,7 @@ TEST(Codec, NoFlippedBitPassesUnseen) {
 
 TEST(Codec, AnActorThatDoesNotExistIsRefused) {
     constexpr auto kNone = static_cast<ActorName>(kActorCount);
-    for (Address Envelope::*address : {&Envelope::from, &Envelope::to}) {
+    for (Address Envelope::* address : {&Envelope::from, &Envelope::to}) {
         Envelope envelope = kEnvelope;
         (envelope.*address).actor = kNone;
         EXPECT_FALSE(decode(SharedBytes::own(encode(envelope, Heartbeat{}).head), {}).ok());

@@ -43,8 +43,7 @@ nlohmann::json vectors(const char* part) {
 
 // The words of `text` that consist of capitals and hyphens, as the names of operations do.
 std::set<std::string> names_in(std::string text) {
-    std::ranges::replace_if(
-        text, [](char c) { return c == ',' || c == '.'; }, ' ');
+    std::ranges::replace_if(text, [](char c) { return c == ',' || c == '.'; }, ' ');
     std::istringstream words(text);
     std::set<std::string> names;
     for (std::string word; words >> word;)

@@ -59,9 +59,8 @@ TEST(MsgpackReader, AShortCutReadsWhatEnterDoesOrNothing) {
 }
 
 template <Field field>
-constexpr bool kReadable = requires {
-    typename std::integral_constant<Field, client::RequestField(field)>;
-};
+constexpr bool kReadable =
+    requires { typename std::integral_constant<Field, client::RequestField(field)>; };
 static_assert(kReadable<Field::key> && !kReadable<Field::if_> && !kReadable<Field::ok>);
 
 template <std::size_t... positions>

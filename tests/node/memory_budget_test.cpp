@@ -86,11 +86,8 @@ TEST(MemoryBudgetTest, ADefaultBudgetGivesConnectionsHalfOfTheUsableMemory) {
 
 TEST(MemoryBudgetTest, RefusesABudgetBelowTheMinimum) {
     for (const char* budget : {"0", "512", "255MiB"}) {
-        EXPECT_THAT(
-            [&] {
-                settings_with({"--memory", budget});
-            },
-            ::testing::ThrowsMessage<Failure>(::testing::HasSubstr("at least 256MiB")));
+        EXPECT_THAT([&] { settings_with({"--memory", budget}); },
+                    ::testing::ThrowsMessage<Failure>(::testing::HasSubstr("at least 256MiB")));
     }
 }
 

@@ -61,7 +61,7 @@ TEST_F(DiskPosixTest, what_is_not_a_directory_is_refused) {
 
 // The room that a file takes on the disk.
 std::uint64_t allocated(const std::string& path) {
-    struct stat status {};
+    struct stat status{};
     return ::stat(path.c_str(), &status) == 0 ? 512 * static_cast<std::uint64_t>(status.st_blocks)
                                               : 0;
 }
@@ -220,7 +220,7 @@ TEST_F(DiskPosixTest, appends_go_past_the_page_cache) {
     std::vector<unsigned char> pages(kFileBytes / 2 / kDiskBlockBytes);
     ASSERT_EQ(::mincore(seen, kFileBytes / 2, pages.data()), 0);
     const auto cached = std::ranges::count_if(pages, [](unsigned char page) { return page & 1; });
-    struct statfs system {};
+    struct statfs system{};
     ASSERT_EQ(::fstatfs(fd, &system), 0);
     ::munmap(seen, kFileBytes / 2);
     ::close(fd);

@@ -118,7 +118,9 @@ TEST_F(KvRocksdbTest, HasTheEarlierFlushIfItDiesBeforeTheWork) {
     apply({set("a", "1")});
     flush();
     apply({set("a", "2")});
-    { const std::function<void()> never_run = state->begin_flush(); }
+    {
+        const std::function<void()> never_run = state->begin_flush();
+    }
     apply({set("b", "3")});
     crash();
     EXPECT_EQ(get("a"), "1@1");

@@ -16,7 +16,7 @@ using client::ErrorCode;
 #pragma GCC diagnostic error "-Wswitch"
 std::optional<Code> in_library(ErrorCode code) {
     switch (code) {
-        // clang-format off
+            // clang-format off
         case ErrorCode::bad_request: return Code::bad_request;
         case ErrorCode::too_large: return Code::too_large;
         case ErrorCode::condition_failed: return Code::condition_failed;

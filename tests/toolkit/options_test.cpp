@@ -81,9 +81,7 @@ TEST(Options, AnAbbreviationIsNotGuessed) {
 TEST(Options, ATypoIsNamedWithASuggestion) {
     EXPECT_THAT(refusal([] { parse_arguments(kSpecs, {"--ouptut=json"}); }),
                 HasSubstr("did you mean --output?"));
-    EXPECT_THAT(refusal([] {
-                    parse_arguments(kSpecs, {"-o", "jsn"});
-                }),
+    EXPECT_THAT(refusal([] { parse_arguments(kSpecs, {"-o", "jsn"}); }),
                 HasSubstr("--output jsn: is not one of text, json, table | did you mean json?"));
     EXPECT_THAT(refusal([] {
                     Options options;
@@ -100,9 +98,7 @@ TEST(Options, TheRefusalOfAValueNamesItsSource) {
 }
 
 TEST(Options, TheSameOptionTwiceIsRefused) {
-    EXPECT_THAT(refusal([] {
-                    parse_arguments(kSpecs, {"-e", "a", "-e", "b"});
-                }),
+    EXPECT_THAT(refusal([] { parse_arguments(kSpecs, {"-e", "a", "-e", "b"}); }),
                 HasSubstr("--endpoints is given twice"));
 }
 

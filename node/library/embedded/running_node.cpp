@@ -106,8 +106,7 @@ void RunningNode::live(std::promise<void>& started) {
     std::optional<cli::NodeInstance> instance;
     try {
         cli::log_settings(settings_, *logger_.logger());
-        instance.emplace(
-            options_, settings_, [this] { return options_; }, logger_, hooks());
+        instance.emplace(options_, settings_, [this] { return options_; }, logger_, hooks());
         instance->start();
     } catch (...) {
         instance.reset();

@@ -52,7 +52,7 @@ struct CommandInfo {
 [[gnu::always_inline]] constexpr CommandInfo info_of(CommandKind kind) {
     using enum CommandInfo::Flag;
     switch (kind) {
-        // clang-format off
+            // clang-format off
         case CommandKind::set: return {"set", kHasKey | kHasValue};
         case CommandKind::erase: return {"delete", kHasKey};
         case CommandKind::no_op: return {"no-op"};

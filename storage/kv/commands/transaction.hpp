@@ -59,7 +59,7 @@ struct StepInfo {
     using enum StepAction;
     using enum StepInfo::Flag;
     switch (kind) {
-        // clang-format off
+            // clang-format off
         case StepKind::set: return {"set", set, kHasValue};
         case StepKind::erase: return {"delete", erase};
         case StepKind::get: return {"get", get};

@@ -109,7 +109,7 @@ public:
     }
 
 private:
-    bool needs(bool WantedChanges::*value, std::string_view key, const ChangePosition& at) const {
+    bool needs(bool WantedChanges::* value, std::string_view key, const ChangePosition& at) const {
         return std::ranges::any_of(wanted_, [&](const WantedChanges& one) {
             return one.*value && at >= one.from && one.keys.contains(key);
         });

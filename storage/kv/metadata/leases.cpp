@@ -18,9 +18,8 @@ Leases::Held& Leases::add(std::uint64_t id, Lease lease) {
     ids_.insert(id);
     ++owned_[lease.owner];
     due_.insert({lease.expires_at, id});
-    return by_id_.find_or(Held::Id{id}.view(), [&] {
-        return std::make_unique<Held>(Held{{id}, std::move(lease)});
-    });
+    return by_id_.find_or(Held::Id{id}.view(),
+                          [&] { return std::make_unique<Held>(Held{{id}, std::move(lease)}); });
 }
 
 void Leases::renew(std::uint64_t id, WallTime clock) {

@@ -91,8 +91,8 @@ std::optional<Obstructed> Quotas::obstacle(const Quotas& planned) const {
     return std::nullopt;
 }
 
-std::optional<std::uint64_t> Quotas::fullest(std::uint64_t Quota::*used,
-                                             std::uint64_t Quota::*limit) const {
+std::optional<std::uint64_t> Quotas::fullest(std::uint64_t Quota::* used,
+                                             std::uint64_t Quota::* limit) const {
     std::optional<std::uint64_t> most;
     for (const Quota& quota : all_) {
         if (quota.*limit == 0) continue;

@@ -55,8 +55,8 @@ public:
 
     // Returns the highest ratio of `used` to `limit` in millionths, or nullopt if no quota has that
     // limit.
-    std::optional<std::uint64_t> fullest(std::uint64_t Quota::*used,
-                                         std::uint64_t Quota::*limit) const;
+    std::optional<std::uint64_t> fullest(std::uint64_t Quota::* used,
+                                         std::uint64_t Quota::* limit) const;
 
     // As one note, under this name.
     static constexpr char kSpace = 'q';

@@ -92,8 +92,7 @@ public:
                       std::function<std::unique_ptr<Machine>()> make, Options options);
     template <class M>
     static Node start(std::string_view name, unsigned version, Options options) {
-        return start(
-            name, version, [] { return std::make_unique<M>(); }, std::move(options));
+        return start(name, version, [] { return std::make_unique<M>(); }, std::move(options));
     }
 
     // A node that was moved from may only be destroyed or assigned to.

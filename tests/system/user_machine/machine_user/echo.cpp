@@ -22,9 +22,7 @@ public:
         return {fmt::format("{}", command)};
 #endif
     }
-    Reply query(std::string_view /*question*/) const override {
-        return {};
-    }
+    Reply query(std::string_view /*question*/) const override { return {}; }
     void save(std::ostream& /*out*/) const override {}
     void load(std::istream& /*in*/) override {}
 };
