@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MPL-2.0
 // index: the client of raftbus. Owns: which names are public, and the package's version.
 
+/// <reference types="node" preserve="true" />
+
 export const version: string = "1.0.0";
 
 export { Client } from "./client.js";

@@ -45,7 +45,7 @@ export class ZmtpTransport implements Transport {
       ? { host, port: Number(port), family: endpoint.includes("[") ? 6 : 4, noDelay: true }
       : { path: endpoint.replace("ipc://", "").replace(/^@/, "\0") });
     this.#socket.on("connect", () => (this.#connected = true));
-    this.#socket.on("data", (chunk) => this.#onData(chunk));
+    this.#socket.on("data", (chunk: Buffer) => this.#onData(chunk));
     this.#socket.on("error", (error: NodeJS.ErrnoException) =>
       this.#fail(error.syscall === "read" || error.syscall === "write" ? undefined : error.message));
     this.#socket.on("end", () => this.#fail());
