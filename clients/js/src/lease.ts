@@ -29,7 +29,8 @@ export class Lease {
     const { ttlMs = 10_000, timeoutMs, signal } = checked("lease", options, ["ttlMs", ...CALL]);
     this.#claim = new Claim(ttlMs, {
       name: () => this.id ? `lease ${this.id}` : "the lease",
-      take: async () => {
+      signal,
+      take: async (signal) => {
         this.id = await this.#claim.attempt(
           () => client.grantLease(ttlMs, { timeoutMs }), (id) => id && client.revokeLease(id), signal);
       },
@@ -61,6 +62,11 @@ export class Lease {
   /** Ends the lease and deletes its keys. Throws LEASE_EXPIRED if it was lost before. */
   revoke(): Promise<void> {
     return this.#claim.end();
+  }
+
+  /** Revokes the lease, if it was granted, at the end of the scope of `await using`. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#claim.dispose();
   }
 
   /** @internal */

@@ -46,7 +46,8 @@ export class Lock {
     this.#client = client;
     this.#claim = new Claim(ttlMs, {
       name: () => `${key}`,
-      take: () => this.#take(ttlMs, now() + waitMs, { timeoutMs, signal }),
+      signal,
+      take: (signal) => this.#take(ttlMs, now() + waitMs, { timeoutMs, signal }),
       renew: (signal) => client.set(key, this.#holder, { ifValue: this.#holder, ttlMs, signal }),
       giveBack: () => client.delete(key, { ifValue: this.#holder }),
       gone: "CONDITION_FAILED",
@@ -75,6 +76,11 @@ export class Lock {
   /** Gives the lock back. Throws LOCK_LOST if it was lost before. */
   release(): Promise<void> {
     return this.#claim.end();
+  }
+
+  /** Releases the lock, if it was acquired, at the end of the scope of `await using`. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#claim.dispose();
   }
 
   /** @internal */

@@ -58,6 +58,11 @@ export class Operations {
     this.#calls.nodes.close();
   }
 
+  /** Calls close() at the end of the scope of `using`. */
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
   /** Any op but WATCH, with the protocol's fields. */
   async request(op: string, fields: Fields = {}, options?: NodeOptions): Promise<Fields> {
     if ((fields.op ?? op) === "WATCH") throw new TypeError("WATCH has many replies: call watch()");

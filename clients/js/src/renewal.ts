@@ -28,8 +28,10 @@ async function settled(promise: Promise<unknown>, ms: number, signal?: AbortSign
 export interface Terms {
   /** The claim's name in messages. */
   name(): string;
-  /** Obtains the claim through `Claim.attempt`. */
-  take(): Promise<void>;
+  /** Obtains the claim through `Claim.attempt`, unless the signal is aborted first. */
+  take(signal: AbortSignal): Promise<void>;
+  /** The caller's signal, which ends the wait for the claim. */
+  signal?: AbortSignal;
   renew(signal: AbortSignal): Promise<unknown>;
   giveBack(): Promise<unknown>;
   /** The code with which a node refuses a claim that no longer exists. */
@@ -42,6 +44,7 @@ export class Claim {
   #state: "new" | "taking" | "taken" | "given back" = "new";
   // The age counts from before the last successful request was sent, so the client gives up first.
   #age = () => Infinity;
+  #taking?: Promise<void>; // the last call of Terms.take
   #end = new AbortController();
   /** Aborted when the claim is lost or given back. */
   readonly signal: AbortSignal = this.#end.signal;
@@ -57,7 +60,8 @@ export class Claim {
     if (this.#state !== "new") throw new TypeError(`${terms.name()} is used once: create another`);
     this.#state = "taking";
     try {
-      await terms.take();
+      this.#taking = terms.take(terms.signal ? AbortSignal.any([terms.signal, this.signal]) : this.signal);
+      await this.#taking;
     } catch (error) {
       this.#state = "new";
       throw error;
@@ -97,6 +101,14 @@ export class Claim {
     if (this.#state !== "taken") throw new TypeError(`${terms.name()} has not been taken`);
     if (await this.#giveBack()) return;
     throw new RaftbusError(failure(terms.lost, `${terms.name()} was lost while in use`, "unknown"));
+  }
+
+  /** As end(), but accepts a claim that has not been taken, and aborts one that is being taken. */
+  async dispose(): Promise<void> {
+    if (this.#state === "taken") return this.end();
+    if (this.#state !== "taking") return;
+    this.#end.abort();
+    await this.#taking?.catch(() => {}); // begin() reports the error
   }
 
   /** Keeps the claim during `work`. An error of `work` takes precedence over a loss. */

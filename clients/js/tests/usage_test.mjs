@@ -19,7 +19,6 @@ import { ZmtpTransport } from "./node_modules/raftbus/dist/zmtp_transport.js";
 
 const SOURCE = new URL("../source/src/", import.meta.url);
 const read = (file) => readFileSync(new URL(file, SOURCE), "utf8");
-const without = (names, set) => [...names].filter((name) => !set.has(name)).sort();
 
 function test(name, body) {
   nodeTest(name, { timeout: 60_000 }, (t) => {
@@ -83,6 +82,72 @@ test("acquire and release, with a name in bytes", async (client) => {
   ok(!lock.held && (await other.acquire()).held && other.token > lock.token);
   await other.release();
   equal(await client.get("lock/job"), null);
+});
+
+test("using closes a client", async () => {
+  let closed;
+  {
+    using client = new Client({ timeoutMs: 30_000 });
+    ok(await client.noop());
+    closed = client;
+  }
+  await rejects(closed.noop(), { code: "CLOSED" });
+});
+
+test("await using ends a lock and a lease before their client, also after an error", async (observer) => {
+  const options = { ttlMs: 600_000 };
+  await rejects(async () => {
+    await using client = new Client({ timeoutMs: 30_000 });
+    await using lease = await client.createLease(options).grant();
+    await using lock = await client.createLock("scoped", options).acquire();
+    await client.set("scoped", lock.token, { lease });
+    throw new RangeError("the work failed");
+  }, RangeError);
+  equal(await observer.get("lock/scoped"), null);
+  equal(await observer.get("scoped"), null);
+});
+
+test("await using reports a loss, and keeps the error of its block", async (client) => {
+  await rejects(async () => {
+    await using lease = await client.createLease().grant();
+    await client.revokeLease(lease);
+  }, { code: "LEASE_EXPIRED" });
+  const failure = new Error("the work failed");
+  const thrown = await (async () => {
+    await using lock = await client.createLock("lost").acquire();
+    await client.delete("lock/lost");
+    throw failure;
+  })().catch((error) => error);
+  ok(thrown instanceof SuppressedError);
+  equal(thrown.error.code, "LOCK_LOST");
+  equal(thrown.suppressed, failure);
+});
+
+test("await using ignores what was never taken or is already given back", async (client) => {
+  await using holder = await client.createLock("busy").acquire();
+  await rejects(async () => {
+    await using lease = client.createLease();
+    await using lock = client.createLock("busy", { waitMs: 0 });
+    await lock.acquire();
+  }, { code: "LOCK_HELD" });
+  ok(await client.get("lock/busy"));
+  await holder.release();
+});
+
+test("await using aborts an acquire or a grant that is still waiting", async (client) => {
+  await using holder = await client.createLock("awaited").acquire();
+  const aborted = [];
+  {
+    await using lock = client.createLock("awaited");
+    await using lease = client.createLease({ ttlMs: 600_000 });
+    aborted.push(rejects(lock.acquire(), { code: "ABORTED" }));
+    await client.noop();
+    aborted.push(rejects(lease.grant(), { code: "ABORTED" }));
+  }
+  await Promise.all(aborted);
+  ok(holder.held);
+  await client.noop();
+  while ((await client.leases()).length) await nextTurn();
 });
 
 test("locks and leases take the timeout of any call", async (client) => {
@@ -216,6 +281,6 @@ test("the lists of operations and errors match the node", () => {
   deepEqual(REPEATABLE, retried("in_session", "read", "idempotent").add("NOOP"));
   const operations = names(vectors.operations);
   const methods = new Set(read("operations.ts").match(/(?<=")[A-Z-]+(?=")/g));
-  deepEqual(without(operations, methods), ["CANCEL", "KEEPALIVE", "LOAD", "SESSION"]);
-  deepEqual(without([...SETTLING, ...PASSING], names(vectors.errors)), ["UNREACHABLE"]);
+  deepEqual(operations.difference(methods), new Set(["CANCEL", "KEEPALIVE", "LOAD", "SESSION"]));
+  deepEqual(SETTLING.union(PASSING).difference(names(vectors.errors)), new Set(["UNREACHABLE"]));
 });
