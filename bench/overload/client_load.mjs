@@ -8,7 +8,6 @@ const [rate, calls, timeoutMs] = words.slice(3).map(Number);
 const fields = { SCAN: { prefix: value, limit: 10000 }, SET: { key: "load", value }, APPLY: { value }, QUERY: { value } }[op];
 
 async function offer() {
-  // @ts-expect-error The type check assumes a browser script, which has no dynamic import.
   const { Client } = await import(library);
   const client = new Client();
   await client.noop();

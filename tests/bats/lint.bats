@@ -20,6 +20,7 @@ setup() {
     git add .
     git -c user.name=test -c user.email=test@localhost commit --quiet --no-gpg-sign -m old
     mkdir tests
+    (cd "$BATS_TEST_DIRNAME/../.." && cp --parents clients/js/package.json tests/system/harness/nodejs.py "$OLDPWD")
     cp -r "$BATS_TEST_DIRNAME/../lint" tests/
     cp "$BATS_TEST_DIRNAME/../clang_tidy.sh" tests/
     cp "$BATS_TEST_DIRNAME/../../.clang-tidy" .
@@ -38,12 +39,18 @@ reported() {
     diff <(printf '%s\n' "$@" | sort) <(grep -oE '^[^ :(]+[:(][0-9]+' <<<"$output" | tr '(' : | sort -u)
 }
 
+# Skips the test if the command that has just run could not install its tools.
+needs_registry() {
+    [[ $output != *"npm's registry cannot be reached"* ]] || skip "npm's registry cannot be reached"
+}
+
 @test "the linters report new files, including tests and scripts without a suffix" {
     write tool '#!/bin/sh' 'cd nowhere'
     write tests/new_test.py 'import os'
     write tests/new_test.mjs 'console.log(AbortController?.name);' 'missing();'
     write new.ts 'interface Removed {' '  field: number;' '}' 'export const same = (a: Removed) => a.field == 1;'
-    run -1 tests/lint/run.py exemptions shellcheck flake8 eslint
+    run -1 tests/lint/run.py exemptions shellcheck flake8 oxlint
+    needs_registry
     reported tool:2 tests/new_test.py:1 tests/new_test.mjs:2 new.ts:4
     [ "${lines[-1]}" = "1 passed, 3 failed, 0 skipped" ]
 }
@@ -54,8 +61,32 @@ reported() {
     write tests/new_test.py 'number: int = "text"'
     write tests/new_test.mjs '"text".toFixed();'
     run -1 tests/lint/run.py mypy tsc-web
+    needs_registry
     reported new.py:3 observe/page/web/new.js:2
     [ "${lines[-1]}" = "0 passed, 2 failed, 0 skipped" ]
+}
+
+@test "a script of the web UI may share its top-level names, but not leave a local one unused" {
+    write observe/page/web/new.js 'function forOthers() {' '  const unused = shared;' '}'
+    run tests/lint/run.py oxlint
+    needs_registry
+    [ "$status" = 1 ]
+    reported observe/page/web/new.js:2
+}
+
+@test "the checks of JavaScript state which Node.js they need" {
+    local programs=$BATS_TEST_TMPDIR/programs
+    mkdir "$programs"
+    ln -s "$(command -v git)" "$programs"
+    write new.mjs 'export {};'
+    run -1 env PATH="$programs" tests/lint/run.py oxlint
+    [[ $output == *"node is not in PATH. Install Node.js 26 or later"* ]]
+
+    write "$programs/node" '#!/bin/sh' 'echo v24.1.0'
+    chmod +x "$programs/node"
+    run -1 env PATH="$programs" tests/lint/run.py oxlint tsc-web tsc-client
+    [[ $output == *"is Node.js 24.1.0, which is too old. Install Node.js 26 or later"* ]]
+    [ "${lines[-1]}" = "0 passed, 3 failed, 0 skipped" ]
 }
 
 @test "an exemption can follow a moved file, but cannot name a deleted or new one" {
@@ -72,7 +103,7 @@ reported() {
 }
 
 @test "clang-tidy reports new sources in every folder, tracked or not, and remembers no failure" {
-    command -v clang-tidy-14 >/dev/null || skip "clang-tidy-14 is not installed"
+    command -v clang-tidy-22 >/dev/null || skip "clang-tidy-22 is not installed"
     local file
     for file in messages/a.cpp bench/b.cpp bench/c.cpp tests/fuzz/d.cpp; do
         write "$file" 'int main(int a, char**) { return a == a; }'
@@ -87,7 +118,7 @@ reported() {
 }
 
 @test "clang-tidy checks a source that has passed only after it changes, and leaves the tree alone" {
-    command -v clang-tidy-14 >/dev/null || skip "clang-tidy-14 is not installed"
+    command -v clang-tidy-22 >/dev/null || skip "clang-tidy-22 is not installed"
     write messages/a.cpp 'int main() { return 0; }'
     local before
     before=$(git status --porcelain)

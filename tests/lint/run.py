@@ -7,7 +7,6 @@ Each check counts as one test in the closing line. The exit code is 1 if a check
 """
 
 import argparse
-import os
 import re
 import shutil
 import subprocess
@@ -16,38 +15,42 @@ import tempfile
 from collections import Counter
 from collections.abc import Callable
 from pathlib import Path
+from unittest import SkipTest
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parent.parent
+sys.path.insert(0, str(ROOT / "tests/system"))
+
+from harness import nodejs  # noqa: E402
+
 JS_CLIENT = "clients/js"
 WEB_UI = "observe/page/web"
 
 SUFFIXES = {".py": "python", ".js": "javascript", ".mjs": "javascript", ".cjs": "javascript",
-            ".ts": "javascript", ".sh": "shell", ".bash": "shell", ".bats": "shell"}
+            ".ts": "javascript", ".mts": "javascript", ".sh": "shell", ".bash": "shell", ".bats": "shell"}
 INTERPRETERS = {"python3": "python", "node": "javascript", "sh": "shell", "bash": "shell"}
-NETWORK_ERROR = re.compile(r"\bcode (ENOTFOUND|EAI_AGAIN|ECONN\w+|ENET\w+|EHOST\w+|\w*TIME\w*OUT|E5\d\d)\b")
 
 
 class Failed(Exception):
     """A check found faults, or its tool could not run. The message is the report."""
 
 
-class Skipped(Exception):
-    """A check cannot run on this machine. The message is the reason."""
-
-
 def run(*command: str | Path, folder: Path = ROOT) -> str:
     """Returns the command's output, or raises Failed with that output."""
-    # Only Debian's build of Node.js searches Debian's module folder by default.
-    environment = {**os.environ, "NODE_PATH": "/usr/share/nodejs"}
     try:
-        done = subprocess.run(command, cwd=folder, env=environment, text=True, check=False,
+        done = subprocess.run(command, cwd=folder, text=True, check=False,
                               stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
     except FileNotFoundError:
         raise Failed(f"{command[0]} is missing. Install the packages in cmake/packages-test-extra.txt.") from None
     if done.returncode:
         raise Failed(done.stdout.rstrip() or f"{command[0]} exited with code {done.returncode}.")
     return done.stdout
+
+
+def run_from_npm(package: str, program: str, *arguments: str | Path) -> None:
+    """Installs the package in a temporary folder, and runs its program as run() does."""
+    with tempfile.TemporaryDirectory() as scratch:
+        run(nodejs.install(Path(scratch), package) / program, *arguments)
 
 
 def git(*arguments: str) -> list[str]:
@@ -126,7 +129,7 @@ def check_python_types(tree: Tree) -> None:
 
 def check_javascript(tree: Tree) -> None:
     if files := tree.files("javascript"):
-        run("node", HERE / "eslint.cjs", *files)
+        run_from_npm("oxlint", "oxlint", "--config", HERE / "oxlint.json", "--format=unix", *files)
 
 
 def check_browser_types(tree: Tree) -> None:
@@ -137,8 +140,8 @@ def check_browser_types(tree: Tree) -> None:
     # The web UI's scripts share one scope, so tsc needs the exempt ones too.
     context = sorted(file for file in tree.exempt if file.startswith(f"{WEB_UI}/"))
     try:
-        run("/usr/bin/tsc", "--noEmit", "--allowJs", "--checkJs", "--strict", "--skipLibCheck", "--target", "es2022",
-            "--typeRoots", os.devnull, "--pretty", "false", *context, *files)
+        run_from_npm("typescript", "tsc", "--noEmit", "--allowJs", "--checkJs", "--strict", "--skipLibCheck",
+                     "--target", "es2022", "--pretty", "false", *context, *files)
     except Failed as failure:
         reports = re.split(r"\n(?! )", str(failure))  # An indented line continues a report.
         if kept := [report for report in reports if report.partition("(")[0] not in context]:
@@ -150,14 +153,7 @@ def check_client_types(_: Tree) -> None:
     with tempfile.TemporaryDirectory() as scratch:
         package = Path(scratch, "package")
         shutil.copytree(ROOT / JS_CLIENT, package, ignore=shutil.ignore_patterns("node_modules", "dist"))
-        try:
-            run("npm", "install", "--prefix", ".", "--ignore-scripts", "--no-audit", "--no-fund",
-                "--prefer-offline", "--fetch-retries=1", folder=package)
-        except Failed as failure:
-            if error := NETWORK_ERROR.search(str(failure)):
-                raise Skipped(f"npm's registry is unreachable: {error[1]}") from None
-            raise
-        run(package / "node_modules/.bin/tsc", "--noEmit", "--pretty", "false", folder=package)
+        run(nodejs.install(package) / "tsc", "--noEmit", "--pretty", "false", folder=package)
 
 
 CHECKS: dict[str, Callable[[Tree], None]] = {
@@ -165,7 +161,7 @@ CHECKS: dict[str, Callable[[Tree], None]] = {
     "shellcheck": check_shell,
     "flake8": check_python,
     "mypy": check_python_types,
-    "eslint": check_javascript,
+    "oxlint": check_javascript,
     "tsc-web": check_browser_types,
     "tsc-client": check_client_types,
 }
@@ -183,9 +179,9 @@ def main() -> int:
         try:
             CHECKS[name](tree)
             outcome, details = "passed", ""
-        except Skipped as reason:
+        except SkipTest as reason:
             outcome, details = "skipped", f", because {reason}"
-        except Failed as report:
+        except (Failed, nodejs.Unusable, nodejs.NpmFailed) as report:
             outcome, details = "failed", f"\n{report}"
         counts[outcome] += 1
         print(f"{name}: {outcome}{details}", flush=True)

@@ -28,9 +28,14 @@ function diffLines(before, after) {
 
   const lines = before.slice(0, head).map(line => ` ${line}`);
   for (let i = 0, j = 0; i < a.length || j < b.length;) {
-    if (a[i] === b[j]) lines.push(` ${a[i++]}`), ++j;
-    else if (i < a.length && (j === b.length || !compares || common[(i + 1) * width + j] >= common[i * width + j + 1])) lines.push(`-${a[i++]}`);
-    else lines.push(`+${b[j++]}`);
+    if (a[i] === b[j]) {
+      lines.push(` ${a[i++]}`);
+      ++j;
+    } else if (i < a.length && (j === b.length || !compares || common[(i + 1) * width + j] >= common[i * width + j + 1])) {
+      lines.push(`-${a[i++]}`);
+    } else {
+      lines.push(`+${b[j++]}`);
+    }
   }
   return lines.concat(before.slice(before.length - tail).map(line => ` ${line}`));
 }
