@@ -17,13 +17,14 @@ import sys
 import tempfile
 import unittest
 
+from harness import nodejs
 from harness.cluster import ROOT, Cluster, eventually
 from client_libraries.long_count_proxy import long_count_proxy
 from client_libraries.lossy_proxy import lossy_proxy
 from user_machine.machines import with_machine
 from process.names_test import machines
 from harness.namespaces import WORKSTATION
-from client_libraries.recipes_test import LIMIT, NO_REGISTRY
+from client_libraries.recipes_test import LIMIT
 from harness.secure import SecureCluster
 from client_libraries.shrinking_proxy import shrinking_proxy
 from client_libraries.torture import torture
@@ -75,8 +76,6 @@ class Package:
         done = subprocess.run(command, cwd=folder or cls.app, env={**cls.environment, **variables},
                               stdin=subprocess.DEVNULL, capture_output=True, text=True,
                               timeout=LIMIT, check=False)
-        if done.returncode and command[0] == "npm" and (why := NO_REGISTRY.search(done.stderr)):
-            raise unittest.SkipTest(f"npm's registry cannot be reached: {why[1]}")
         assert done.returncode == 0, f"{command}: {done.returncode}\n{done.stdout}{done.stderr}"
         return done
 
@@ -229,15 +228,13 @@ class Python(ScriptPackage, unittest.TestCase):
 
 class JavaScript(ScriptPackage, unittest.TestCase):
     NAME, PAGE, SUFFIX, RUNNER = "js", "javascript.md", "mjs", "node"
-    INSTALL = ("npm", "install", "--prefix", ".", "--no-audit", "--no-fund", "--prefer-offline",
-               "--fetch-retries=1")
 
     @classmethod
     def install(cls):
-        # zeromq brings its binaries; its install script would only compile what is missing.
-        cls.call(*cls.INSTALL, "--ignore-scripts", folder=cls.source)
-        cls.call("npm", "pack", folder=cls.source)
-        cls.call(*cls.INSTALL, "--ignore-scripts", *cls.source.glob("*.tgz"))
+        nodejs.install(cls.source)
+        nodejs.npm(cls.source, "pack")
+        cls.tarball, = cls.source.glob("*.tgz")
+        nodejs.npm(cls.app, "install", "--ignore-scripts", cls.tarball)
         # V8 would let its young heap grow for a while, which the torture could take for a leak.
         cls.environment["NODE_OPTIONS"] = "--max-semi-space-size=4"
 
@@ -252,16 +249,44 @@ class JavaScript(ScriptPackage, unittest.TestCase):
         for field in "name", "version", "license", "engines", "dependencies", "devDependencies":
             self.assertEqual(top[field], own[field], field)
 
-    def test_it_installs_from_a_git_url(self):
-        folder = self.enterContext(tempfile.TemporaryDirectory())
-        self.call(*self.INSTALL, self.repository("package.json", "clients/js"), folder=folder)
-        self.check_installation(folder)
+    def new_folder(self):
+        return pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
 
-    def test_types(self):
-        modules = self.source / "node_modules"
-        self.call(modules / ".bin/tsc", "--strict", "--noEmit", "--allowJs", "--checkJs",
-                  "--skipLibCheck", "--module", "node16", "--lib", "es2022",
-                  "--typeRoots", modules / "@types", *self.examples)
+    def latest_npm(self):
+        return nodejs.install(self.new_folder(), "npm") / "npm"
+
+    def git_arguments(self):
+        """The arguments of the page's npm command for a git URL, with that of a new repository."""
+        page = (ROOT / "docs/clients" / self.PAGE).read_text()
+        command = re.search(r"`npm (install [^`]*)git\+URL`", page)
+        return [*command[1].split(), self.repository("package.json", "clients/js")]
+
+    def check_as_a_user(self, npm, *arguments):
+        """Installs the package in an empty folder, and runs and type-checks the page's programs there."""
+        folder = self.new_folder()
+        nodejs.npm(folder, *arguments, program=npm)
+        endpoints = ",".join(self.start_cluster())
+        for file, output in self.examples.items():
+            shutil.copy(self.app / file, folder)
+            done = self.call("node", file, folder=folder, RAFTBUS_ENDPOINTS=endpoints, RAFTBUS_KEY="none")
+            self.assertEqual((done.stdout, done.stderr), (output, ""))
+        nodejs.npm(folder, "install", "--save-dev", nodejs.pinned("typescript"), nodejs.pinned("@types/node"),
+                   program=npm)
+        shutil.copy(self.app / "types_test.mts", folder)
+        self.call(folder / "node_modules/.bin/tsc", "--strict", "--noEmit", "--allowJs", "--checkJs",
+                  "--module", "nodenext", "types_test.mts", *self.examples, folder=folder)
+
+    def test_the_npm_of_node_installs_it_from_a_tarball(self):
+        self.check_as_a_user("npm", "install", self.tarball)
+
+    def test_the_npm_of_node_installs_it_from_a_git_url(self):
+        self.check_as_a_user("npm", *self.git_arguments())
+
+    def test_the_latest_npm_installs_it_from_a_tarball(self):
+        self.check_as_a_user(self.latest_npm(), "install", self.tarball)
+
+    def test_the_latest_npm_installs_it_from_a_git_url(self):
+        self.check_as_a_user(self.latest_npm(), *self.git_arguments())
 
 
 if __name__ == "__main__":

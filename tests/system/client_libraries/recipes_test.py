@@ -18,6 +18,7 @@ import tempfile
 import unittest
 from unittest import mock
 
+from harness import nodejs
 from harness.cluster import ROOT
 from manual.pages import blocks_of
 from harness.secure import SecureCluster
@@ -48,11 +49,7 @@ replace-with = "debian"
 [source.debian]
 directory = "{CRATES}"
 """
-NPM_PACKAGES = ["zeromq@6.8.0", "@msgpack/msgpack@3.1.3"]
 GOPATH = os.environ.get("GOPATH", "/usr/share/gocode")
-# What npm says when its registry, not a package, is the problem.
-NO_REGISTRY = re.compile(r"\bcode (ENOTFOUND|EAI_AGAIN|ECONN\w+|ENET\w+|EHOST\w+|ETIMEDOUT"
-                         r"|ERR_SOCKET_TIMEOUT|E5\d\d)\b")
 
 
 def blocks(language: str) -> list[str]:
@@ -149,15 +146,12 @@ class Recipes(unittest.TestCase):
         self.check_with_all_keys("c", lambda key: [built] if key else [*WITHOUT_KEY, built])
         self.check_example("c", built)
 
+    @mock.patch.dict(os.environ, PATH=os.environ["PATH"])  # The user's Node.js, not an older one in /usr/bin.
     def test_javascript(self):
-        self.needs(shutil.which("node") and shutil.which("npm"), "nodejs, npm")
-        # zeromq brings its binaries; its install script would only compile what is missing.
-        done = run("npm", "install", "--prefix", str(self.folder), "--ignore-scripts", "--no-audit",
-                   "--no-fund", "--prefer-offline", "--fetch-retries=1", *NPM_PACKAGES)
-        unreachable = done.returncode and NO_REGISTRY.search(done.stderr)
-        if unreachable:
-            self.skipTest(f"npm's registry cannot be reached: {unreachable[1]}")
-        self.assertEqual(done.returncode, 0, done.stderr)
+        try:
+            nodejs.install(self.folder, "zeromq", "@msgpack/msgpack")
+        except nodejs.Unusable as reason:
+            self.skipTest(str(reason))
         self.check_with_all_keys("js", lambda key: ["node", self.write("js", f"recipe{key}.mjs", key)])
 
     def test_perl(self):

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { chromium } from "playwright-core";
 import protobuf from "protobufjs";
-import otlp from "./package/build/src/generated/root.js";
+import { JsonTraceSerializer } from "@opentelemetry/otlp-transformer";
 
 const browser = await chromium.launch({ executablePath: process.argv[2] }), page = await browser.newPage();
 await page.addScriptTag({ path: "package/dist/mermaid.min.js" });
@@ -12,11 +12,29 @@ assert.match(await page.evaluate(async text => (await mermaid.render("picture", 
   /RequestVote term=1.*more are left out|more are left out.*RequestVote term=1/s);
 await browser.close();
 
-// OpenTelemetry's own schema drops the fields that it does not know. It takes ids for base64, and gives them back.
-const Request = otlp.opentelemetry.proto.collector.trace.v1.ExportTraceServiceRequest;
-const written = JSON.parse(readFileSync("otlp"));
-assert.deepEqual(Request.decode(Request.encode(Request.fromObject(written)).finish()).toJSON(), written);
+// OpenTelemetry's own serializer must write each field of the file, with the same name, place and encoding.
+const written = JSON.parse(readFileSync("otlp"), (key, value) => key === "parentSpanId" && value === "" ? undefined : value);
+const attributesOf = ({ attributes }) => Object.fromEntries(attributes.map(({ key, value }) => [key, value.stringValue]));
+const timeOf = nanoseconds => [BigInt(nanoseconds) / 10n ** 9n, BigInt(nanoseconds) % 10n ** 9n].map(Number);
+const sdkSpans = written.resourceSpans.flatMap(node => {
+  const resource = { attributes: attributesOf(node.resource) };
+  return node.scopeSpans[0].spans.map(span => ({
+    resource,
+    instrumentationScope: { name: "" },
+    name: span.name,
+    spanContext: () => ({ traceId: span.traceId, spanId: span.spanId }),
+    parentSpanContext: { spanId: span.parentSpanId },
+    startTime: timeOf(span.startTimeUnixNano),
+    endTime: timeOf(span.endTimeUnixNano),
+    attributes: attributesOf(span),
+    status: {},
+    events: [],
+    links: [],
+  }));
+});
+assert.partialDeepStrictEqual(JSON.parse(Buffer.from(JsonTraceSerializer.serializeRequest(sdkSpans))), written);
 const spans = written.resourceSpans.flatMap(node => node.scopeSpans[0].spans);
+for (const { traceId, spanId } of spans) assert.match(`${traceId} ${spanId}`, /^[0-9a-f]{32} [0-9a-f]{16}$/);
 assert.equal(written.resourceSpans.length, 3);
 assert.equal(spans.filter(span => !spans.some(parent => parent.spanId === span.parentSpanId)).length, 1);
 

@@ -17,9 +17,10 @@ import unittest
 
 import msgpack
 
+from harness import nodejs
 from harness.cluster import PROGRAM
 from observability.metrics_test import run
-from web_ui.page_test import npm, with_packages
+from web_ui.page_test import with_packages
 
 
 class Views(unittest.TestCase):
@@ -78,10 +79,10 @@ class Views(unittest.TestCase):
         self.assertEqual(said.count("MsgPack Array 15 elements"), 20)
 
     def test_mermaid_perfetto_and_otlp(self):
-        folder = with_packages(type(self), "observability/trace_readers.mjs", "protobufjs@7.4.0")
-        for package in ("mermaid@10.9.3", "@opentelemetry/otlp-transformer@0.57.2"):  # without what they depend on
-            npm(folder, "pack", package)
-            subprocess.run("tar xf *.tgz --exclude package.json && rm *.tgz", shell=True, cwd=folder, check=True)
+        folder = with_packages(type(self), "observability/trace_readers.mjs", "protobufjs",
+                               "@opentelemetry/otlp-transformer")
+        nodejs.npm(folder, "pack", nodejs.pinned("mermaid"))  # Its bundle needs none of its dependencies.
+        subprocess.run("tar xf *.tgz package/dist/mermaid.min.js", shell=True, cwd=folder, check=True)
         request = next(event["request"] for event in self.events if event["type"] == "AppendEntries" and event["request"])
         for view, *more in (["mermaid"], ["perfetto"], ["otlp", "--request", request]):
             (folder / view).write_bytes(self.read("--view", view, *more))

@@ -12,32 +12,24 @@ import subprocess
 import tempfile
 import unittest
 
+from harness import nodejs
 from harness.cluster import PROGRAM, ROOT, Cluster, free_ports
 from observability.metrics_test import run
-from client_libraries.recipes_test import NO_REGISTRY
 from harness.secure import SecureCluster
-
-
-def npm(folder, *words):
-    code, said = run("npm", *words, "--prefix", folder, "--ignore-scripts", "--no-audit", "--no-fund",
-                     "--fetch-retries=0", cwd=folder)
-    if code and (why := NO_REGISTRY.search(said)):
-        raise unittest.SkipTest(f"npm's registry cannot be reached: {why[1]}")
-    assert code == 0, said
 
 
 def with_packages(tests, script, *packages):
     """A folder with the script, Playwright and these packages, for as long as that class of tests runs."""
     folder = pathlib.Path(tests.enterClassContext(tempfile.TemporaryDirectory()))
     shutil.copy(ROOT / "tests/system" / script, folder)
-    npm(folder, "install", "playwright-core@1.56.1", *packages)
+    nodejs.install(folder, "playwright-core", *packages)
     return folder
 
 
 class Page(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.folder = with_packages(cls, "web_ui/page_scenes.mjs", "axe-core@4.10.3")
+        cls.folder = with_packages(cls, "web_ui/page_scenes.mjs", "axe-core")
         for module in ("page_browser.mjs", "page_data_scenes.mjs"):
             shutil.copy(ROOT / "tests/system/web_ui" / module, cls.folder)
 
@@ -124,6 +116,7 @@ class Page(unittest.TestCase):
 
 class Scripts(unittest.TestCase):
     def test_labels_json_and_diffs(self):
+        nodejs.require()
         code, said = run("node", ROOT / "tests/system/web_ui/page_scripts.mjs")
         self.assertEqual(code, 0, said)
 
