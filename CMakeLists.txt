@@ -1,13 +1,8 @@
-cmake_minimum_required(VERSION 3.24)
-if(POLICY CMP0174)
-    cmake_policy(SET CMP0174 NEW)  # The functions in cmake/ pass on arguments that may be empty.
-endif()
+cmake_minimum_required(VERSION 4.4)
 # This is the one declaration of the version. After a change, run `cmake -P cmake/write_version.cmake`.
 project(raftbus VERSION 1.0.0 LANGUAGES CXX)
 
-set(CMAKE_CXX_STANDARD 20)
-set(CMAKE_CXX_STANDARD_REQUIRED ON)
-set(CMAKE_CXX_EXTENSIONS OFF)
+include(cmake/toolchain.cmake)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 if(NOT CMAKE_BUILD_TYPE)
     set(CMAKE_BUILD_TYPE Release CACHE STRING "Release unless told otherwise" FORCE)
@@ -43,10 +38,12 @@ endif()
 include(cmake/dependencies.cmake)
 include(cmake/library.cmake)
 include(cmake/optimization.cmake)
+include(cmake/runtime.cmake)
 
 # Warnings take a twentieth of the compiler's time, so the optimized builds leave them to the others.
 add_compile_options("$<$<NOT:${RAFTBUS_OPTIMIZED}>:-Wall;-Wextra;-Wpedantic>")
 add_compile_options(-Werror=switch -Wno-missing-field-initializers)
+add_compile_options(-Wno-cpp)  # Debian 12's Abseil includes <ciso646>, which has a #warning.
 if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
     add_compile_options(-Wno-inline-namespace-reopened-noninline)  # C++ allows that reopening.
 endif()

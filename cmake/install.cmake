@@ -1,6 +1,5 @@
 # install: what `cmake --install` puts where for the program (docs/start/install.md). The library's part is
 # in clients/cpp.
-include(GNUInstallDirs)
 set(RAFTBUS_UNIT_DIR lib/systemd/system CACHE STRING "where the systemd unit is installed")
 option(RAFTBUS_SPLIT_DEBUG "install the debug information as a separate file" ON)
 

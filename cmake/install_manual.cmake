@@ -1,6 +1,6 @@
 # install_manual: runs during `cmake --install`, with doc_dir set by install.cmake. It installs the
 # manual, and each file that a page links to, at the path that the file has in the source tree.
-cmake_minimum_required(VERSION 3.24)
+cmake_minimum_required(VERSION 4.4)
 cmake_path(ABSOLUTE_PATH CMAKE_INSTALL_PREFIX OUTPUT_VARIABLE prefix)
 cmake_path(ABSOLUTE_PATH doc_dir BASE_DIRECTORY "${prefix}")
 cmake_path(GET CMAKE_CURRENT_LIST_DIR PARENT_PATH top)

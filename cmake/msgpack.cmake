@@ -2,9 +2,6 @@
 # and the name of its folder is a prefix of the other one's. It must not be found instead.
 include(${CMAKE_CURRENT_LIST_DIR}/require.cmake)
 set(MSGPACK_TARGET "")
-if(POLICY CMP0167)
-    cmake_policy(SET CMP0167 NEW)  # msgpack finds Boost by Boost's own package, not by FindBoost.
-endif()
 # Debian 12 keeps the C++ package's msgpack-config.cmake in a folder msgpackc-cxx.
 find_package(msgpack CONFIG QUIET
              NAMES msgpack-cxx msgpackc-cxx

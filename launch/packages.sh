@@ -72,12 +72,11 @@ require_build_tools() {
     local line tool missing=()
     while read -r line; do
         case $line in
-        g++) tool=${CXX:-c++} ;;
         ninja-build) tool=ninja ;;
-        cmake | pkg-config) tool=$line ;;
+        pkg-config) tool=$line ;;
         *) continue ;;
         esac
-        command -v "${tool%% *}" >/dev/null || missing+=("$tool")
+        command -v "$tool" >/dev/null || missing+=("$tool")
     done < <(cat "$@")
     ((${#missing[@]})) || return 0
     echo "These build tools are missing: ${missing[*]}" >&2

@@ -22,7 +22,7 @@ is_older_version() {
 # Fails unless the scripts and the program can run here.
 require_linux() {
     if [ "$(uname -s)" != Linux ]; then
-        refuse_platform "raftbus needs Linux, such as Debian 12 or 13, but this system is $(uname -s)."
+        refuse_platform "raftbus needs Linux, such as Debian 12, but this system is $(uname -s)."
     elif [ ! -d /proc/self/fd ]; then
         refuse_platform "raftbus needs Linux with /proc mounted, but this system has no /proc/self."
     elif is_older_version "${BASH_VERSION:-}" 4 4; then
@@ -35,12 +35,9 @@ require_linux() {
 os_release_field() { sed -n "s/^$1=//p" /etc/os-release 2>/dev/null | tr -d "\"'"; }
 
 # Distributions that derive from Debian have their own version numbers, so the C library shows their
-# age. Without apt, the user supplies the tools, and CMake checks all of them but itself.
+# age. Without apt, the user supplies the libraries, and CMake checks them.
 distribution_is_too_old() {
-    if ! command -v apt-get >/dev/null; then
-        is_older_version "$(cmake --version 2>/dev/null | sed -n 's/^cmake version //p')" 3 24
-        return
-    fi
+    command -v apt-get >/dev/null || return 1
     case $(os_release_field ID) in
     debian) is_older_version "$(os_release_field VERSION_ID)" 12 0 && return ;;
     ubuntu) is_older_version "$(os_release_field VERSION_ID)" 23 4 && return ;;
@@ -48,11 +45,45 @@ distribution_is_too_old() {
     is_older_version "$(getconf GNU_LIBC_VERSION 2>/dev/null | sed 's/^glibc //')" 2 36
 }
 
+# require_tool NAME NEEDED PROGRAM FOUND: fails unless FOUND, the version of PROGRAM, is at least
+# NEEDED. FOUND is empty if the program is missing.
+require_tool() {
+    if [ -z "$4" ]; then
+        problem="$3 was not found"
+    elif [ "$(printf '%s\n' "$2" "$4" | sort -V | head -n 1)" != "$2" ]; then
+        problem="$3 is version $4"
+    else
+        return 0
+    fi
+    refuse_platform "raftbus needs $1 $2 or later, but $problem." \
+        "Install that version, and put it first in PATH (docs/start/install.md)."
+}
+
+# cmake/toolchain.cmake checks the same versions. CXX may have options after the program.
+require_compiler() {
+    compiler=${CXX:-c++}
+    case $($compiler --version 2>/dev/null) in
+    *clang*) require_tool clang 22 "$compiler" "$($compiler -dumpversion)" ;;
+    *) require_tool GCC 16 "$compiler" "$($compiler -dumpfullversion 2>/dev/null)" ;;
+    esac
+}
+
+require_cmake() {
+    require_tool CMake 4.4 cmake "$(cmake --version 2>/dev/null | sed -n 's/^cmake version //p')"
+}
+
+require_nodejs() {
+    require_tool Node.js 26 node "$(node --version 2>/dev/null | tr -d v)"
+}
+
 # Fails unless raftbus can also be built here. Call it before installing any package.
 require_build_platform() {
     require_linux || return
-    distribution_is_too_old || return 0
-    refuse_platform "$(os_release_field PRETTY_NAME | grep . || echo This system) is too old to build raftbus." \
-        "The build needs Debian 12 or later, or a distribution that is as recent," \
-        "with GCC 12, CMake 3.24, OpenSSL 3 and RocksDB 7.8."
+    if distribution_is_too_old; then
+        refuse_platform "$(os_release_field PRETTY_NAME | grep . || echo This system) is too old to build raftbus." \
+            "The build needs Debian 12 or later, or a distribution that is as recent," \
+            "with OpenSSL 3 and RocksDB 7.8."
+    else
+        require_compiler && require_cmake
+    fi
 }

@@ -66,7 +66,7 @@ if(RAFTBUS_MACHINE)
     find_package(SQLite3 QUIET)
     if(SQLite3_FOUND)
         add_executable(raftbus_test_bugs EXCLUDE_FROM_ALL testing/buggy_machines.cpp)
-        target_link_libraries(raftbus_test_bugs PRIVATE raftbus::machine SQLite::SQLite3)
+        target_link_libraries(raftbus_test_bugs PRIVATE raftbus::machine SQLite3::SQLite3)
         set_target_properties(raftbus_test_bugs PROPERTIES
             OUTPUT_NAME raftbus-test-bugs RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
     endif()

@@ -179,14 +179,17 @@ read_arguments() {
 }
 
 main() {
-    local suite
+    local suite packages=(cmake/packages.txt cmake/packages-test.txt)
     read_arguments "$@"
     scratch=$(mktemp -d)
     trap clean_up EXIT
     trap 'exit 130' INT
     trap 'exit 143' TERM HUP
-    install_missing cmake/packages.txt cmake/packages-test.txt
-    [[ ! ${suites[*]} =~ sanitizers|interop|lint ]] || install_missing cmake/packages-test-extra.txt
+    if [[ ${suites[*]} =~ sanitizers|interop|lint ]]; then
+        require_nodejs || exit 1
+        packages+=(cmake/packages-test-extra.txt)
+    fi
+    install_missing "${packages[@]}"
     export TMPDIR=$scratch RAFTBUS_TEST_CLUSTERS=$scratch/clusters
     # Tests of real processes wait most of the time.
     export CTEST_PARALLEL_LEVEL=${CTEST_PARALLEL_LEVEL:-$((2 * $(nproc) + 1))}

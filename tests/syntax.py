@@ -38,7 +38,7 @@ def commands() -> list[list[str]]:
         if words[output + 1].startswith(UNBUILT_FOLDERS):
             found.append([*words[:output], "-fsyntax-only", entry["file"]])
     for source in LOOSE_SOURCES:
-        found.append([found[0][0], "-std=c++20", f"-I{ROOT}", "-DMSGPACK_NO_BOOST", "-fsyntax-only",
+        found.append([found[0][0], "-std=c++23", f"-I{ROOT}", "-DMSGPACK_NO_BOOST", "-fsyntax-only",
                       str(ROOT / source)])
     return found
 

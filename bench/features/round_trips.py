@@ -170,7 +170,7 @@ def main() -> None:
         os.execvp("unshare", ["unshare", "--net", sys.executable, __file__, "--isolated", *sys.argv[1:]])
     with tempfile.TemporaryDirectory(prefix="raftbus-round-trips.", dir="/var/tmp") as directory:
         work = pathlib.Path(directory)
-        subprocess.run(["g++", "-std=c++20", "-O2", ROOT / "bench/features/delay.cpp", "-o", work / "delay"],
+        subprocess.run(["g++", "-std=c++23", "-O2", ROOT / "bench/features/delay.cpp", "-o", work / "delay"],
                        check=True)
         subprocess.run([PROGRAM, "keys", "init", work / "keys"], check=True, capture_output=True)
         os.environ["RAFTBUS_KEY"] = str(work / "keys/admin.key")

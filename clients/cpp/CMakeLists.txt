@@ -1,10 +1,12 @@
 # The library for C++ and C (docs/clients/cpp.md). This folder can be built alone, too: it then needs
 # only ZeroMQ and msgpack.
-cmake_minimum_required(VERSION 3.24)
+cmake_minimum_required(VERSION 4.4)
 cmake_path(SET top NORMALIZE ${CMAKE_CURRENT_SOURCE_DIR}/../..)
 if(CMAKE_SOURCE_DIR STREQUAL CMAKE_CURRENT_SOURCE_DIR)
     include(${top}/cmake/read_version.cmake)
     project(raftbus VERSION ${declared_version} LANGUAGES CXX)
+    include(${top}/cmake/toolchain.cmake)
+    include(${top}/cmake/runtime.cmake)
     if(NOT CMAKE_BUILD_TYPE)
         set(CMAKE_BUILD_TYPE Release CACHE STRING "Release unless told otherwise" FORCE)
     endif()
@@ -15,7 +17,6 @@ if(CMAKE_SOURCE_DIR STREQUAL CMAKE_CURRENT_SOURCE_DIR)
     include(${top}/cmake/msgpack.cmake)
     add_subdirectory(core)
 endif()
-include(GNUInstallDirs)
 include(CMakePackageConfigHelpers)
 
 # Raised when a line leaves symbols.txt, or a public type changes; with the namespace v1, and the
@@ -41,7 +42,6 @@ if(NOT DEFINED CMAKE_UNITY_BUILD)
 endif()
 set_target_properties(raftbus_library PROPERTIES UNITY_BUILD_MODE GROUP
     POSITION_INDEPENDENT_CODE ON CXX_VISIBILITY_PRESET hidden VISIBILITY_INLINES_HIDDEN ON)
-target_compile_features(raftbus_library PRIVATE cxx_std_20)
 # With its default of 8 KiB, the buffer for each request took the slow path of malloc.
 target_compile_definitions(raftbus_library PRIVATE MSGPACK_NO_BOOST MSGPACK_SBUFFER_INIT_SIZE=256)
 target_compile_options(raftbus_library PRIVATE -ffunction-sections)
@@ -53,6 +53,7 @@ foreach(kind SHARED STATIC)
     add_library(${target} ${kind} $<TARGET_OBJECTS:raftbus_library> $<TARGET_OBJECTS:raftbus_core>)
     set_target_properties(${target} PROPERTIES OUTPUT_NAME raftbus)
     target_compile_features(${target} INTERFACE cxx_std_20)
+    raftbus_pass_on_runtime(${target})
     target_include_directories(${target} INTERFACE
         $<BUILD_INTERFACE:${CMAKE_CURRENT_SOURCE_DIR}/include>
         $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)
@@ -88,6 +89,7 @@ install(FILES ${top}/messages/protocol/value.hpp
 set(pc ${CMAKE_CURRENT_BINARY_DIR}/raftbus.pc)
 install(CODE "
     set(version ${PROJECT_VERSION})
+    set(runtime_flags [[${RAFTBUS_RUNTIME_FLAGS}]])
     cmake_path(ABSOLUTE_PATH CMAKE_INSTALL_PREFIX OUTPUT_VARIABLE prefix)
     cmake_path(APPEND prefix \"${CMAKE_INSTALL_LIBDIR}\" OUTPUT_VARIABLE libdir)
     cmake_path(APPEND prefix \"${CMAKE_INSTALL_INCLUDEDIR}\" OUTPUT_VARIABLE includedir)

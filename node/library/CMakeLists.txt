@@ -54,6 +54,7 @@ function(raftbus_closed_library target name)
     add_library(raftbus::${name} ALIAS ${target})
     set_target_properties(${target} PROPERTIES LINKER_LANGUAGE CXX EXPORT_NAME ${name})
     target_compile_features(${target} INTERFACE cxx_std_17)
+    raftbus_pass_on_runtime(${target})
     target_include_directories(${target} INTERFACE
         $<BUILD_INTERFACE:${CMAKE_CURRENT_SOURCE_DIR}/include> $<INSTALL_INTERFACE:include>)
     # raftbus-machine-config.cmake finds the same libraries.

@@ -8,7 +8,7 @@ setup() {
     mkdir -p "$project" "$c"
     echo 'add_library(msgpackc INTERFACE)' >"$c/msgpack-config.cmake"
     cat >"$project/CMakeLists.txt" <<EOF
-cmake_minimum_required(VERSION 3.20)
+cmake_minimum_required(VERSION 4.4)
 project(Uses LANGUAGES CXX)
 if(ALONE)  # hides the system's packages
     set(CMAKE_FIND_USE_CMAKE_SYSTEM_PATH OFF)
@@ -44,4 +44,24 @@ EOF
     run cmake -G Ninja -S "$BATS_TEST_DIRNAME/../.." -B "$BATS_TEST_TMPDIR/build" -DRAFTBUS_SIM=OFF
     [ "$status" -eq 0 ]
     [[ $output == *"RAFTBUS_SIM is off: the tests"* ]]
+}
+
+@test "CMake refuses an older compiler with both versions, also for the client library alone" {
+    local folder
+    # CMake reads the version from these macros.
+    printf '#!/bin/sh\nexec c++ -U__GNUC__ -D__GNUC__=12 -U__GNUC_MINOR__ -D__GNUC_MINOR__=2 "$@"\n' >"$project/old"
+    chmod +x "$project/old"
+    for folder in . clients/cpp; do
+        CXX=$project/old run cmake -G Ninja -S "$BATS_TEST_DIRNAME/../../$folder" -B "$BATS_TEST_TMPDIR/build/$folder"
+        [ "$status" -ne 0 ]
+        [[ $(xargs <<<"$output") == *"needs GCC 16 or later, but $project/old is version 12.2"* ]]
+    done
+}
+
+@test "the installed headers compile under the standards that users' commands name" {
+    cd "$BATS_TEST_DIRNAME/../.."
+    local options=(-fsyntax-only -pedantic-errors -Wall -Wextra -Werror -Iclients/cpp/include -Inode/library/include)
+    cc -std=c99 "${options[@]}" -x c - <<<'#include <raftbus.h>'
+    printf '#include <raftbus/%s.hpp>\n' machine node | c++ -std=c++17 "${options[@]}" -x c++ -
+    printf '#include "%s"\n' clients/cpp/include/raftbus/*.hpp | c++ -std=c++20 "${options[@]}" -x c++ -
 }

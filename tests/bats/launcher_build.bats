@@ -10,7 +10,7 @@ setup() {
     mkdir launch
     cp "$top"/launch/{build,jobs}.sh launch/
     cat >CMakeLists.txt <<'END'
-cmake_minimum_required(VERSION 3.24)
+cmake_minimum_required(VERSION 4.4)
 project(small CXX)
 file(GLOB sources CONFIGURE_DEPENDS *.cpp)
 add_executable(raftbus ${sources})

@@ -43,6 +43,31 @@ expect_refusal() {
     expect_refusal "too old" "Debian 12"
 }
 
+@test "an older compiler is refused with both versions" {
+    imitate c++ 'echo 12.2.0'
+    expect_refusal "needs GCC 16 or later, but c++ is version 12.2.0"
+    imitate clang++ "case \$1 in --version) echo Debian clang version ;; *) echo 19.1.7 ;; esac"
+    CXX=clang++ expect_refusal "needs clang 22 or later, but clang++ is version 19.1.7"
+}
+
+@test "a missing compiler is named" {
+    CXX=no-such-compiler expect_refusal "needs GCC 16 or later, but no-such-compiler was not found"
+}
+
+@test "an older CMake is refused with both versions, and a later one is accepted" {
+    imitate cmake 'echo cmake version 4.3.2'
+    expect_refusal "needs CMake 4.4 or later, but cmake is version 4.3.2"
+    imitate cmake 'echo cmake version 4.10.0'
+    sh -euc ". '$top/launch/platform.sh'; require_build_platform"
+}
+
+@test "the tests that use Node.js refuse an older one before they install anything" {
+    imitate node 'echo v18.19.0'
+    run -1 "$top/tests/run.sh" extra
+    says "needs Node.js 26 or later, but node is version 18.19.0"
+    [[ ! -e installed ]]
+}
+
 @test "a POSIX shell runs the check, which accepts this system and refuses an old bash" {
     sh -euc ". '$top/launch/platform.sh'; require_build_platform"
     run -1 sh -c ". '$top/launch/platform.sh'; BASH_VERSION='4.2.46(2)-release'; require_linux"

@@ -44,9 +44,9 @@ install() {
 }
 
 @test "without apt, only the missing build tools are named" {
-    stub cmake
-    run -1 install cmake ninja-build libssl-dev
+    stub pkg-config
+    run -1 install pkg-config ninja-build libssl-dev
     [ "${lines[0]}" = "These build tools are missing: ninja" ]
     stub ninja
-    run -0 install cmake ninja-build libssl-dev
+    run -0 install pkg-config ninja-build libssl-dev
 }

@@ -14,7 +14,7 @@ setup() {
     cp -r "$top"/tests/{run.sh,ctest} tests/
     cp -r "$top"/tests/system/{run.py,harness} tests/system/
     cat >CMakeLists.txt <<'END'
-cmake_minimum_required(VERSION 3.24)
+cmake_minimum_required(VERSION 4.4)
 project(small NONE)
 set(CTEST_RESOURCE_SPEC_FILE ${PROJECT_SOURCE_DIR}/tests/ctest/resources.json)
 enable_testing()

@@ -138,7 +138,7 @@ assert len(reads) > 10 and len(named) > 10 and not reads & named, reads & named'
 make_build_directory() {
     build=$BATS_TEST_TMPDIR/build
     cat >"$BATS_TEST_TMPDIR/CMakeLists.txt" <<END
-cmake_minimum_required(VERSION 3.24)
+cmake_minimum_required(VERSION 4.4)
 project(simulator NONE)
 add_custom_target(raftbus_sim_program COMMAND sh -c "$1" VERBATIM)
 END

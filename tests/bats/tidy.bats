@@ -35,7 +35,7 @@ layers=(messages os net storage actors bus etcd recording sim clients toolkit ob
 
 # includes FOLDER...: prints each file of the project that the folders' sources include, also indirectly.
 includes() {
-    files "${@/%/*.?pp}" | sed 's/.*/#include "&"/' | g++ -std=c++20 -x c++ -I. -MM -MG -nostdinc - |
+    files "${@/%/*.?pp}" | sed 's/.*/#include "&"/' | g++ -std=c++23 -x c++ -I. -MM -MG -nostdinc - |
         tr ' ' '\n' | sort -u
 }
 
@@ -185,7 +185,7 @@ END
 }
 
 @test "so does every script" {
-    files '*.py' '*.sh' '*.bash' '*.bats' '*.c' '*.go' '*.mjs' '*.js' '*.ts' |
+    files '*.py' '*.sh' '*.bash' '*.bats' '*.c' '*.go' '*.mjs' '*.js' '*.ts' '*.mts' |
         xargs grep -L 'SPDX-License-Identifier' | none
 }
 
@@ -205,7 +205,7 @@ END
 
 # Idioms of the authors' first language. A line that quotes one of them has to say it otherwise.
 @test "words we gave up" {
-    xargs -a <(files '*.?pp' '*.md' '*.py' '*.mjs' '*.js' '*.ts' '*.sh' '*.bats' '*.cmake') python3 - <<'END' | none
+    xargs -a <(files '*.?pp' '*.md' '*.py' '*.mjs' '*.js' '*.ts' '*.mts' '*.sh' '*.bats' '*.cmake') python3 - <<'END' | none
 import re, sys
 WORDS = [r"the own\b", r"any more\b", r"can not\b", r"whoever\b", r"befall", r"(?<!there )is none\b",
          r"is well\b(?!-)", r"goes by itself\b", r"bears?\b", r"footnote", r"halves\b",

@@ -21,8 +21,9 @@ struct Cost {
     double allocations = 0, bytes = 0;
 };
 
-constexpr Cost kSet{17.6, 3'500}, kGet{9.95, 2'795}, kGuardedUpdate{74.9, 47'430};
-#if __GNUC__ == 12 && !defined(__clang__) && defined(__x86_64__) && !defined(__SANITIZE_ADDRESS__)
+// Each ceiling is 2 % above the measured value.
+constexpr Cost kSet{17.4, 3'525}, kGet{10.1, 2'845}, kGuardedUpdate{69.5, 47'100};
+#if __GNUC__ == 16 && !defined(__clang__) && defined(__x86_64__) && !defined(__SANITIZE_ADDRESS__)
 constexpr bool kRecordedCompiler = true;
 #else
 constexpr bool kRecordedCompiler = false;
@@ -36,7 +37,7 @@ protected:
 
     void SetUp() override {
         if (!kRecordedCompiler)
-            GTEST_SKIP() << "the values were recorded with GCC 12 on x86-64, without ASan";
+            GTEST_SKIP() << "the values were recorded with GCC 16 on x86-64, without ASan";
         cluster.listen(this);
         cluster.start();
         cluster.run(5s);

@@ -8,7 +8,6 @@ if(NOT DEFINED CMAKE_UNITY_BUILD)
 endif()
 set_target_properties(raftbus_core PROPERTIES
     POSITION_INDEPENDENT_CODE ON CXX_VISIBILITY_PRESET hidden VISIBILITY_INLINES_HIDDEN ON)
-target_compile_features(raftbus_core PUBLIC cxx_std_20)
 target_compile_options(raftbus_core PRIVATE -ffunction-sections)
 target_include_directories(raftbus_core PUBLIC ../include ../../..)
 target_link_libraries(raftbus_core PUBLIC cppzmq)

@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.24)
+cmake_minimum_required(VERSION 4.4)
 project(bank CXX)
 
 # Uses the installed library, or with -DRAFTBUS_GIT=URL builds raftbus from that repository.

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MPL-2.0
-cmake_minimum_required(VERSION 3.24)
+cmake_minimum_required(VERSION 4.4)
 project(hits CXX)
 find_package(raftbus-machine REQUIRED)
 add_executable(hits hits.cpp)

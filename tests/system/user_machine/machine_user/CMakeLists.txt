@@ -1,6 +1,6 @@
 # A user's machine inside a shared library. With -DOTHER_LIBRARIES=PREFIX, also programs that use the
 # spdlog, fmt and JSON libraries of that prefix: once as headers, and once as shared libraries.
-cmake_minimum_required(VERSION 3.24)
+cmake_minimum_required(VERSION 4.4)
 project(machine_user CXX)
 find_package(raftbus-machine 0.1 REQUIRED)
 
