@@ -224,6 +224,8 @@ std::optional<ScanAnswer> LayerScanner::scan_within(const KvTable& newest, const
         wanted_ = std::make_shared<Search>(
             Search{KeyInterval::of(query), KeyInterval::of(query), query.reverse});
         (query.reverse ? *wanted_->keys.end : wanted_->keys.start) = *result.lost_at;
+        CHECK(!empty_range(wanted_->keys.query()),
+              "a job for an empty range would achieve nothing");
         for (const KvTable* table : {frozen, &newest})
             if (table) wanted_->hidden.push_back(table->erased_ranges());
         // A caller that reads in parts comes back for more.

@@ -71,7 +71,8 @@ public:
 
     ScanStep run() {
         while (stop_ == Stop::none) {
-            if (std::ranges::any_of(layers_, &KvCursor::lost)) {
+            // A layer may get lost on a hop that leaves the range. The answer needs nothing there.
+            if (std::ranges::any_of(layers_, &KvCursor::lost) && !range_is_known()) {
                 if (take_deferred()) return lost();
                 break;
             }
@@ -242,9 +243,17 @@ private:
     }
 
     // The range before the key that was stepped from, or sought, is known.
+    std::string end_of_known() const {
+        std::string to = end_of_gap().value_or(run_from_);
+        if (!key_.empty() && !precedes(key_, to)) to = query_.reverse ? key_ : successor(key_);
+        return to;
+    }
+    bool range_is_known() const {
+        return !precedes(end_of_known(), end().value_or(std::string(kBehindAllKeys, '\xff')));
+    }
+
     ScanStep lost() {
-        std::string from = end_of_gap().value_or(run_from_);
-        if (!key_.empty() && !precedes(key_, from)) from = query_.reverse ? key_ : successor(key_);
+        const std::string from = end_of_known();
         end_run(from);
         return {std::nullopt, from};
     }

@@ -98,7 +98,7 @@ struct ScanBounds {
 struct ScanStep {
     std::optional<ScanAnswer> answer;  // nullopt: not finished; the gaps know how far it came
     // Not finished: a layer could not say which key comes next, from this one on; in reverse,
-    // before it. Nullopt: another step is enough.
+    // before it. That rest of the range is never empty. Nullopt: another step is enough.
     std::optional<std::string> lost_at;
 };
 
