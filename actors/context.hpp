@@ -22,6 +22,7 @@ using namespace std::chrono_literals;
 
 using TimerId = std::uint32_t;  // chosen by each actor for itself
 using JobId = std::uint32_t;
+using JobWork = std::move_only_function<void()>;
 inline constexpr JobId kReadJobsEnd = 32;  // The ids of background reads are below this number.
 
 enum class LogLevel : std::uint8_t { debug, info, warning, error };
@@ -75,10 +76,10 @@ public:
 
     // Runs `work` on another thread, then calls on_job_done(id). For long work on data that nobody
     // changes meanwhile. Jobs of one actor run one after the other.
-    virtual void run_in_background(JobId id, std::function<void()> work) = 0;
+    virtual void run_in_background(JobId id, JobWork work) = 0;
     // Runs a short read that a client waits for, then calls on_job_done(id). Each id has a thread
     // of its own, so only jobs with the same id run one after the other.
-    virtual void read_in_background(JobId id, std::function<void()> work) = 0;
+    virtual void read_in_background(JobId id, JobWork work) = 0;
 
     // One line for the operator. `text` is "what happened: why", without values of keys.
     virtual void log(LogLevel level, std::string_view text) = 0;

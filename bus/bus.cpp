@@ -44,7 +44,7 @@ Visitors::Limits of_each_address(const NodeConfig& config) {
 // A new node passes through configurations from before it has joined. Returns true if a member of
 // those had left by then, and a newer one had taken its address.
 bool was_replaced(const Member& old, const std::vector<Member>& at_join) {
-    return std::ranges::count(at_join, old.node, &Member::node) == 0 &&
+    return !std::ranges::contains(at_join, old.node, &Member::node) &&
            std::ranges::any_of(at_join, [&](const Member& member) {
                return member.node > old.node && member.peer == old.peer;
            });
@@ -217,7 +217,7 @@ void Bus::warn_of_ephemeral_ports() {
 }
 
 bool Bus::has(ActorName actor) const {
-    return std::ranges::find(shared_.actors, actor) != shared_.actors.end();
+    return std::ranges::contains(shared_.actors, actor);
 }
 
 template <class News>
@@ -336,7 +336,7 @@ void Bus::on(const StreamReplies& replies, const Envelope& envelope) {
     for (LocalClients* local : shared_.config.local_clients)
         remote = local->divert(remote ? *remote : replies, stopped);
     StreamsTaken taken = client_port_.send_streams(remote ? *remote : replies);
-    taken.stopped.insert(taken.stopped.end(), stopped.begin(), stopped.end());
+    taken.stopped.append_range(stopped);
     context_.send(envelope.from, std::move(taken));
 }
 
@@ -373,7 +373,7 @@ void Bus::change_links() {
         std::erase_if(members, [this](const Member& old) {
             return was_replaced(old, shared_.config.members);
         });
-    members.insert(members.end(), targets_.guests.begin(), targets_.guests.end());
+    members.append_range(targets_.guests);
     links_.follow(members, targets_.configured, peer_port_.admission().formed(), targets_.self,
                   context_.now(), worker_.sources());
 }

@@ -2,6 +2,7 @@
 #include "bus/recent_marks.hpp"
 
 #include <algorithm>
+#include <ranges>
 
 #include "messages/check.hpp"
 
@@ -40,7 +41,7 @@ void RecentMarks::add(Mark mark) {
 
 RecentMarks::Contents RecentMarks::contents() const {
     const std::scoped_lock lock(mutex_);
-    return {{marks_.begin(), marks_.end()}, complete_since_};
+    return {std::ranges::to<std::vector>(marks_), complete_since_};
 }
 
 }  // namespace raftbus

@@ -83,8 +83,7 @@ struct NodeShared {
           storage_jobs(finished_jobs, "raftbus-bodies", job_failed()) {
         while (reads.size() < kReadJobsEnd)
             reads.emplace_back(finished_jobs, "raftbus-reads", job_failed());
-        for (const WorkerSpec& worker : config.layout)
-            actors.insert(actors.end(), worker.actors.begin(), worker.actors.end());
+        for (const WorkerSpec& worker : config.layout) actors.append_range(worker.actors);
         actors.push_back(ActorName::bus);
         // Each link takes three sockets, and a log of an older release may name more members than
         // are allowed today. libzmq's default is 1,023.

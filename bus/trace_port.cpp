@@ -3,6 +3,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "os/clock.hpp"
 
 namespace raftbus {
@@ -27,7 +29,7 @@ std::string_view traced_name(MessageType type) {
 template <class Use>
 void each_topic(const TraceQuery& query, Use use) {
     const auto among = [](const std::vector<std::string>& names, std::string_view name) {
-        return names.empty() || std::ranges::count(names, name) > 0;
+        return names.empty() || std::ranges::contains(names, name);
     };
     for (MessageType type = 0; type <= kMarkType; ++type)
         for (std::size_t actor = 0; actor < kActorCount; ++actor)

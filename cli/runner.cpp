@@ -250,7 +250,7 @@ Exit Runner::dispatch(const std::vector<std::string>& arguments) {
 
 Exit Runner::run_without_verb(const std::vector<std::string>& arguments) {
     std::vector<OptionSpec> specs = common_options();
-    specs.insert(specs.end(), universal_options().begin(), universal_options().end());
+    specs.append_range(universal_options());
     const Options options = parse_arguments(specs, arguments);
     if (options.on("version")) {
         out_ << version_text(machine_);

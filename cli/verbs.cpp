@@ -95,9 +95,9 @@ const std::vector<OptionSpec>& universal_options() {
 std::vector<OptionSpec> options_of(const Verb& verb) {
     std::vector<OptionSpec> options = verb.options;
     if (verb.speaks_to_cluster) {
-        options.insert(options.end(), common_options().begin(), common_options().end());
+        options.append_range(common_options());
     }
-    options.insert(options.end(), universal_options().begin(), universal_options().end());
+    options.append_range(universal_options());
     return options;
 }
 

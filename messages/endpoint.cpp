@@ -20,9 +20,8 @@ bool letter_or_digit(char c) {
 }
 
 bool all_of(std::string_view text, std::string_view others) {
-    return std::all_of(text.begin(), text.end(), [&](char c) {
-        return letter_or_digit(c) || others.find(c) != std::string_view::npos;
-    });
+    return std::all_of(text.begin(), text.end(),
+                       [&](char c) { return letter_or_digit(c) || others.contains(c); });
 }
 
 // For error messages: unprintable characters are replaced.
@@ -89,7 +88,7 @@ Result<HostKind> host_kind(std::string_view host) {
     if (host.front() == '[' && host.back() == ']' && host.size() > 2) return ipv6_kind(host);
     if (numeric<AF_INET6>(host) || std::count(host.begin(), host.end(), ':') > 1)
         return Error{"an IPv6 address needs brackets, as in tcp://[::1]:7239"};
-    if (host.find(':') != std::string_view::npos) return Error{"it has two ports"};
+    if (host.contains(':')) return Error{"it has two ports"};
     if (host.find_first_not_of("0123456789.") == std::string_view::npos) {
         if (!numeric<AF_INET>(host)) return Error{"its host is not a valid IPv4 address"};
         return host == "0.0.0.0" ? HostKind::any : HostKind::ipv4;

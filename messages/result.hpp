@@ -45,18 +45,12 @@ public:
     bool ok() const { return state_.index() == 0; }
     explicit operator bool() const { return ok(); }
     // CHECKs ok().
-    T& value() {
-        CHECK(ok(), error_text());
-        return std::get<0>(state_);
+    auto& value(this auto&& self) {
+        CHECK(self.ok(), self.error_text());
+        return std::get<0>(self.state_);
     }
-    const T& value() const {
-        CHECK(ok(), error_text());
-        return std::get<0>(state_);
-    }
-    T& operator*() { return value(); }
-    const T& operator*() const { return value(); }
-    T* operator->() { return &value(); }
-    const T* operator->() const { return &value(); }
+    auto& operator*(this auto&& self) { return self.value(); }
+    auto* operator->(this auto&& self) { return &self.value(); }
     // CHECKs !ok().
     const Error& error() const {
         CHECK(!ok());

@@ -145,7 +145,7 @@ private:
     // Some fields that are rarely set are left out where they have their default.
     static bool is_left_out(std::string_view name, const TypeTable& type, const void* object) {
         const auto named = [name](std::initializer_list<std::string_view> names) {
-            return std::ranges::count(names, name) > 0;
+            return std::ranges::contains(names, name);
         };
         return (named({"disk"}) && is_default<std::uint64_t>(type, object)) ||
                (named({"state_wanted", "as_of"}) && is_default<LogIndex>(type, object)) ||

@@ -22,7 +22,7 @@ int security_bits_at(int level) {
 }
 
 bool is_among(int nid, std::initializer_list<int> nids) {
-    return std::ranges::count(nids, nid) > 0;
+    return std::ranges::contains(nids, nid);
 }
 
 bool is_supported_key(const EVP_PKEY* key) {

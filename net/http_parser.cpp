@@ -166,7 +166,7 @@ HttpParser::Step HttpParser::read_head(std::string_view& input) {
         input.remove_prefix(end + 1);
         if (line.ends_with('\r')) line.remove_suffix(1);
         if (line.empty() && head_text_.empty()) continue;
-        if (head_text_.empty() && line.find(" HTTP/") == std::string_view::npos)
+        if (head_text_.empty() && !line.contains(" HTTP/"))
             return {Step::Kind::malformed, "its first line lacks the HTTP version"};
         head_text_.append(line).append("\r\n");
         if (line.empty()) break;

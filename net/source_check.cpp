@@ -18,7 +18,7 @@ namespace {
 
 // Unlike getnameinfo(), this call also returns the aliases in the hosts file.
 std::vector<std::string> names_of_address(const std::string& address) {
-    const int family = address.find(':') == std::string::npos ? AF_INET : AF_INET6;
+    const int family = address.contains(':') ? AF_INET6 : AF_INET;
     in6_addr binary{};
     if (::inet_pton(family, address.c_str(), &binary) != 1) return {};
     std::array<char, 8192> buffer;
@@ -38,7 +38,7 @@ bool has_one_of_names(const std::string& address, const std::vector<std::string>
     for (const std::string& name : names) {
         if (name.starts_with("*.")) continue;
         const Resolved resolved = resolve_host(name);
-        if (std::ranges::count(resolved.addresses, address, numeric_address_of) > 0) return true;
+        if (std::ranges::contains(resolved.addresses, address, numeric_address_of)) return true;
     }
     for (const std::string& own : names_of_address(address))
         for (const std::string& name : names)

@@ -29,7 +29,7 @@ std::string address_of_peer(int socket) {
         return "an unknown address";
     constexpr std::string_view kMappedIpv4 = "::ffff:";
     const std::string text = host.data();
-    const bool is_ipv4 = text.starts_with(kMappedIpv4) && text.find('.') != std::string::npos;
+    const bool is_ipv4 = text.starts_with(kMappedIpv4) && text.contains('.');
     return is_ipv4 ? text.substr(kMappedIpv4.size()) : text;
 }
 

@@ -63,7 +63,7 @@ bool is_allowed(X509* certificate, const TlsPolicy& policy) {
     const auto names_it = [&](const std::string& host) { return is_valid_for(certificate, host); };
     const std::vector<std::string> names = common_names_in(certificate);
     return (policy.common_names.empty() ||
-            (!names.empty() && std::ranges::count(policy.common_names, names.back()) > 0)) &&
+            (!names.empty() && std::ranges::contains(policy.common_names, names.back()))) &&
            (policy.hosts.empty() || std::ranges::any_of(policy.hosts, names_it));
 }
 

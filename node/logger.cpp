@@ -249,7 +249,7 @@ LogLine parse_log_line(std::string_view line) {
         line.starts_with('n') && dot != std::string_view::npos && dot > 1 &&
         colon != std::string_view::npos && dot < colon &&
         std::all_of(line.begin() + 1, line.begin() + static_cast<std::ptrdiff_t>(dot), is_digit) &&
-        line.substr(dot, colon - dot).find(' ') == std::string_view::npos;
+        !line.substr(dot, colon - dot).contains(' ');
     if (!has_origin) return {{}, {}, line};
     return {line.substr(1, dot - 1), line.substr(dot + 1, colon - dot - 1), line.substr(colon + 2)};
 }

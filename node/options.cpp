@@ -71,7 +71,7 @@ void check_identity(const Options& options, const NodeSettings& settings) {
             "data", fmt::format("give a directory for the node's data: --data ./raftbus-data/n{}",
                                 settings.id.value));
     if (!settings.members.empty() &&
-        std::ranges::count(settings.members, settings.id, &Member::node) == 0)
+        !std::ranges::contains(settings.members, settings.id, &Member::node))
         refuse_option(options, "peers",
                       fmt::format("node {} ({}) is not in the list", settings.id.value,
                                   where_of(options, OptionName("id").text)),

@@ -43,9 +43,8 @@ std::string peer_address(int socket) {
         return {};
     std::string text = host.data();
     constexpr std::string_view kMappedIpv4 = "::ffff:";
-    if (text.starts_with(kMappedIpv4) && text.find('.') != std::string::npos)
-        text.erase(0, kMappedIpv4.size());
-    if (text.find(':') != std::string::npos) text = "[" + text + "]";
+    if (text.starts_with(kMappedIpv4) && text.contains('.')) text.erase(0, kMappedIpv4.size());
+    if (text.contains(':')) text = "[" + text + "]";
     return text + ":" + port.data();
 }
 

@@ -47,7 +47,7 @@ Resolved resolve_host(const std::string& host) {
     Resolved resolved;
     for (const addrinfo* found = list; found != nullptr; found = found->ai_next) {
         const std::string text = text_of(*found);
-        const bool fresh = std::ranges::find(resolved.addresses, text) == resolved.addresses.end();
+        const bool fresh = !std::ranges::contains(resolved.addresses, text);
         if (!text.empty() && fresh && resolved.addresses.size() < kAddressesMax)
             resolved.addresses.push_back(text);
     }

@@ -53,7 +53,7 @@ std::string take_as_utf8(std::string_view& bytes, TextEncoding encoding) {
 Result<std::string> decode_text(std::string_view bytes) {
     const Result<std::string> utf8 = any_encoding_to_utf8(bytes);
     if (!utf8) return utf8;
-    if (utf8->find('\0') != std::string::npos)
+    if (utf8->contains('\0'))
         return Error{"it contains NUL bytes, so it is not UTF-8 or UTF-16 text"};
     std::string text;
     for (std::string_view rest = *utf8; !rest.empty();) {

@@ -251,7 +251,7 @@ void OnePieceNode::ask_for_vote(const RequestVote& request) {
     if (saved_ != HardState{request.term, self_})
         not_raft("it campaigns in term " + shown(request.term) +
                  " without its own vote on its disk");
-    if (std::ranges::count(ends_, request.last) == 0)
+    if (!std::ranges::contains(ends_, request.last))
         not_raft("it campaigns with " + raftbus::to_text(request.last) +
                  ", but its log ends with " + raftbus::to_text(log_.last));
 }

@@ -107,22 +107,22 @@ void Recorded::cancel_timer(TimerId id) {
     world_.cancel_timer(id);
 }
 
-void Recorded::run_in_background(JobId id, std::function<void()> work) {
+void Recorded::run_in_background(JobId id, JobWork work) {
     world_.run_in_background(id, listened_to(id, std::move(work)));
 }
 
-void Recorded::read_in_background(JobId id, std::function<void()> work) {
+void Recorded::read_in_background(JobId id, JobWork work) {
     world_.read_in_background(id, listened_to(id, std::move(work)));
 }
 
 // A job works on data that nobody changes meanwhile, so a replay may run it as late as it likes.
-std::function<void()> Recorded::listened_to(JobId id, std::function<void()> work) {
+JobWork Recorded::listened_to(JobId id, JobWork work) {
     const auto job = jobs_[id].emplace_back(std::make_shared<Job>());
     if (tape_.replays()) {
         job->work = std::move(work);
         return {};
     }
-    return [&tape = tape_, job, work = std::move(work)] {
+    return [&tape = tape_, job, work = std::move(work)]() mutable {
         const Tape::Listener to_job = [&](std::string_view step) { job->asked += step; };
         const Listening listening(tape, &to_job);
         work();

@@ -47,8 +47,8 @@ public:
 
 private:
     struct Job {
-        std::string asked;           // its steps; the job's thread writes them
-        std::function<void()> work;  // only in a replay
+        std::string asked;  // its steps; the job's thread writes them
+        JobWork work;       // only in a replay
     };
 
     Address self() const override { return self_; }
@@ -60,8 +60,8 @@ private:
     void post(Address to, AnyMessage&& message, const Cause& cause) override;
     void set_timer(TimerId id, Duration after) override;
     void cancel_timer(TimerId id) override;
-    void run_in_background(JobId id, std::function<void()> work) override;
-    void read_in_background(JobId id, std::function<void()> work) override;
+    void run_in_background(JobId id, JobWork work) override;
+    void read_in_background(JobId id, JobWork work) override;
     void log(LogLevel level, std::string_view text) override;
     // Nothing that an actor does may depend on these six.
     void note(const Incident& incident, std::string_view text) override {
@@ -79,7 +79,7 @@ private:
 
     [[nodiscard]] Listening begin(decltype(Turn::given) given);
     [[nodiscard]] Listening begin_with(auto write_it);
-    std::function<void()> listened_to(JobId id, std::function<void()> work);
+    JobWork listened_to(JobId id, JobWork work);
     std::uint64_t drawn(std::uint64_t number) const;
     void write(const Step& step) const;
     // Adds the step with the bodies in splices_, and clears those.

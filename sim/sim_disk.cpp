@@ -45,8 +45,8 @@ public:
         const std::uint64_t block_end = std::min((end + kBlock - 1) / kBlock * kBlock, size());
         const std::string before = file_->content().substr(block, offset - block);
         const std::string zeros(block_end - std::min(end, block_end), '\0');
-        std::vector<std::string_view> whole{before};
-        whole.insert(whole.end(), parts.begin(), parts.end());
+        std::vector<std::string_view> whole = parts;
+        whole.insert(whole.begin(), before);
         whole.push_back(zeros);
         write(block, whole);
     }

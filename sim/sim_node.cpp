@@ -68,7 +68,7 @@ struct SimNode::Process {
     std::optional<recording::Recorder> recorder;
     std::array<std::unique_ptr<Slot>, kActorCount> slots;
     struct Jobs {
-        std::deque<std::pair<JobId, std::function<void()>>> waiting;
+        std::deque<std::pair<JobId, JobWork>> waiting;
         Moment until;
     };
     std::map<std::uint64_t, Jobs> jobs;  // by thread
@@ -466,9 +466,9 @@ void SimNode::handle(ActorName actor, Waiting waiting) {
         }
         case Todo::job: {
             auto& jobs = process_->jobs.at(waiting.which).waiting;
-            const auto [id, work] = std::move(jobs.front());
+            auto [id, work] = std::move(jobs.front());
             jobs.pop_front();
-            return guarded(actor, [&, id = id, work = work] {
+            return guarded(actor, [&] {
                 worker.context.begin_event();
                 work();
                 worker.actor->on_job_done(id);
@@ -545,7 +545,7 @@ void SimNode::start_timer(ActorName actor, TimerId id, std::uint32_t setting, Du
 
 // Jobs of one thread run one after the other. A job normally does its work at its end. Half of the
 // look-ups work at their start instead, so that the state changes before their results arrive.
-void SimNode::start_job(ActorName actor, JobId id, Thread thread, std::function<void()> work) {
+void SimNode::start_job(ActorName actor, JobId id, Thread thread, JobWork work) {
     const bool reads = thread == Thread::reads;
     const std::uint64_t which = reads ? id : kReadJobsEnd + static_cast<std::uint64_t>(thread);
     const Duration longest =

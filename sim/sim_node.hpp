@@ -157,7 +157,7 @@ public:
     Moment leaves_at(ActorName actor) const;
     void start_timer(ActorName actor, TimerId id, std::uint32_t setting, Duration after);
     enum class Thread : std::uint8_t { jobs, reads, storage_jobs };
-    void start_job(ActorName actor, JobId id, Thread thread, std::function<void()> work);
+    void start_job(ActorName actor, JobId id, Thread thread, JobWork work);
     std::uint64_t next_trace_sequence() { return ++traced_; }
 
 private:

@@ -103,7 +103,7 @@ std::string with_control_escapes(std::string_view bytes, std::string_view kept) 
     std::string text;
     for (const char c : with_unicode_escapes(bytes)) {
         const auto byte = static_cast<unsigned char>(c);
-        if (byte < 0x80 && is_control(byte) && kept.find(c) == std::string_view::npos)
+        if (byte < 0x80 && is_control(byte) && !kept.contains(c))
             text += fmt::format("\\x{:02x}", byte);
         else
             text += c;

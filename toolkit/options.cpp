@@ -203,7 +203,7 @@ Options parse_arguments(const std::vector<OptionSpec>& specs,
                                               .run();
         for (const po::option& option : parsed.options) {
             if (option.string_key.empty()) {
-                options.words.insert(options.words.end(), option.value.begin(), option.value.end());
+                options.words.append_range(option.value);
                 continue;
             }
             const std::string where = "--" + option.string_key;

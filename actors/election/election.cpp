@@ -2,6 +2,7 @@
 #include "actors/election/election.hpp"
 
 #include <iterator>
+#include <ranges>
 
 #include "actors/dispatch.hpp"
 #include "actors/election/failover.hpp"
@@ -195,10 +196,11 @@ void Election::become_leader() {
     const bool nearly_full = std::get<Candidate>(role_).nearly_full;
     std::string by;
     for (NodeId node : granted) by += (by.empty() ? "" : ", ") + to_text(node);
-    context_.report(
-        LogLevel::info,
-        {.kind = Incident::elected, .term = term(), .voters = {granted.begin(), granted.end()}},
-        "leader of " + term_text(term()) + ": elected by " + by);
+    context_.report(LogLevel::info,
+                    {.kind = Incident::elected,
+                     .term = term(),
+                     .voters = std::ranges::to<std::vector>(granted)},
+                    "leader of " + term_text(term()) + ": elected by " + by);
     role_ = Leader{};
     failures_ = 0;
     election_timeout_.stop();

@@ -148,7 +148,7 @@ private:
     void maybe_stopped();
     Duration draw_timeout();
     bool leader_is_heard(const LogStatus& status) const;
-    bool voter() const { return std::count(voters_.begin(), voters_.end(), self_) > 0; }
+    bool voter() const { return std::ranges::contains(voters_, self_); }
     // Diss. §4.2.2: until the configuration without it is committed, a node that is leaving may be
     // the only one that can be elected.
     bool may_campaign() const { return voter() || needed_; }

@@ -191,7 +191,7 @@ Failure GatewayMembers::expired(RequestKey key) {
     const auto found =
         std::find_if(wanted_.begin(), wanted_.end(), [&](const Wanted& w) { return w.key == key; });
     CHECK(found != wanted_.end(), "a change is kept until its request is answered");
-    const Wanted wanted = *found;
+    const Wanted wanted = std::move(*found);
     wanted_.erase(found);
     if (wanted.asked || wanted.may_happen) return unknown(wanted.obstacle);
     if (!wanted.obstacle.empty()) return {ErrorCode::busy, wanted.obstacle};

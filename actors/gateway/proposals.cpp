@@ -179,7 +179,7 @@ std::vector<RequestKey> Proposals::lose(Term term) {
     std::vector<RequestKey> lost;
     while (!proposed_.empty() && batches_.at(proposed_.begin()->second).term <= term) {
         const std::vector<RequestKey> keys = give_up(proposed_.begin()->first);
-        lost.insert(lost.end(), keys.begin(), keys.end());
+        lost.append_range(keys);
     }
     return lost;
 }

@@ -264,7 +264,7 @@ void GatewayReads::put_off(Reading reading) {
     Reading& to = put_off_[static_cast<std::size_t>(reading.kind)];
     to.kind = reading.kind;
     to.at = std::max(to.at, reading.at);
-    to.reads.insert(to.reads.end(), reading.reads.begin(), reading.reads.end());
+    to.reads.append_range(reading.reads);
     std::move(reading.queries.begin(), reading.queries.end(), std::back_inserter(to.queries));
     if (to.reads.size() < prune_at_) return;
     prune(to.reads, to.queries);
@@ -361,9 +361,9 @@ void GatewayReads::on_refused(const ReadRefused& refused) {
 void GatewayReads::wait_again(Asked asked) {
     Group& to = waiting(asked.mode);
     Group& from = asked.group;
-    to.heartbeats.insert(to.heartbeats.end(), from.heartbeats.begin(), from.heartbeats.end());
-    to.newest.insert(to.newest.end(), from.newest.begin(), from.newest.end());
-    to.reads.insert(to.reads.end(), from.reads.begin(), from.reads.end());
+    to.heartbeats.append_range(from.heartbeats);
+    to.newest.append_range(from.newest);
+    to.reads.append_range(from.reads);
     std::move(from.queries.begin(), from.queries.end(), std::back_inserter(to.queries));
     CHECK(to.reads.size() == to.queries.size());
     if (from.traced || !to.request) to.request = from.request;

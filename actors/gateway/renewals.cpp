@@ -20,7 +20,7 @@ void GatewayRenewals::add(RequestKey key, LeaseQuery query) {
         gathering_.try_emplace({caller.holder, caller.rotations}, Entry{caller}).first->second;
     if (!entry.leases.empty() && entry.leases.size() + query.leases.size() > kRenewedTogether)
         send(std::exchange(entry, {caller}));
-    entry.leases.insert(entry.leases.end(), query.leases.begin(), query.leases.end());
+    entry.leases.append_range(query.leases);
     entry.deadline = std::max(entry.deadline, deadline);
     entry.requests.push_back({key, std::move(query)});
 }

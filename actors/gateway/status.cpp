@@ -48,7 +48,7 @@ std::vector<NodeAlarm> alarms_known_to(NodeId self, NodeId leader, const Replica
     if (state.diverged || state.damaged) alarms.push_back({self, AlarmCause::state});
     if (!leader) return alarms;
     for (const NodeAlarm& alarm : log.alarms)
-        if (alarm.node != self && std::ranges::count(log.members, alarm.node, &Member::node) > 0)
+        if (alarm.node != self && std::ranges::contains(log.members, alarm.node, &Member::node))
             alarms.push_back(alarm);
     return alarms;
 }

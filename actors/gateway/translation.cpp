@@ -279,7 +279,7 @@ std::optional<std::uint64_t> expensive_steps(const Command& command) {
     const Transaction& transaction = *read;
     const auto in = [](const std::vector<TransactionStep>& steps) {
         // The GETs of a branch share one limit on their bytes, so together they count as one step.
-        const bool gets = std::ranges::count(steps, StepKind::get, &TransactionStep::kind) > 0;
+        const bool gets = std::ranges::contains(steps, StepKind::get, &TransactionStep::kind);
         return gets + std::ranges::count_if(steps, [](const TransactionStep& step) {
                    return info_of(step.kind).has(StepInfo::kExpensive);
                });

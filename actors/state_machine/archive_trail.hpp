@@ -32,7 +32,7 @@ private:
         if (!renews || change.revision != renewed_at_) add_renewals(lines);
         if (!renews) return append_part(lines, change, now_);
         renewed_at_ = change.revision;
-        renewed_.insert(renewed_.end(), change.numbers.begin(), change.numbers.end());
+        renewed_.append_range(change.numbers);
     }
 
     void end_batch(std::string& lines) override { add_renewals(lines); }

@@ -70,7 +70,7 @@ bool Flusher::begin() {
         return false;
     }
     deletions_.stop();
-    asks_in_flush_.insert(asks_in_flush_.end(), asks_.begin(), asks_.end());
+    asks_in_flush_.append_range(asks_);
     asks_.clear();
     return true;
 }

@@ -45,7 +45,7 @@ struct StateJob {
     JobId id;
     StateToken token;  // It is released when `done` has returned.
     // Another thread calls this function, which must not use the actor or its parts.
-    std::function<void()> work;
+    JobWork work;
     // The actor's thread calls this function afterwards.
     std::function<JobOutcome()> done = [] { return JobOutcome(); };
 };

@@ -29,7 +29,7 @@ const std::string& Listener::endpoint() const {
 bool Listener::close() {
     const bool was_open = closed_.size() < endpoints_.size();
     for (const std::string& numeric : endpoints_)
-        if (std::ranges::find(closed_, numeric) == closed_.end()) socket_.unbind(numeric);
+        if (!std::ranges::contains(closed_, numeric)) socket_.unbind(numeric);
     closed_ = endpoints_;
     return was_open;
 }

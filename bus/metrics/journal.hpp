@@ -35,7 +35,7 @@ public:
     std::vector<Entry> all() const {
         const std::scoped_lock lock(mutex_);
         std::vector<Entry> all;
-        for (const auto& entries : by_kind_) all.insert(all.end(), entries.begin(), entries.end());
+        for (const auto& entries : by_kind_) all.append_range(entries);
         return all;
     }
 

@@ -194,7 +194,7 @@ Result<std::string> bind_endpoint(zmq::socket_t& socket, const std::string& endp
         return Error{fmt::format("cannot bind {} for {}: that file exists; choose another path",
                                  endpoint, role.purpose)};
     try {
-        socket.set(zmq::sockopt::ipv6, endpoint.find('[') != std::string::npos);
+        socket.set(zmq::sockopt::ipv6, endpoint.contains('['));
         socket.bind(endpoint);
     } catch (const zmq::error_t& error) {
         return bind_failure(endpoint, role, error.num());

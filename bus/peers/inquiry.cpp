@@ -19,7 +19,7 @@ Result<ClusterDescription> inquire_at_endpoint(const std::string& endpoint, Dura
     zmq::socket_t socket(context, zmq::socket_type::dealer);
     socket.set(zmq::sockopt::linger, 0);
     socket.set(zmq::sockopt::maxmsgsize, kDescriptionBytesMax);
-    socket.set(zmq::sockopt::ipv6, endpoint.find('[') != std::string::npos);
+    socket.set(zmq::sockopt::ipv6, endpoint.contains('['));
     socket.connect(endpoint);
     socket.send(zmq::buffer(kMembersQuestion), zmq::send_flags::dontwait);
     zmq::pollitem_t item{socket.handle(), 0, ZMQ_POLLIN, 0};

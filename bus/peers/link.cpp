@@ -56,7 +56,7 @@ void PeerLink::open() {
     // a peer is not sent more than check() reads.
     socket_.set(zmq::sockopt::rcvhwm, 0);
     socket_.set(zmq::sockopt::maxmsgsize, kAnswerBytesMax);
-    socket_.set(zmq::sockopt::ipv6, address().find('[') != std::string::npos);
+    socket_.set(zmq::sockopt::ipv6, address().contains('['));
     socket_.set(zmq::sockopt::heartbeat_ivl, milliseconds_of(options_.heartbeat));
     socket_.set(zmq::sockopt::heartbeat_timeout, milliseconds_of(options_.heartbeat_timeout));
     socket_.set(zmq::sockopt::connect_timeout, milliseconds_of(options_.connect_timeout));

@@ -165,7 +165,7 @@ void PeerLinks::take_names(Moment now) {
     for (const auto& [host, resolved] : resolver_.take())
         for (auto& [peer, wanted] : wanted_) {
             const std::vector<std::string> names = wanted.places.names();
-            if (std::ranges::find(names, host) == names.end()) continue;
+            if (!std::ranges::contains(names, host)) continue;
             if (resolved.addresses.empty())  // the last known addresses are kept
                 complain(wanted.member, fmt::format("cannot resolve {}: {}", host, resolved.fault),
                          now);

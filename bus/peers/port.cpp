@@ -3,6 +3,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "bus/peers/refusal_text.hpp"
 #include "messages/protocol/replies.hpp"
 #include "messages/text.hpp"
@@ -38,7 +40,7 @@ std::string_view misaddressed(const Delivery& delivery, const NodeShared& shared
     if (envelope.to.node != shared.config.id) return "its envelope names another receiver";
     if (envelope.to.actor == ActorName::bus) return "it is not addressed to an actor";
     const auto& actors = shared.actors;
-    if (std::find(actors.begin(), actors.end(), envelope.to.actor) == actors.end())
+    if (!std::ranges::contains(actors, envelope.to.actor))
         return "it is addressed to an actor that this node does not have";
     return {};
 }

@@ -18,7 +18,7 @@ std::vector<Reachability::Line> Reachability::look(const std::vector<Unreachable
                                                    Moment now) {
     all_.peers = broken;
     const auto is_broken = [&](NodeId peer) {
-        return std::ranges::find(broken, peer, &UnreachablePeer::peer) != broken.end();
+        return std::ranges::contains(broken, peer, &UnreachablePeer::peer);
     };
     std::erase_if(refusals_, [&](const auto& refusal) {
         return now - refusal.second.at >= kRefusalCounts || is_broken(refusal.first);
@@ -36,7 +36,7 @@ std::vector<Reachability::Line> Reachability::look(const std::vector<Unreachable
     }
     for (auto at = reminders_.begin(); at != reminders_.end();) {
         auto& [peer, reminder] = *at;
-        if (std::ranges::find(all_.peers, peer, &UnreachablePeer::peer) != all_.peers.end()) {
+        if (std::ranges::contains(all_.peers, peer, &UnreachablePeer::peer)) {
             ++at;
             continue;
         }

@@ -29,7 +29,7 @@ public:
         std::size_t worker = 0;  // the one that serves the actor
         ActorName actor = ActorName::bus;
         JobId id = 0;
-        std::function<void()> work;
+        JobWork work;
     };
     // `failed` is called, in the job's thread, with an exception that escapes from a job.
     using Failed = std::function<void(ActorName, const std::exception&)>;

@@ -85,12 +85,12 @@ WallTime SystemContext::wall_time() const {
     return wall_now();
 }
 
-void SystemContext::run_in_background(JobId id, std::function<void()> work) {
+void SystemContext::run_in_background(JobId id, JobWork work) {
     JobRunner& runner = self_.actor == ActorName::storage ? shared_.storage_jobs : shared_.jobs;
     runner.submit({parts_.index, self_.actor, id, std::move(work)});
 }
 
-void SystemContext::read_in_background(JobId id, std::function<void()> work) {
+void SystemContext::read_in_background(JobId id, JobWork work) {
     shared_.reads.at(id).submit({parts_.index, self_.actor, id, std::move(work)});
 }
 

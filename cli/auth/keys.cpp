@@ -2,6 +2,8 @@
 // keys: who may use the cluster, and for what.
 #include <spdlog/fmt/fmt.h>
 
+#include <algorithm>
+
 #include "cli/auth/actions.hpp"
 #include "toolkit/suggest.hpp"
 
@@ -58,7 +60,7 @@ Exit run_keys(Session& session) {
             fmt::format("expects {}", action.takes.empty() ? "no arguments" : action.takes));
     for (const OptionSpec& spec : find_verb("keys")->options) {
         const std::string name(spec.name);
-        const bool allowed = std::ranges::count(split(action.options, ' '), name) > 0;
+        const bool allowed = std::ranges::contains(split(action.options, ' '), name);
         const bool given = options.given(name) || options.lists.contains(name);
         if (given && !allowed) throw wrong("does not accept --" + name);
         if (allowed && !given && name == "node-file") throw wrong("needs --node-file FILE");

@@ -21,7 +21,7 @@ namespace {
 // "3", or the ids: "2,4,5".
 std::map<NodeId, auth::KeyPair> pairs_for_nodes(const std::string& text) {
     constexpr std::uint64_t kCountMax = 100;
-    const bool counts = text.find(',') == std::string::npos;
+    const bool counts = !text.contains(',');
     std::map<NodeId, auth::KeyPair> pairs;
     for (const std::string& item : split_list(text)) {
         const std::uint64_t last = number_from(item).value_or(0);

@@ -78,7 +78,7 @@ Value::List NodeLogReader::entries(std::uint64_t from, std::uint64_t limit) cons
         const Value& reply = succeeded(*answer.reply).body;
         const Value::List& page = reply[Field::entries].list();
         if (page.empty()) break;
-        entries.insert(entries.end(), page.begin(), page.end());
+        entries.append_range(page);
         from = entries.back()[Field::index].number() + 1;
         if (!reply[Field::more].is_true()) break;
     }

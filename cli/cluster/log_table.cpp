@@ -236,7 +236,7 @@ void print_log(const Output& output, std::uint64_t node, const Value::List& entr
         for (const Value& entry : entries) {
             Value::Map item{{"node", node}};
             if (const auto* fields = std::get_if<Value::Map>(&entry.data)) {
-                item.insert(item.end(), fields->begin(), fields->end());
+                item.append_range(*fields);
             }
             items.emplace_back(std::move(item));
         }

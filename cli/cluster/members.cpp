@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <ranges>
 
 #include "cli/verb.hpp"
 #include "clients/cpp/core/endpoints.hpp"
@@ -32,7 +33,7 @@ struct Step {
     std::size_t quorum() const { return voters.size() / 2 + 1; }
     std::string text() const { return fmt::format("{} n{}", to_lower_case(op), node); }
     Value record() const {
-        const Value::List list(voters.begin(), voters.end());
+        const auto list = std::ranges::to<Value::List>(voters);
         return Value::Map{
             {"op", op}, {"node", node}, {"voters", list}, {"quorum", std::uint64_t(quorum())}};
     }

@@ -30,7 +30,7 @@ std::string setting_count_text(std::string_view name, std::uint64_t count) {
                                                                         {"request", "requests"},
                                                                         {"watch", "watches"}};
     for (const auto& [one, many] : kNouns)
-        if (name.find(many) != std::string_view::npos)
+        if (name.contains(many))
             return fmt::format("{} {}", grouped(count), count == 1 ? one : many);
     return grouped(count);
 }

@@ -51,7 +51,7 @@ Exit run_completion(Session& session) {
 bool plain(const std::string& word) {
     return std::all_of(word.begin(), word.end(), [](unsigned char c) {
         return std::isalnum(c) != 0 ||
-               std::string_view("-_./:@%+=,").find(static_cast<char>(c)) != std::string_view::npos;
+               std::string_view("-_./:@%+=,").contains(static_cast<char>(c));
     });
 }
 

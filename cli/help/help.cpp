@@ -127,8 +127,7 @@ std::string usage_of(const Verb& verb) {
 std::vector<std::string_view> verb_groups() {
     std::vector<std::string_view> groups;
     for (const Verb& verb : all_verbs()) {
-        if (std::find(groups.begin(), groups.end(), verb.group) == groups.end())
-            groups.push_back(verb.group);
+        if (!std::ranges::contains(groups, verb.group)) groups.push_back(verb.group);
     }
     return groups;
 }

@@ -16,7 +16,7 @@ namespace {
 // Reports repeat the program's path in commands that the user may paste into a shell.
 std::string shell_word(const std::string& path) {
     const auto is_plain = [](unsigned char c) {
-        return std::isalnum(c) != 0 || std::string_view("/._-+").find(char(c)) != std::string::npos;
+        return std::isalnum(c) != 0 || std::string_view("/._-+").contains(char(c));
     };
     if (std::ranges::all_of(path, is_plain)) return path;
     std::string word = "'";

@@ -30,8 +30,7 @@ std::set<std::string> archive_file_names(const std::string& directory) {
     for (std::filesystem::directory_iterator at(directory, error), end; !error && at != end;
          at.increment(error)) {
         const std::string name = at->path().filename();
-        if (name.starts_with(archive_file_prefix()) && name.find(".tsv") != std::string::npos)
-            names.insert(name);
+        if (name.starts_with(archive_file_prefix()) && name.contains(".tsv")) names.insert(name);
     }
     return names;
 }
@@ -43,8 +42,7 @@ std::string conversion_of(const std::string& path) {
         return fmt::format("{} is {}", path, kind.name);
     const std::string_view head = file.peek(4 << 10);
     if (head.starts_with("\xef\xbb\xbf")) return path + " was saved with a byte order mark";
-    if (head.find('\r') != std::string_view::npos)
-        return path + " has CRLF line endings; convert it back with dos2unix";
+    if (head.contains('\r')) return path + " has CRLF line endings; convert it back with dos2unix";
     return {};
 }
 
@@ -98,8 +96,7 @@ std::optional<WallTime> moment_from(const Options& options, std::string_view nam
     const bool utc = !zone.empty();
     const std::string time = text.substr(0, text.size() - zone.size());
     std::tm date{.tm_isdst = -1};
-    const char* end =
-        ::strptime(time.c_str(), time.find('T') != std::string::npos ? "%FT%T" : "%F %T", &date);
+    const char* end = ::strptime(time.c_str(), time.contains('T') ? "%FT%T" : "%F %T", &date);
     const std::string_view rest = end ? end : "?";
     const auto us =
         rest.empty() ? 0 : number_from((std::string(rest.substr(1)) + "000000").substr(0, 6));

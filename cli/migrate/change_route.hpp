@@ -35,7 +35,7 @@ public:
             if (std::string stop = digits.substr(at, kDigits); !passes(stop))
                 stops_.push_back(std::move(stop));
     }
-    bool passes(const std::string& stop) const { return std::ranges::count(stops_, stop) > 0; }
+    bool passes(const std::string& stop) const { return std::ranges::contains(stops_, stop); }
 
     std::string traceparent() const {
         const auto stop = [&](std::size_t n) { return stops_[std::min(n, stops_.size() - 1)]; };

@@ -183,8 +183,7 @@ void check_report_file(const Options& options) {
         refuse("--report", report, "is the input, which the report would overwrite",
                "name another file");
     refuse_overwriting(report, [](const FileKind& kind, std::string_view head) {
-        return !kind.binary &&
-               head.substr(0, head.find('\n')).find(R"(,"reason":")") != std::string_view::npos;
+        return !kind.binary && head.substr(0, head.find('\n')).contains(R"(,"reason":")");
     });
 }
 

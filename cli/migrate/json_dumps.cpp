@@ -114,7 +114,7 @@ Pair exported_pair(const Value& record, const JsonReader& reader) {
         if (name == std::end(kNames))
             reader.fail(fmt::format("unknown field {}; valid fields are {}",
                                     in_quotes(spelling.substr(0, 64)), fmt::join(kNames, ", ")));
-        if (std::ranges::count(given, *name, &Value::Map::value_type::first) > 0)
+        if (std::ranges::contains(given, *name, &Value::Map::value_type::first))
             reader.fail(fmt::format("the field '{}' occurs twice", *name));
         given.emplace_back(*name, field);
     }

@@ -100,8 +100,7 @@ private:
     static Value last_warnings(std::string_view log) {
         Value::List lines;
         for (const std::string& line : split(log, '\n')) {
-            if (line.find("Z level=warning") != std::string::npos ||
-                line.find("Z level=error") != std::string::npos)
+            if (line.contains("Z level=warning") || line.contains("Z level=error"))
                 lines.emplace_back(line);
             if (lines.size() > 3) lines.erase(lines.begin());
         }

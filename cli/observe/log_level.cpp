@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 // log-level: shows and changes what running nodes log.
+#include <algorithm>
+
 #include "cli/runner.hpp"
 #include "cli/verb.hpp"
 #include "observe/health/questions.hpp"
@@ -11,7 +13,7 @@ Exit run_log_level(Session& session) {
     const Options& options = session.options;
     Value::Map question{{"ask", "log-level"}, {"actor", options.text("actor")}};
     for (const std::string& level : options.words) {
-        if (std::ranges::count(split("debug info warning error", ' '), level) == 0)
+        if (!std::ranges::contains(split("debug info warning error", ' '), level))
             refuse("log-level", level, "is not a log level", "use debug, info, warning or error");
         question.emplace_back("level", level);
     }

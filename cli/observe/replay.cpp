@@ -28,8 +28,8 @@ using namespace std::chrono_literals;
 using recording::Turn;
 
 bool under_a_debugger() {
-    return read_file("/proc/self/status", "this process's status", 1 << 20)
-               .find("TracerPid:\t0\n") == std::string::npos;
+    return !read_file("/proc/self/status", "this process's status", 1 << 20)
+                .contains("TracerPid:\t0\n");
 }
 
 // As gdb spells it.
@@ -73,8 +73,7 @@ bool turn_matches(const std::vector<std::string>& wanted, const Turn& turn,
     for (const std::string& field : brief_fields(type, line)) forms.append(" ") += field;
     std::string bare = forms;
     std::ranges::replace_if(
-        bare, [](char c) { return std::string_view("(){}[],").find(c) != std::string_view::npos; },
-        ' ');
+        bare, [](char c) { return std::string_view("(){}[],").contains(c); }, ' ');
     const std::vector<std::string> words = split(forms + " " + bare, ' ');
     return std::ranges::all_of(wanted, [&](const std::string& pattern) {
         return std::ranges::any_of(

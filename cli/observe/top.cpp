@@ -2,6 +2,7 @@
 // top: how the cluster is, and what its nodes and actors do, again and again.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cmath>
 #include <thread>
 
@@ -114,7 +115,7 @@ struct TopTables {
 
 // `only`: empty for all nodes.
 bool is_among(const NodeView& node, const std::vector<NodeView>& only) {
-    return only.empty() || std::ranges::count(only, node.node, &NodeView::node) > 0;
+    return only.empty() || std::ranges::contains(only, node.node, &NodeView::node);
 }
 
 // The rates are unknown while there is only one look.

@@ -2,6 +2,7 @@
 // trace: the messages of all nodes in one order: live, from their recorders, or from a file.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <csignal>
 #include <filesystem>
 
@@ -41,7 +42,7 @@ public:
         wanted_ = filter.nodes();
         views = survey(*session.client, std::min<Duration>(session.client->timeout(), 2s));
         for (const NodeId node : wanted_)
-            if (std::ranges::count(views, node.value, &NodeView::node) == 0)
+            if (!std::ranges::contains(views, node.value, &NodeView::node))
                 refuse("--node", to_text(node), "is not a member",
                        "raftbus members lists the members");
         // The marks of a request may be on any node. Peers stand in for a node that is silent, and
@@ -195,7 +196,7 @@ void add_past_marks(Session& session, const TracedNodes& nodes, const std::set<N
 
 bool asks_for_marks(const TraceQuery& query) {
     const auto among = [](const std::vector<std::string>& names, std::string_view name) {
-        return names.empty() || std::ranges::count(names, name) > 0;
+        return names.empty() || std::ranges::contains(names, name);
     };
     return !query.term && among(query.types, kMarkEventType) &&
            among(query.actors, to_string(ActorName::gateway));
@@ -467,8 +468,7 @@ Verb trace_verb() {
         .words_max = 3,
         .offline =
             [](const Options& options) {
-                return options.words.size() > 1 &&
-                       trace_action(options).takes.find("FILE") != std::string_view::npos;
+                return options.words.size() > 1 && trace_action(options).takes.contains("FILE");
             },
         .run = run_trace};
 }

@@ -191,7 +191,7 @@ public:
                                     : "no traced node has seen the request");
         if (path.stalled)
             output_.note("the path shows one attempt; the client retries until --timeout");
-        if (std::ranges::count(path.hops, "Session", &Hop::type) > 0 && !reply.ok())
+        if (std::ranges::contains(path.hops, "Session", &Hop::type) && !reply.ok())
             output_.note("the write itself was not sent, because it needs that session");
         for (const NodeView& member : members_)
             if (!member.status && (path.stalled || !id))

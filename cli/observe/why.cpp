@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <thread>
 
 #include "messages/text.hpp"
@@ -87,7 +88,7 @@ void trace_why(Session& session) {
     const std::vector<std::string>& words = session.options.words;
     const std::vector<std::string> questions = {"leader", "term", "commit", "refused", "slow"};
     const std::string& question = words[1];
-    if (std::ranges::count(questions, question) == 0) {
+    if (!std::ranges::contains(questions, question)) {
         refuse("trace why", question, "is not a question",
                did_you_mean(question, questions,
                             fmt::format("there are {}", fmt::join(questions, ", "))));

@@ -75,7 +75,7 @@ void replace_alias(Arguments& arguments, std::size_t at) {
         if (typed != one) arguments.erase(arguments.begin() + std::ptrdiff_t(second));
         Arguments words = split(meant, ' ');
         std::erase_if(words, [&](const std::string& word) {
-            return word.starts_with('-') && std::ranges::count(arguments, word) > 0;
+            return word.starts_with('-') && std::ranges::contains(arguments, word);
         });
         const auto place = arguments.erase(arguments.begin() + std::ptrdiff_t(at));
         arguments.insert(place, words.begin(), words.end());

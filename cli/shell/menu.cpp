@@ -61,8 +61,7 @@ Result<MenuWords> menu_arguments(Shell& shell, const MenuItem& item, std::string
         if (!answer) return answer.error();
         given = *answer;
     }
-    if (given.find('\r') != std::string::npos)
-        return Error{"the line contains a CR; end lines with LF or CRLF"};
+    if (given.contains('\r')) return Error{"the line contains a CR; end lines with LF or CRLF"};
     Result<MenuWords> words = split_words(given, with_value ? 2 : 1);
     if (!words) return words;
     if (words->empty()) return Error{fmt::format("choice {} needs a key", item.number)};
@@ -112,7 +111,7 @@ AfterChoice take_choice(Shell& shell, std::string_view whole_line) {
     }
     if (item->command.empty()) return AfterChoice::leave_menu;
     MenuWords command = item->command;
-    command.insert(command.end(), arguments->begin(), arguments->end());
+    command.append_range(*arguments);
     shell.run_command(command);
     return AfterChoice::stay;
 }

@@ -410,7 +410,7 @@ Exit show_help(SimConsole& console, const Words&) {
     std::string obvious;
     for (const ConsoleCommand& command : console_commands()) {
         const std::string usage = fmt::format("{} {}", command.name, command.usage);
-        if (low && std::ranges::count(kObvious, command.name) > 0)
+        if (low && std::ranges::contains(kObvious, command.name))
             obvious += (command.usage.empty() ? std::string(command.name) : usage) + ", ";
         else
             out << fmt::format("  {:<{}}{}\n", usage, name_columns, command.summary);

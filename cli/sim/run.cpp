@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <chrono>
 #include <deque>
+#include <ranges>
 #include <thread>
 
 #include "cli/sim/listener.hpp"
@@ -48,9 +49,8 @@ double seconds_since(Clock::time_point start) {
 }
 
 Colour colour_of_row(const std::string& row) {
-    if (row.find(" leader") != std::string::npos) return Colour::green;
-    if (row.find(" down") != std::string::npos || row.find(" refuses") != std::string::npos)
-        return Colour::red;
+    if (row.contains(" leader")) return Colour::green;
+    if (row.contains(" down") || row.contains(" refuses")) return Colour::red;
     return Colour::none;
 }
 
@@ -220,7 +220,8 @@ private:
             if (last.size() > kShown) last.pop_front();
         };
         while (!replay.done()) replay.advance(1s);
-        if (as_diagram) return draw_diagram(output_, {last.begin(), last.end()}, message_time);
+        if (as_diagram)
+            return draw_diagram(output_, std::ranges::to<std::vector>(last), message_time);
         std::string text;
         for (const TraceEvent& event : last)
             text += event_line(output_, event, message_time(event)) + "\n";

@@ -106,7 +106,7 @@ std::vector<OptionSpec> make_sim_option_specs() {
          .choices = "lines|diagram"},
     };
     const auto& filters = trace_filter_specs();
-    specs.insert(specs.end(), filters.begin(), filters.end());
+    specs.append_range(filters);
     specs.push_back({.name = "output",
                      .value = "FORMAT",
                      .help = "output format: text, json or table",

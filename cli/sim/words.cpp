@@ -48,7 +48,7 @@ std::uint32_t sim_node_from(std::string_view word, std::size_t nodes) {
 }
 
 SimCuts sim_cuts_from(std::string_view text, std::size_t nodes) {
-    const bool one_way = text.find('>') != std::string_view::npos;
+    const bool one_way = text.contains('>');
     std::vector<Group> groups;
     for (const std::string& part : split(text, one_way ? '>' : '|'))
         groups.push_back(group_from(part, nodes));

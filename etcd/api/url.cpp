@@ -24,7 +24,7 @@ Result<Endpoint> parse_host_and_port(std::string text) {
 
 // The errors of these two functions continue a sentence about the URL.
 Result<Url> parse_tcp_url(bool tls, std::string address, UrlUse use) {
-    if (address.find('/') != std::string::npos) return Error{"must not have a path"};
+    if (address.contains('/')) return Error{"must not have a path"};
     if (use == UrlUse::listen && address.starts_with(':')) address.insert(0, "0.0.0.0");
     const Result<Endpoint> endpoint = parse_host_and_port(address);
     if (!endpoint) return Error{"needs a valid host, and a port up to 65535"};
@@ -84,7 +84,7 @@ Result<std::vector<Url>> parse_urls(std::string_view list, UrlUse use) {
          absl::StrSplit(absl::string_view(list.data(), list.size()), ',')) {
         const Result<Url> url = parse_url(std::string(absl::StripAsciiWhitespace(item)), use);
         if (!url) return url.error();
-        if (std::ranges::count(urls, *url) == 0) urls.push_back(*url);
+        if (!std::ranges::contains(urls, *url)) urls.push_back(*url);
     }
     if (urls.empty()) return Error{"the list has no URL"};
     std::ranges::sort(urls, {}, &Url::text);

@@ -20,7 +20,7 @@ bool is_usable_setting(const std::string& setting) {
 }
 
 std::string bcrypt_of(const std::string& password, const std::string& setting) {
-    if (password.find('\0') != std::string::npos || !is_usable_setting(setting)) return {};
+    if (password.contains('\0') || !is_usable_setting(setting)) return {};
     const auto scratch = std::make_unique<crypt_data>();
     const char* const hash =
         ::crypt_rn(password.c_str(), setting.c_str(), scratch.get(), sizeof *scratch);

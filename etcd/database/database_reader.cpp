@@ -62,7 +62,7 @@ void check_key_version(const KeyVersion& key, std::uint64_t revision) {
 void check_storage_version(std::string_view name, std::string_view value) {
     constexpr std::string_view kKnown[] = {"", "3.5.0", "3.6.0", "3.7.0"};
     constexpr std::size_t kShownBytesMax = 32;
-    if (name == kStorageVersionKey && std::ranges::count(kKnown, value) == 0)
+    if (name == kStorageVersionKey && !std::ranges::contains(kKnown, value))
         throw UnknownStorageVersion(std::string(value.substr(0, kShownBytesMax)));
 }
 

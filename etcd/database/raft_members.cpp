@@ -107,8 +107,8 @@ RaftMembers::RaftMembers(std::string_view snapshot_file) {
     read_store(snapshot.store);
     const auto& [voters, learners] = snapshot.metadata.conf_state;
     for (auto& [id, member] : members_) {
-        member.learner = std::ranges::count(voters, id) == 0;
-        if (member.learner && std::ranges::count(learners, id) == 0)
+        member.learner = !std::ranges::contains(voters, id);
+        if (member.learner && !std::ranges::contains(learners, id))
             throw Malformed(fmt::format("it lists member {:x}, which Raft does not know", id));
     }
     for (const auto* ids : {&voters, &learners})

@@ -193,7 +193,7 @@ WalReader::TailEntry WalReader::classify(EntryPosition at, std::string_view requ
         for (protozero::pbf_reader in(request.data(), request.size()); in.next(); in.skip()) {
             const std::uint32_t field = in.tag();
             if (field == kIdField || field == kHeaderField) continue;
-            if (std::ranges::count(kHarmlessFields, field) > 0) return {at};
+            if (std::ranges::contains(kHarmlessFields, field)) return {at};
             if (!in.has_wire_type(protozero::pbf_wire_type::length_delimited)) break;
             if (field == kPutField) {
                 const bool leased = NumberField<3>::in(in.get_bytes()) != 0;

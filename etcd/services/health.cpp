@@ -26,8 +26,7 @@ struct ProbeCheck {
 };
 
 bool has_parameter(const Exchange& exchange, std::string_view parameter) {
-    return fmt::format("&{}&", exchange.call().query).find(fmt::format("&{}&", parameter)) !=
-           std::string::npos;
+    return fmt::format("&{}&", exchange.call().query).contains(fmt::format("&{}&", parameter));
 }
 
 bool excludes(const Exchange& exchange, std::string_view name) {
@@ -71,7 +70,7 @@ void report_checks(Exchange& exchange, const std::vector<ProbeCheck>& checks) {
         lines += fault.empty() ? fmt::format("[+]{} ok\n", name)
                                : fmt::format("[-]{} failed: {}\n", name, fault);
     }
-    if (passed && exchange.call().query.find("verbose") == std::string::npos) lines.clear();
+    if (passed && !exchange.call().query.contains("verbose")) lines.clear();
     exchange.send_bytes(passed ? lines + "ok\n" : lines);
     exchange.finish({passed ? Code::ok : Code::unavailable});
 }

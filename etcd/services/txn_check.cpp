@@ -34,7 +34,7 @@ struct Writes {
     }
     void add(const Writes& other) {
         puts.insert(other.puts.begin(), other.puts.end());
-        deletions.insert(deletions.end(), other.deletions.begin(), other.deletions.end());
+        deletions.append_range(other.deletions);
     }
 };
 

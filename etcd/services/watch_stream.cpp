@@ -3,6 +3,8 @@
 
 #include <absl/container/btree_map.h>
 
+#include <algorithm>
+
 #include "etcd/services/event_batch.hpp"
 #include "etcd/translator/failures.hpp"
 #include "messages/auth/credential.hpp"
@@ -53,9 +55,7 @@ private:
         std::int64_t partial_revision = 0;
         std::uint64_t parts = 0;
 
-        bool filters(FilterType type) const {
-            return std::ranges::count(request.filters, type) > 0;
-        }
+        bool filters(FilterType type) const { return std::ranges::contains(request.filters, type); }
         // A client resumes at the revision of a progress report, which must not be before its
         // start.
         bool has_reached(StoreRevision revision) const {

@@ -16,8 +16,7 @@ public:
         while (!bytes.empty()) {
             const char c = bytes.front();
             bytes.remove_prefix(1);
-            if (text_.empty() && std::string_view(" \t\r\n").find(c) != std::string_view::npos)
-                continue;
+            if (text_.empty() && std::string_view(" \t\r\n").contains(c)) continue;
             text_ += c;
             if (in_string_) {
                 in_string_ = escaped_ || c != '"';

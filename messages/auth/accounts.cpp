@@ -172,7 +172,7 @@ public:
         if (accounts_.has_signer(change_.signer.key)) return std::nullopt;
         std::vector<Signer>& signers = accounts_.signers;
         std::erase_if(signers, [&](const Signer& signer) {
-            return std::ranges::count(retention.nodes, signer.node) == 0;
+            return !std::ranges::contains(retention.nodes, signer.node);
         });
         signers.push_back(change_.signer);
         const NodeId node = change_.signer.node;
@@ -245,7 +245,7 @@ const NamedRole* Accounts::role(std::string_view name) const {
 }
 
 bool Accounts::has_signer(std::string_view key) const {
-    return std::ranges::count(signers, key, &Signer::key) > 0;
+    return std::ranges::contains(signers, key, &Signer::key);
 }
 
 std::string Accounts::normalize() {
@@ -307,8 +307,8 @@ std::string describe(const AccountChange& change) {
 std::optional<Rejection> change_accounts(Accounts& accounts, const AccountChange& change,
                                          const SignerRetention& retention) {
     AccountEditor editor(accounts, change);
+    // clang-format off
     switch (change.action) {
-            // clang-format off
         case AccountAction::add_user: return editor.add_user();
         case AccountAction::delete_user: return editor.delete_user();
         case AccountAction::set_password: return editor.set_password();

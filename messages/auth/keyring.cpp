@@ -253,12 +253,12 @@ std::string Keyring::refusal(Caller caller, WallTime now) const {
 bool Keyring::ended(std::string_view key) const {
     if (const Caller caller = by_key(key))
         return holder(caller).standing == Standing::revoked || holder(caller).keys.current != key;
-    return std::ranges::count(content_.retired, key) > 0;
+    return std::ranges::contains(content_.retired, key);
 }
 
 bool Keyring::endorsed(NodeId node, std::string_view key) const {
-    return by_key(key) || std::ranges::count(content_.recovered, key) > 0 ||
-           std::ranges::count(content_.endorsements, NodeKey{node, {std::string(key)}}) > 0;
+    return by_key(key) || std::ranges::contains(content_.recovered, key) ||
+           std::ranges::contains(content_.endorsements, NodeKey{node, {std::string(key)}});
 }
 
 // ---- changes
@@ -405,7 +405,7 @@ Status Keyring::change_node(NodeKeys& next, const KeyChange& change,
                      " already has a credential: replace it with raftbus keys rotate"};
     }
     if (change.action != Action::revoke) return give_key(known->keys, change, occasion.time);
-    if (std::ranges::count(occasion.voters, node) > 0)
+    if (std::ranges::contains(occasion.voters, node))
         return Error{change.name + " is a voter, and would be cut off: remove it first"};
     next.nodes.erase(known);
     return Done{};
@@ -435,7 +435,7 @@ void Keyring::endorse(Content& next, const KeyChange& change, const Occasion& oc
     std::erase_if(next.endorsements, [&](const NodeKey& one) { return one.node == node; });
     next.endorsements.push_back({node, {change.key}});
     const auto votes = std::ranges::count_if(occasion.voters, [&](NodeId voter) {
-        return std::ranges::count(next.endorsements, NodeKey{voter, {change.key}}) > 0;
+        return std::ranges::contains(next.endorsements, NodeKey{voter, {change.key}});
     });
     if (2 * votes <= std::ssize(occasion.voters)) return;
     const std::string name = unused_name("recovered-" + std::to_string(occasion.index.value));

@@ -29,8 +29,7 @@ PeerAdmission::Verdict PeerAdmission::judge(const Preamble& preamble, Moment now
     if (preamble.version < spoken_) return RefusalCause::wrong_version;
     if (preamble.to != self_.node) return RefusalCause::wrong_receiver;
     if (preamble.from == self_.node) return RefusalCause::duplicate_id;
-    if (std::ranges::find(removed_, preamble.from) != removed_.end() &&
-        !peers_.contains(preamble.from))
+    if (std::ranges::contains(removed_, preamble.from) && !peers_.contains(preamble.from))
         return RefusalCause::removed;
     switch (stranger(configuration_, in_force_, preamble.from,
                      {preamble.formed, preamble.disk, preamble.configured})) {
@@ -68,9 +67,8 @@ void PeerAdmission::follow(const std::vector<NodeId>& peers, std::vector<NodeId>
         provisional_.erase(peer);
     }
     const auto stays = [&](NodeId peer) {
-        const bool removed = std::ranges::find(removed_, peer) != removed_.end();
-        return std::ranges::find(peers, peer) != peers.end() ||
-               (provisional_.contains(peer) && !removed);
+        const bool removed = std::ranges::contains(removed_, peer);
+        return std::ranges::contains(peers, peer) || (provisional_.contains(peer) && !removed);
     };
     std::erase_if(provisional_, [&](NodeId peer) { return !stays(peer); });
     std::erase_if(peers_, [&](const auto& peer) { return !stays(peer.first); });

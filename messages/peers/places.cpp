@@ -28,7 +28,7 @@ void PeerPlaces::configure(const Endpoint& endpoint) {
 }
 
 bool PeerPlaces::has(const Endpoint& endpoint) const {
-    return std::ranges::find(places_, endpoint, &Place::endpoint) != places_.end();
+    return std::ranges::contains(places_, endpoint, &Place::endpoint);
 }
 
 bool PeerPlaces::add(const Endpoint& endpoint) {
@@ -65,26 +65,26 @@ std::vector<std::string> PeerPlaces::targets() const {
     std::vector<std::string> all;
     for (const Place& place : places_)
         for (const std::string& target : targets_of(place))
-            if (std::ranges::find(all, target) == all.end()) all.push_back(target);
+            if (!std::ranges::contains(all, target)) all.push_back(target);
     return all;
 }
 
 std::string PeerPlaces::current() const {
     const std::vector<std::string> all = targets();
     if (all.empty()) return {};
-    return std::ranges::find(all, current_) == all.end() ? all.front() : current_;
+    return std::ranges::contains(all, current_) ? current_ : all.front();
 }
 
 std::string PeerPlaces::host_of(std::string_view target) const {
     for (const Place& place : places_)
-        if (std::ranges::count(targets_of(place), target) > 0) return place.endpoint.host;
+        if (std::ranges::contains(targets_of(place), target)) return place.endpoint.host;
     return {};
 }
 
 bool PeerPlaces::is_configured(std::string_view target) const {
     const std::vector<std::string> there =
         places_.empty() ? std::vector<std::string>() : targets_of(places_.front());
-    return std::ranges::find(there, target) != there.end();
+    return std::ranges::contains(there, target);
 }
 
 void PeerPlaces::pass_on(Moment now) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "messages/protocol/fields.hpp"
 
+#include <ranges>
+
 namespace raftbus::client {
 namespace {
 
@@ -175,8 +177,7 @@ std::optional<std::string_view> Fields::text(RequestField field) {
 }
 
 std::vector<std::string> Fields::list(RequestField field, std::uint64_t bytes_max) {
-    const std::vector<std::string_view> items = items_of(packed_list(field, bytes_max));
-    return {items.begin(), items.end()};
+    return std::ranges::to<std::vector<std::string>>(items_of(packed_list(field, bytes_max)));
 }
 
 std::string_view Fields::packed_list(RequestField field, std::uint64_t bytes_max) {

@@ -454,9 +454,8 @@ template <class... T>
 struct OpTable {
     using Variant = std::variant<T...>;
     constexpr explicit OpTable(Row<T>... all) : rows{all.info...} {}
-    // With a declared return type, GCC 14 instantiates this function too late for kOp.
     template <class Wanted>
-    static constexpr auto position_of() {
+    static constexpr std::size_t position_of() {
         static_assert((std::is_same_v<T, Wanted> + ...) == 1, "an operation needs exactly one row");
         std::size_t position = 0;
         (void)((!std::is_same_v<T, Wanted> && ++position) && ...);

@@ -79,8 +79,8 @@ bool traced_keys_include(std::string_view encoded, std::string_view key) {
 
 std::optional<bool> traced_keys_touch_prefix(std::string_view encoded, std::string_view prefix) {
     const std::string in_hex = bound_in_hex(prefix);
-    const bool only_hashed = encoded.find('#') != std::string_view::npos &&
-                             encoded.find_first_of("=~") == std::string_view::npos;
+    const bool only_hashed =
+        encoded.contains('#') && encoded.find_first_of("=~") == std::string_view::npos;
     while (!encoded.empty()) {
         const std::string_view item = take_traced_item(encoded);
         const bool shortened = item.starts_with('~');

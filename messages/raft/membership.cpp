@@ -241,8 +241,7 @@ std::vector<std::vector<NodeId>> Configuration::voter_sets() const {
 
 std::vector<NodeId> Configuration::voters() const {
     std::vector<NodeId> voters;
-    for (const std::vector<NodeId>& half : voter_sets())
-        voters.insert(voters.end(), half.begin(), half.end());
+    for (const std::vector<NodeId>& half : voter_sets()) voters.append_range(half);
     std::sort(voters.begin(), voters.end());
     voters.erase(std::unique(voters.begin(), voters.end()), voters.end());
     return voters;

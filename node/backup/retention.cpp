@@ -22,7 +22,7 @@ void BackupRetention::note_intact(const File& file, std::uint64_t revision) {
 
 void BackupRetention::prune(const std::vector<File>& files) {
     std::erase_if(intact_, [&](const auto& known) {
-        return std::ranges::find(files, known.first, &File::path) == files.end();
+        return !std::ranges::contains(files, known.first, &File::path);
     });
     if (files.size() <= keep_) return;
     std::uint64_t kept = 0;

@@ -118,8 +118,8 @@ std::string help_text(const Row& row) {
     const std::string value = default_text(row);
     if (const std::size_t at = help.find("{}"); at != std::string::npos)
         return help.replace(at, 2, value);
-    const bool is_complete = value.empty() || std::holds_alternative<Switch>(row.kind) ||
-                             help.find("(default") != std::string::npos;
+    const bool is_complete =
+        value.empty() || std::holds_alternative<Switch>(row.kind) || help.contains("(default");
     return is_complete ? help : fmt::format("{} (default {})", help, value);
 }
 

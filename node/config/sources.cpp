@@ -93,7 +93,7 @@ void resolve_cluster_name(Options& options, const std::string& data) {
     const Setting* found = options.find(name);
     if (found == nullptr || found->value == found->verbatim) return;
     const Result<std::string> identity = read_text_file(data + "/identity");
-    if (identity && identity->find("cluster=" + found->verbatim + '\n') != std::string::npos)
+    if (identity && identity->contains("cluster=" + found->verbatim + '\n'))
         options.replace(name, {found->verbatim, found->where, found->verbatim});
 }
 

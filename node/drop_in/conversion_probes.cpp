@@ -31,7 +31,7 @@ private:
                            "[-]serializable_read failed: the member is switching from etcd\n");
         if (path != "/health") return abort();
         // This form is the liveness probe of manifests from before etcd had /livez.
-        if (fmt::format("&{}&", head.query()).find("&serializable=true&") != std::string::npos)
+        if (fmt::format("&{}&", head.query()).contains("&serializable=true&"))
             return respond(200, kJson, R"({"health":"true","reason":""})");
         respond(503, kJson, R"({"health":"false","reason":"the member is switching from etcd"})");
     }

@@ -42,7 +42,7 @@ std::vector<std::string> warnings_of_misspelt(std::string_view prefix,
         const std::string_view name = assignment.substr(0, assignment.find('='));
         if (!name.starts_with(prefix)) continue;
         const std::string_view rest = name.substr(prefix.size());
-        if (std::ranges::count(known, rest) > 0) continue;
+        if (std::ranges::contains(known, rest)) continue;
         const std::string meant = nearest(rest, known);
         if (!meant.empty() && edit_distance(rest, meant) <= name.size() / kBytesPerMistake)
             warnings.push_back(
@@ -163,7 +163,7 @@ void FlagValues::read_arguments(const std::vector<std::string>& arguments) {
         else
             throw Failure(Exit::refused, "--" + name + " needs a value");
         if (value.empty() &&
-            (flag->is_typed() || std::ranges::count(kFlagsThatNeedText, flag->name) > 0))
+            (flag->is_typed() || std::ranges::contains(kFlagsThatNeedText, flag->name)))
             refuse_empty("--" + name);
         set(*flag, std::move(value), "--" + name);
     }

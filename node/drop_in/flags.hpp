@@ -32,7 +32,7 @@ struct Flag {
     // Returns true if the value is a switch, a number or a duration.
     bool is_typed() const {
         constexpr std::string_view kTyped[] = {"", "N", "MS", "SECONDS", "YEARS", "TIME"};
-        return std::ranges::count(kTyped, placeholder) > 0;
+        return std::ranges::contains(kTyped, placeholder);
     }
 };
 

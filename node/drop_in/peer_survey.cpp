@@ -82,7 +82,7 @@ private:
         zmq::socket_t socket(context, zmq::socket_type::dealer);
         socket.set(zmq::sockopt::linger, 0);
         socket.set(zmq::sockopt::maxmsgsize, kSurveyFrameBytesMax);
-        socket.set(zmq::sockopt::ipv6, endpoint.find('[') != std::string::npos);
+        socket.set(zmq::sockopt::ipv6, endpoint.contains('['));
         socket.connect(endpoint);
         PeerAnswer answer{Presence::answering, {}};
         Frames frames;

@@ -18,7 +18,7 @@ constexpr std::string_view kEtcdMembersRequest = "GET /members HTTP/1.0\r\n\r\n"
 // A member that has switched already answers with the greeting of ZeroMQ.
 Status check_answer_of_peer(const std::string& answer, std::uint64_t cluster) {
     const std::string header = fmt::format("\r\nX-Etcd-Cluster-Id: {:x}\r\n", cluster);
-    if (answer.starts_with('\xff') || answer.find(header) != std::string::npos) return Done{};
+    if (answer.starts_with('\xff') || answer.contains(header)) return Done{};
     return Error{"the program at that URL is not a member of this cluster"};
 }
 

@@ -61,8 +61,8 @@ void rehearse_client_handshakes(const net::TlsFiles& files, Findings& findings) 
 }  // namespace
 
 bool is_automatic_certificate(const EtcdMemberSettings& member, const net::TlsFiles& files) {
-    return std::ranges::count(member.automatic_certificates, files.certificate,
-                              &AutomaticCertificate::certificate) > 0;
+    return std::ranges::contains(member.automatic_certificates, files.certificate,
+                                 &AutomaticCertificate::certificate);
 }
 
 void rehearse_client_tls(const EtcdMemberSettings& member, Findings& findings) {

@@ -5,7 +5,9 @@
 #include <fmt/ranges.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <filesystem>
+#include <ranges>
 #include <set>
 
 #include "bus/peers/endpoint.hpp"
@@ -64,7 +66,7 @@ std::vector<Url> bound_urls(const std::vector<Url>& urls) {
     for (Url url : urls) {
         if (!url.is_unix() && url.address.kind == HostKind::any)
             url.address.host = bind_error("[::]", 0) == 0 ? "[::]" : "0.0.0.0";
-        if (std::ranges::count(bound, url) == 0) bound.push_back(url);
+        if (!std::ranges::contains(bound, url)) bound.push_back(url);
     }
     return bound;
 }
@@ -94,7 +96,7 @@ std::vector<std::string> hosts_of(const std::vector<Url>& urls) {
         if (host.empty() || url.address.kind == HostKind::any) continue;
         hosts.insert(host.starts_with('[') ? host.substr(1, host.find_first_of("%]") - 1) : host);
     }
-    return {hosts.begin(), hosts.end()};
+    return std::ranges::to<std::vector>(hosts);
 }
 
 // A list without a name would turn the restriction off.
@@ -581,7 +583,7 @@ private:
         };
         const auto file = std::ranges::find_if(outputs, is_file);
         if (file != outputs.end()) set_option("log-file", "log-outputs", *file);
-        member_.logs_to_stdout = file == outputs.end() && std::ranges::count(outputs, "stdout") > 0;
+        member_.logs_to_stdout = file == outputs.end() && std::ranges::contains(outputs, "stdout");
         const char* const stream = member_.logs_to_stdout ? "stdout" : "stderr";
         if (outputs.size() > 1)
             member_.notes.push_back("the log goes only to " +

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "node/drop_in/url_dialer.hpp"
 
+#include <algorithm>
+
 #include "node/drop_in/first_start.hpp"
 #include "node/drop_in/peer_leniency.hpp"
 #include "node/drop_in/tls_tunnels.hpp"
@@ -48,7 +50,7 @@ void UrlDialer::expect(const std::vector<etcd::Url>& urls) {
 
 std::vector<etcd::Url> UrlDialer::urls_of(const Member& peer) const {
     const auto published = etcd::parse_urls(peer.labels.peer_urls, etcd::UrlUse::advertise);
-    if (published && std::ranges::count(*published, peer.peer, &etcd::Url::peer_endpoint) > 0)
+    if (published && std::ranges::contains(*published, peer.peer, &etcd::Url::peer_endpoint))
         return *published;
     if (const auto found = expected_.find(peer.peer); found != expected_.end())
         return found->second;

@@ -95,7 +95,7 @@ private:
         std::string text(reinterpret_cast<const char*>(content.value), content.length);
         bytes_ += text.size() + 1;
         if (bytes_ > 2 * kYamlBytesMax) fail(value.start_mark, "aliases make the file too large");
-        if (text.find('\0') != std::string::npos) fail(value.start_mark, "a value has a zero byte");
+        if (text.contains('\0')) fail(value.start_mark, "a value has a zero byte");
         const bool is_null = text == "~" || text == "null" || text == "Null" || text == "NULL";
         if (is_null && content.style == YAML_PLAIN_SCALAR_STYLE) text.clear();
         return text;

@@ -77,7 +77,7 @@ Response answer_path(const Observed& observed, const Request& request) {
         warning = exclude_checks(checks, request.query);
     }
     checks.insert(checks.begin(), {"actors", vitals ? "" : "no answer within a second"});
-    Response response = verdict_of(checks, request.query.find("verbose") != std::string_view::npos);
+    Response response = verdict_of(checks, request.query.contains("verbose"));
     response.body += warning;
     return response;
 }

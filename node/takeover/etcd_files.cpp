@@ -254,7 +254,7 @@ std::vector<etcd::database::MemberRecord> EtcdDatabase::read_members(
     using etcd::database::MemberRecord;
     std::vector<MemberRecord> members = summary().members;
     std::ranges::sort(members, {}, &MemberRecord::id);
-    bool removed = std::ranges::count(members, wal.member, &MemberRecord::id) == 0;
+    bool removed = !std::ranges::contains(members, wal.member, &MemberRecord::id);
     if (!summary().has_true_members()) {
         const auto raft = replay_members(std::filesystem::path(path_).parent_path().string(), wal);
         members = raft.list();

@@ -3,6 +3,8 @@
 
 #include <fmt/format.h>
 
+#include <ranges>
+
 #include "messages/check.hpp"
 #include "messages/duration.hpp"
 #include "messages/incident.hpp"
@@ -430,7 +432,7 @@ Value Diagnosis::record() const {
     return Value::Map{{"state", state},
                       {"sentence", sentence},
                       {"findings", list},
-                      {"unknown", Value::List(unknown.begin(), unknown.end())}};
+                      {"unknown", std::ranges::to<Value::List>(unknown)}};
 }
 
 std::string diagnosis_text(const Value& record) {

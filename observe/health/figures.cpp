@@ -33,7 +33,7 @@ double Figures::sum(std::string_view name, std::string_view label) const {
     double sum = 0;
     if (const auto family = series_.find(name); family != series_.end())
         for (const auto& [labels, figure] : family->second)
-            if (labels.find(label) != std::string::npos) sum += figure;
+            if (labels.contains(label)) sum += figure;
     return sum;
 }
 
@@ -47,7 +47,7 @@ double Figures::quantile(std::string_view name, double share, std::string_view l
     std::map<double, double> up_to;
     for (const auto& [labels, count] : family->second)
         if (const std::size_t bound = labels.rfind("le=\"");
-            bound != std::string::npos && labels.find(label) != std::string::npos)
+            bound != std::string::npos && labels.contains(label))
             up_to[figure_at(labels.substr(bound + 4))] += count;
     const double rank = share * up_to[INFINITY];
     double lower = 0, below = 0;
@@ -70,13 +70,12 @@ void Figures::add_growth(const Figures& before, const Figures& after) {
 void Figures::subtract(std::string_view name, std::string_view label, double amount) {
     if (const auto family = series_.find(name); family != series_.end())
         for (auto& [labels, figure] : family->second)
-            if (labels.find(label) != std::string::npos) figure = std::max(figure - amount, 0.0);
+            if (labels.contains(label)) figure = std::max(figure - amount, 0.0);
 }
 
 void Figures::drop(std::string_view label) {
     for (auto& [name, family] : series_)
-        std::erase_if(family,
-                      [&](const auto& one) { return one.first.find(label) != std::string::npos; });
+        std::erase_if(family, [&](const auto& one) { return one.first.contains(label); });
 }
 
 }  // namespace raftbus::cli

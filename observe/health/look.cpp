@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "observe/health/look.hpp"
 
+#include <ranges>
 #include <set>
 
 #include "clients/cpp/core/endpoints.hpp"
@@ -93,7 +94,8 @@ const Looks& Looker::look(Duration patience) {
         member.connected = false;
     }
     try {
-        Client client({endpoints.begin(), endpoints.end()}, patience, like_.key(), like_.context());
+        Client client(std::ranges::to<std::vector>(endpoints), patience, like_.key(),
+                      like_.context());
         members_ = survey(client, patience);
     } catch (const std::exception& failure) {  // also of libzmq, when files run out
         throw_if_interrupted();

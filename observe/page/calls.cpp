@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "observe/page/calls.hpp"
 
+#include <algorithm>
+
 #include "messages/protocol/field.hpp"
 #include "messages/protocol/needed_version.hpp"
 #include "observe/page/key_history.hpp"
@@ -14,7 +16,7 @@ namespace {
 std::vector<std::string> all_endpoints(Client& client) {
     std::vector<std::string> endpoints = client.endpoints();
     for (const NodeView& view : survey(client, std::chrono::seconds(1)))
-        if (view.status && std::ranges::count(endpoints, view.client) == 0)
+        if (view.status && !std::ranges::contains(endpoints, view.client))
             endpoints.push_back(view.client);
     return endpoints;
 }

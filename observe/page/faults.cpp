@@ -3,6 +3,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "toolkit/options.hpp"
 
 namespace raftbus::cli::page {
@@ -17,7 +19,7 @@ Faults::Faults(const Client& like, Control control)
 bool Faults::knows(std::string_view command) {
     constexpr std::string_view kNames[] = {"kill", "start",     "pause", "resume",
                                            "cut",  "slow-disk", "heal"};
-    return std::ranges::count(kNames, command) > 0;
+    return std::ranges::contains(kNames, command);
 }
 
 void Faults::cause(std::string_view line) {

@@ -3,6 +3,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "messages/protocol/field.hpp"
 #include "messages/text.hpp"
 #include "observe/health/busiest.hpp"
@@ -84,7 +86,7 @@ bool tells_of_elections(std::string_view type) {
         "SaveHardState",    "HardStateSaved", "TermSaved",
         "TermSeen",         "Lead",           "LeaderChanged",
         "QuorumLost",       "PeerUp",         "PeerLost"};
-    return std::ranges::count(kTypes, type) > 0;
+    return std::ranges::contains(kTypes, type);
 }
 
 void Feed::add(WallTime at, const Looks& looks, const Happenings& happenings) {

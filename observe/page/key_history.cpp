@@ -89,7 +89,7 @@ ChangesPage with_changes_in_logs(Client& client, const HistoryRequest& wanted, C
         page.more = true;
     }
     page.complete = watch.position().from > span.last || Clock::now() < end;
-    page.changes.insert(page.changes.end(), older.begin(), older.end());
+    page.changes.append_range(older);
     page.source = "log";
     page.from = span.first;
     return page;

@@ -64,8 +64,8 @@ constexpr std::size_t kBriefActorColumns = 13;
 std::string_view take_field(std::string_view& text) {
     std::size_t end = 0;
     for (int depth = 0; end < text.size() && (depth > 0 || text[end] != ' '); ++end) {
-        if (std::string_view("([{").find(text[end]) != std::string_view::npos) ++depth;
-        if (std::string_view(")]}").find(text[end]) != std::string_view::npos) --depth;
+        if (std::string_view("([{").contains(text[end])) ++depth;
+        if (std::string_view(")]}").contains(text[end])) --depth;
     }
     const std::string_view word = text.substr(0, end);
     text.remove_prefix(std::min(end + 1, text.size()));

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <list>
 #include <map>
+#include <ranges>
 #include <set>
 
 #include "messages/text.hpp"
@@ -44,11 +45,11 @@ std::vector<TraceEvent> ladder_rows(const std::vector<TraceEvent>& events) {
             rows.erase(sent.mapped());
         }
     }
-    return {rows.begin(), rows.end()};
+    return std::ranges::to<std::vector>(rows);
 }
 
 std::string ladder_legend(const std::vector<TraceEvent>& rows) {
-    const bool needed = std::ranges::count(rows, TraceKind::sent, &TraceEvent::kind) > 0;
+    const bool needed = std::ranges::contains(rows, TraceKind::sent, &TraceEvent::kind);
     return needed ? "? marks a message whose arrival was not traced\n" : "";
 }
 

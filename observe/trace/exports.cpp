@@ -5,6 +5,7 @@
 
 #include <map>
 #include <protozero/pbf_writer.hpp>
+#include <ranges>
 #include <set>
 
 #include "messages/check.hpp"
@@ -85,9 +86,8 @@ std::string tree_of(const std::vector<TraceEvent>& events, LineOf line_of) {
 std::string mermaid_text(std::string_view text) {
     std::string safe;
     for (const char c : shortened(text, 100))
-        safe += std::string_view("#;:%<>&$`").find(c) == std::string_view::npos
-                    ? std::string(1, c)
-                    : fmt::format("#{};", int{c});
+        safe += std::string_view("#;:%<>&$`").contains(c) ? fmt::format("#{};", int{c})
+                                                          : std::string(1, c);
     return safe;
 }
 
@@ -204,7 +204,7 @@ std::string as_shiviz(const std::vector<TraceEvent>& events) {
         ++clock[host];
         if (handling_of.contains(&event)) under_way[handling_of[&event]] = clock;
         text += fmt::format("{} {}\n{} {}\n", event_record(event)["kind"].text(), whole_text(event),
-                            host, to_json(Value::Map(clock.begin(), clock.end())));
+                            host, to_json(std::ranges::to<Value::Map>(clock)));
     }
     return text;
 }

@@ -73,7 +73,7 @@ bool touches_prefix(const TraceEvent& mark, const std::string& prefix) {
         mark.facts.keys.empty() ? std::nullopt : traced_keys_touch_prefix(mark.facts.keys, prefix);
     if (touches == true) return true;
     // The text decides for a prefix that was copied with its escapes, and for an older release.
-    const bool copied = prefix.find('\\') != std::string::npos;
+    const bool copied = prefix.contains('\\');
     const std::size_t space = mark.text.find(' ');
     if ((touches.has_value() && !copied) || is_reply(mark) || space == std::string::npos)
         return false;
@@ -87,7 +87,7 @@ bool names_key(const TraceEvent& mark, const std::string& key) {
     // A trace shows a prefix as "user/*".
     if (key.ends_with('*') && touches_prefix(mark, key.substr(0, key.size() - 1))) return true;
     // A key that was copied from a trace may have escapes, or be shortened.
-    const bool copied = key.find('\\') != std::string::npos || key.ends_with("...");
+    const bool copied = key.contains('\\') || key.ends_with("...");
     if (copied && shows_key(mark, key)) return true;
     // The marks of older releases have only their text, which no longer changes.
     return mark.facts.keys.empty() ? shows_key(mark, client::printable(key))
@@ -190,7 +190,7 @@ void TraceFilter::add_type(const std::string& typed) {
     const std::vector<std::string> marks = mark_names();
     std::ranges::copy_if(marks, std::back_inserter(marks_), fits);
     if (is_message || std::ranges::any_of(marks, fits)) return;
-    names.insert(names.end(), marks.begin(), marks.end());
+    names.append_range(marks);
     refuse("--type", typed, "matches no message type",
            suggest_name(typed, names,
                         "use a name from raftbus help messages, or a pattern such as '*Vote*'"));
@@ -236,7 +236,7 @@ bool TraceFilter::wants_mark(std::string_view name) const {
 }
 
 bool TraceFilter::wants_type(std::string_view type, bool of_request) const {
-    if (!heartbeats_ && std::ranges::count(kHeartbeats, type) > 0 &&
+    if (!heartbeats_ && std::ranges::contains(kHeartbeats, type) &&
         !(heartbeats_of_requests_ && of_request && type != LeaderHeard::kName))
         return false;
     return (types_.empty() && marks_.empty()) ||

@@ -41,7 +41,7 @@ bool are_ticks(std::string_view batches) {
 
 bool Housekeeping::serves_ticks(const TraceEvent& event) const {
     const auto is_known = [&](const MessageId& id) {
-        return std::ranges::count(tick_messages_, key_of(id)) > 0;
+        return std::ranges::contains(tick_messages_, key_of(id));
     };
     if (event.request) return false;
     if (is_known(event.message)) return true;
@@ -52,7 +52,7 @@ bool Housekeeping::serves_ticks(const TraceEvent& event) const {
     if (event.cause) return is_known(event.cause);
     // Only ticks are appended by a timer; every other entry is caused by a message.
     return event.type == "Append" ||
-           (event.type == "AppendEntries" && event.text.find("batches=") == std::string::npos);
+           (event.type == "AppendEntries" && !event.text.contains("batches="));
 }
 
 bool Housekeeping::follow_replication(const TraceEvent& event) {
@@ -66,7 +66,7 @@ bool Housekeeping::follow_replication(const TraceEvent& event) {
 }
 
 bool Housekeeping::includes(const TraceEvent& event) {
-    if (std::ranges::count(kReplicationTypes, event.type) > 0) return follow_replication(event);
+    if (std::ranges::contains(kReplicationTypes, event.type)) return follow_replication(event);
     if (event.kind != TraceKind::mark)
         return std::ranges::any_of(kHousekeepingTypes, [&](std::string_view pattern) {
             return matches_glob(event.type, pattern);

@@ -282,14 +282,14 @@ std::string brief_line_of(const Output& output, const Hop& hop, bool first, std:
     std::size_t taken = name_column + width(hop.type);
     if (hop.mark) {
         std::vector<std::string> words = brief_mark_words(hop.details);
-        words.insert(words.end(), hop.facts.begin(), hop.facts.end());
+        words.append_range(hop.facts);
         return line + flowed(words, {columns, taken, "  ", name_column + 2}) + "\n";
     }
     if (const std::string replier = replier_of(hop); !replier.empty()) {
         line += " " + replier;
         taken += 1 + replier.size();
     }
-    while (taken + 1 + width(note) > columns && note.find(", ") != std::string_view::npos)
+    while (taken + 1 + width(note) > columns && note.contains(", "))
         note.remove_prefix(note.find(", ") + 2);
     for (const std::string& field : brief_fields(hop.type, hop.details)) {
         if (taken + 1 + width(field) + (note.empty() ? 0 : 1 + width(note)) > columns) break;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "observe/why/evidence.hpp"
 
+#include <algorithm>
 #include <cstdlib>
 
 #include "messages/protocol/errors.hpp"
@@ -12,7 +13,7 @@ namespace raftbus::cli {
 namespace {
 
 bool is_such(const Clue& clue, NodeId node, Evidence::Kinds kinds, const Evidence::Test& test) {
-    return (!node || clue.node == node) && std::ranges::count(kinds, clue.kind) > 0 &&
+    return (!node || clue.node == node) && std::ranges::contains(kinds, clue.kind) &&
            (!test || test(clue));
 }
 

@@ -42,10 +42,10 @@ public:
         after == Duration() ? void(due.insert(id)) : cancel_timer(id);
     }
     void cancel_timer(TimerId id) override { due.erase(id); }
-    void run_in_background(JobId id, std::function<void()> work) override {
+    void run_in_background(JobId id, JobWork work) override {
         jobs.emplace_back(id, std::move(work));
     }
-    void read_in_background(JobId id, std::function<void()> work) override {
+    void read_in_background(JobId id, JobWork work) override {
         run_in_background(id, std::move(work));
     }
     void log(LogLevel level, std::string_view text) override {
@@ -57,7 +57,7 @@ public:
 
     WallTime time;
     std::set<TimerId> due;
-    std::deque<std::pair<JobId, std::function<void()>>> jobs;
+    std::deque<std::pair<JobId, JobWork>> jobs;
     std::optional<Applied> applied;  // the last one that was sent
     std::string last_line;
 
@@ -132,7 +132,7 @@ bool LogReplay::apply(const Batch& batch, const AppliedPast& past) {
 bool LogReplay::give(decltype(Turn::given) given) {
     if (!begin_turn({ActorName::state_machine, world_->now(), std::move(given)})) return false;
     if (std::holds_alternative<JobDone>(last_turn().given)) {
-        const auto job = std::move(world_->jobs.front());
+        auto job = std::move(world_->jobs.front());
         world_->jobs.pop_front();
         job.second();
     }

@@ -40,7 +40,7 @@ void DiskRecord::fold(Moment now) {
         if (done.hard_state) hard_state_ = *done.hard_state;
         cut(ends_, done.truncate_from);
         if (!done.ends.empty()) cut(ends_, done.ends.front().index);
-        ends_.insert(ends_.end(), done.ends.begin(), done.ends.end());
+        ends_.append_range(done.ends);
         pending_.pop_front();
     }
 }

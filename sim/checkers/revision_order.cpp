@@ -2,6 +2,7 @@
 #include "sim/checkers/revision_order.hpp"
 
 #include <algorithm>
+#include <ranges>
 #include <string_view>
 #include <unordered_map>
 #include <utility>
@@ -197,7 +198,7 @@ private:
 
     // Rules 4 and 5, in one sweep through time.
     Broken check_order() {
-        std::vector<const Operation*> by_begin(operations_.begin(), operations_.end());
+        auto by_begin = std::ranges::to<std::vector<const Operation*>>(operations_);
         std::sort(by_begin.begin(), by_begin.end(), [](const auto* a, const auto* b) {
             return std::pair(a->begin, a->id) < std::pair(b->begin, b->id);
         });

@@ -24,7 +24,7 @@ std::vector<SimNode*> sound_members(Cluster& cluster) {
 
 // Directories are copied, so a bit of any disk may show at any node.
 Broken without_cause(Cluster& cluster, const SimNode& node, const std::string& damage) {
-    if (damage.find("val-") == std::string::npos) return std::nullopt;  // it is not of a value
+    if (!damage.contains("val-")) return std::nullopt;  // it is not of a value
     for (std::uint32_t n = 1; n <= cluster.size(); ++n)
         if (cluster.node(n).disk().has_flipped_bits() && damage.ends_with("checksum"))
             return std::nullopt;

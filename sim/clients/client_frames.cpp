@@ -169,7 +169,7 @@ bool is_transient(const Value& reply) {
     constexpr ErrorCode kCodes[] = {ErrorCode::no_leader, ErrorCode::busy, ErrorCode::no_space,
                                     ErrorCode::unsupported, ErrorCode::damaged};
     const auto error = client::error_in(reply);
-    return error && std::ranges::count(kCodes, *error) != 0;
+    return error && std::ranges::contains(kCodes, *error);
 }
 
 SharedBytes attempt_route(std::string_view name, std::size_t client, std::uint64_t attempt) {

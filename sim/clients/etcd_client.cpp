@@ -307,21 +307,21 @@ void EtcdClient::begin_watch(etcd::WatchCreateRequest create,
 void EtcdClient::watch_area() {
     const auto ahead = static_cast<std::int64_t>(random_.below(4) == 0 ? random_.below(200) : 0);
     Watch& watch = area().watches.emplace_back(Watch{some_revision() + ahead});
-    begin_watch(
-        {.key = area().prefix + "k",
-         .range_end = area().prefix + "l",
-         .start_revision = watch.from,
-         .prev_kv = true},
-        [this, &watch, &watched = area()](const etcd::WatchResponse& response) {
-            if (!is_current(watched)) return;
-            expect_etcd(response.compact_revision == 0 || response.compact_revision > watch.from,
+    begin_watch({.key = area().prefix + "k",
+                 .range_end = area().prefix + "l",
+                 .start_revision = watch.from,
+                 .prev_kv = true},
+                [this, &watch, &watched = area()](const etcd::WatchResponse& response) {
+                    if (!is_current(watched)) return;
+                    expect_etcd(
+                        response.compact_revision == 0 || response.compact_revision > watch.from,
                         "ends a watch for a compaction that precedes its start");
-            if (response.created || response.canceled) return;
-            watch.events.insert(watch.events.end(), response.events.begin(), response.events.end());
-            if (response.events.empty())
-                watch.progress.emplace_back(response.header.revision, watch.events.size());
-            judge_watches(watched);
-        });
+                    if (response.created || response.canceled) return;
+                    watch.events.append_range(response.events);
+                    if (response.events.empty())
+                        watch.progress.emplace_back(response.header.revision, watch.events.size());
+                    judge_watches(watched);
+                });
 }
 
 void EtcdClient::watch_leased() {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "sim/clients/limit_client.hpp"
 
+#include <ranges>
+
 #include "messages/protocol/field.hpp"
 #include "messages/protocol/value_codec.hpp"
 #include "sim/clients/store_clients.hpp"
@@ -68,7 +70,7 @@ Value::Map LimitClient::draw_on_sessions() {
     if (sessions_.empty() || drawn < 2)
         return {{"op", "SESSION"}, {"ttl_ms", 500 + random_.below(1'500)}};
     if (drawn < 6) {
-        Value::List leases(sessions_.begin(), sessions_.end());
+        auto leases = std::ranges::to<Value::List>(sessions_);
         std::swap(leases.front(), leases[random_.below(leases.size())]);
         return {{"op", "RENEW"}, {"leases", leases}};
     }

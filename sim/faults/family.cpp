@@ -17,7 +17,7 @@ bool FaultState::all_are_bound(const Cluster& cluster) {
         const RaftLog& log = cluster.node(n).replicator().log();
         const auto& [index, now] = log.committed_configuration();
         if (index > log.durable() || !now.formed || now.joint()) return false;
-        if (std::ranges::count(now.members, 0U, &Member::disk) != 0) return false;
+        if (std::ranges::contains(now.members, 0U, &Member::disk)) return false;
     }
     return bound = true;
 }

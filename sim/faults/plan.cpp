@@ -342,8 +342,7 @@ std::vector<FaultEvent> draw_strikes(const RunOptions& options, const Faults& fa
         if (survives && has(faults, Fault::recover)) strike.fault = Fault::recover;
         at += between(own, gap / 10, gap * 2);
         const auto& wanted = options.strikes;
-        const bool kept =
-            !wanted || std::find(wanted->begin(), wanted->end(), number) != wanted->end();
+        const bool kept = !wanted || std::ranges::contains(*wanted, number);
         if (kept && has(faults, strike.fault)) strikes.push_back(strike);
     }
     return strikes;

@@ -48,7 +48,7 @@ bool differ_only_by_rounding(const MachineOutcome& one, const MachineOutcome& ot
         constexpr double kTolerance = 1e-4;
         if (first == second) return true;
         const std::optional<double> a = number_in_word(first), b = number_in_word(second);
-        const bool has_fraction = (first + second).find('.') != std::string::npos;
+        const bool has_fraction = (first + second).contains('.');
         return a && b && has_fraction && std::abs(*a - *b) <= kTolerance * std::abs(*a);
     };
     const std::vector<std::string> first = words_of_outcome(one), second = words_of_outcome(other);

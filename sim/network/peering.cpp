@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "sim/network/peering.hpp"
 
+#include <ranges>
 #include <utility>
 
 namespace raftbus::sim {
@@ -32,7 +33,7 @@ void Peering::follow(NodeId node, const Reconfigured& reconfigured) {
     places_.configured(node, reconfigured.peers);
     bus.peers.clear();
     for (const Member& peer : reconfigured.peers) bus.peers.insert(peer.node);
-    bus.admission.follow({bus.peers.begin(), bus.peers.end()}, reconfigured.removed,
+    bus.admission.follow(std::ranges::to<std::vector>(bus.peers), reconfigured.removed,
                          reconfigured.index, reconfigured.committed, reconfigured.configuration);
     if (reconfigured.index == reconfigured.committed)
         bus.admission.require(reconfigured.configuration.version);

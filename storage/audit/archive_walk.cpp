@@ -36,7 +36,7 @@ struct Write {
         std::string_view fields = whole.substr(at + kThroughMark.size());
         const std::string_view last = take_field('\t', fields);
         Write write{whole.substr(0, at), LogIndex(leading_number(last))};
-        write.sound = last == text_of(write.last) && whole.find('\0') == std::string_view::npos;
+        write.sound = last == text_of(write.last) && !whole.contains('\0');
         if (fields.empty()) return write;
         write.first = LogIndex(leading_number(take_field('\t', fields)));
         write.time =
@@ -94,7 +94,7 @@ private:
             if (one->last >= walk.reached && !write(*one, next_)) return false;
             next_ = one->last.next();
         }
-        return text.find('\0') == std::string_view::npos || damaged();
+        return !text.contains('\0') || damaged();
     }
 
     // `first`: the revision that follows the previous write.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "storage/audit/changes.hpp"
 
+#include <algorithm>
 #include <charconv>
 
 #include "messages/crc32c.hpp"
@@ -79,8 +80,8 @@ std::optional<ArchiveLine> ArchiveLine::parse(std::string_view line) {
 }
 
 bool ArchiveLine::known() const {
-    return event == kTimeEvent || std::ranges::count(kEventNames, event) > 0 ||
-           std::ranges::count(kPartNames, event) > 0;
+    return event == kTimeEvent || std::ranges::contains(kEventNames, event) ||
+           std::ranges::contains(kPartNames, event);
 }
 
 std::optional<ArchiveLine::BatchTime> ArchiveLine::batch_time() const {

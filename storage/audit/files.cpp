@@ -76,7 +76,7 @@ std::size_t end_of_last_write(std::string_view text, std::size_t from) {
 }
 
 bool has_zeros(std::string_view line) {
-    return line.find('\0') != std::string_view::npos;
+    return line.contains('\0');
 }
 
 // Finds the finished writes in the file that begins at `first`. A power cut may leave zeros in the

@@ -39,8 +39,8 @@ bool changes_machine(CommandKind kind) {
 }
 
 bool did_nothing(LogIndex index, const OutcomeNotes& notes) {
-    return std::ranges::count(notes.between(index, index), OutcomeNote::Kind::nothing,
-                              &OutcomeNote::kind) > 0;
+    return std::ranges::contains(notes.between(index, index), OutcomeNote::Kind::nothing,
+                                 &OutcomeNote::kind);
 }
 
 // A DELETE without a condition succeeds even if it finds no key to delete.

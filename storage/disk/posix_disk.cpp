@@ -283,7 +283,7 @@ private:
 
     // Of a file that is to stay.
     static void check_name(const std::string& name) {
-        CHECK(name.find('/') == std::string::npos, "it would leave the directory");
+        CHECK(!name.contains('/'), "it would leave the directory");
         CHECK(name != kLockName, "another process could take the lock");
         CHECK(name != kReserveFile, "release_reserve() would empty it");
         CHECK(!name.starts_with(kUnfinishedPrefix), "the next start would remove it");

@@ -65,8 +65,8 @@ public:
     std::unique_ptr<IncomingSnapshot> receive_snapshot() override {
         return state_->receive_snapshot();
     }
-    std::function<Status()> begin_install(std::unique_ptr<IncomingSnapshot> snapshot, EntryId last,
-                                          std::optional<std::uint64_t> digest) override {
+    InstallJob begin_install(std::unique_ptr<IncomingSnapshot> snapshot, EntryId last,
+                             std::optional<std::uint64_t> digest) override {
         return state_->begin_install(std::move(snapshot), last, digest);
     }
     void end_install(bool installed) override { state_->end_install(installed); }

@@ -306,25 +306,24 @@ std::function<std::shared_ptr<Snapshot>()> KvLayers::begin_snapshot(
     };
 }
 
-std::function<Status()> KvLayers::begin_install(std::unique_ptr<IncomingSnapshot> snapshot,
-                                                EntryId last, std::optional<std::uint64_t> digest) {
+InstallJob KvLayers::begin_install(std::unique_ptr<IncomingSnapshot> snapshot, EntryId last,
+                                   std::optional<std::uint64_t> digest) {
     CHECK(!flushing_, "a flush would overwrite what is installed");
     CHECK(!installed_, "one installation at a time");
     installed_ = std::make_shared<Loaded>();
-    return
-        [base = base_, options = options_, last, digest, into = installed_, files = values_.files(),
-         snapshot = std::shared_ptr<IncomingSnapshot>(std::move(snapshot))]() -> Status {
-            std::vector<FilePin> pins;  // until the new index has its own
-            const auto adopt = [&](KvBase& incoming, ReceivedAttachments& attachments) -> Status {
-                auto adopted = adopt_values(incoming, attachments, files.get());
-                if (!adopted) return adopted.error();
-                pins = std::move(*adopted);
-                return Done{};
-            };
-            if (Status done = base->install(*snapshot, last, digest, adopt); !done) return done;
-            *into = loaded(*base, options, files.get());
+    return [base = base_, options = options_, last, digest, into = installed_,
+            files = values_.files(), snapshot = std::move(snapshot)]() -> Status {
+        std::vector<FilePin> pins;  // until the new index has its own
+        const auto adopt = [&](KvBase& incoming, ReceivedAttachments& attachments) -> Status {
+            auto adopted = adopt_values(incoming, attachments, files.get());
+            if (!adopted) return adopted.error();
+            pins = std::move(*adopted);
             return Done{};
         };
+        if (Status done = base->install(*snapshot, last, digest, adopt); !done) return done;
+        *into = loaded(*base, options, files.get());
+        return Done{};
+    };
 }
 
 void KvLayers::end_install(bool installed) {

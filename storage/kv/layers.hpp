@@ -85,8 +85,8 @@ public:
     std::function<std::shared_ptr<Snapshot>()> begin_snapshot(
         const SnapshotOptions& options) override;
     std::unique_ptr<IncomingSnapshot> receive_snapshot() override { return base_->receive(); }
-    std::function<Status()> begin_install(std::unique_ptr<IncomingSnapshot> snapshot, EntryId last,
-                                          std::optional<std::uint64_t> digest = {}) override;
+    InstallJob begin_install(std::unique_ptr<IncomingSnapshot> snapshot, EntryId last,
+                             std::optional<std::uint64_t> digest = {}) override;
     void end_install(bool installed) override;
     bool installed() const override { return base_->installed(); }
 

@@ -27,6 +27,8 @@
 
 namespace raftbus {
 
+using InstallJob = std::move_only_function<Status() const>;
+
 class KeyLookups;
 class KeyRuns;
 class KvHistory;
@@ -167,9 +169,8 @@ public:
     // Returns a job that verifies the whole snapshot, and then replaces this state atomically and
     // durably. After an error nothing has changed. `digest` is the expected digest at `last`, if it
     // is known. Until end_install(), only applied(), digest() and flushed() may be called.
-    virtual std::function<Status()> begin_install(std::unique_ptr<IncomingSnapshot> snapshot,
-                                                  EntryId last,
-                                                  std::optional<std::uint64_t> digest = {}) = 0;
+    virtual InstallJob begin_install(std::unique_ptr<IncomingSnapshot> snapshot, EntryId last,
+                                     std::optional<std::uint64_t> digest = {}) = 0;
     // Call it after the job has returned, with whether the job succeeded.
     virtual void end_install(bool installed) = 0;
     // Returns true if the flushed state was installed and no later entry has been flushed. The log

@@ -2,6 +2,7 @@
 #include "storage/values/files.hpp"
 
 #include <algorithm>
+#include <ranges>
 
 #include "messages/check.hpp"
 
@@ -99,7 +100,7 @@ FilePin ValueFiles::pin(FileNumber file) const {
 
 FilePins ValueFiles::pin_all() const {
     const std::lock_guard guard(mutex_);
-    return {files_.begin(), files_.end()};
+    return std::ranges::to<FilePins>(files_);
 }
 
 void ValueFiles::read(std::vector<ValueRead> reads) const {

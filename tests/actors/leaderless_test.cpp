@@ -53,7 +53,7 @@ protected:
     std::string line() const {
         std::string last;
         for (const std::string& text : context_.logged)
-            if (text.find("no contact with a leader") != std::string::npos) last = text;
+            if (text.contains("no contact with a leader")) last = text;
         return last;
     }
     LogStatus status() const {

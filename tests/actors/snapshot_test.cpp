@@ -185,7 +185,7 @@ protected:
     std::uint64_t take(const WriteSnapshot& piece) {
         receiver.take(piece, {});
         EXPECT_TRUE(context.sent.empty()) << "a job writes the piece";
-        for (const auto& [id, job] : std::exchange(context.jobs, {})) job();
+        for (auto& [id, job] : std::exchange(context.jobs, {})) job();
         EXPECT_EQ(jobs.finish(state_job::kWriteSnapshot).damage, "");
         return context.take<SnapshotWritten>().at(0).received;
     }

@@ -285,7 +285,7 @@ TEST_F(StateMachineLookups, LoadingPausesAtTheBoundOnMemory) {
     write(std::vector(20'000, set("c", "3")));
     std::size_t loaded = 0;
     for (; !node.jobs.empty(); ++loaded) {
-        const auto [id, work] = std::move(node.jobs.front());
+        auto [id, work] = std::move(node.jobs.front());
         node.jobs.pop_front();
         work();
         actor.on_job_done(id);

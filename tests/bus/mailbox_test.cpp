@@ -197,8 +197,7 @@ TEST_F(OneNode, RemembersWhatHappenedLast) {
     play_ping_pong(toys, B, 3);
     const auto lines = toys.node().recent();
     const auto has = [&](const std::string& part) {
-        return std::ranges::any_of(lines,
-                                   [&](auto& l) { return l.find(part) != std::string::npos; });
+        return std::ranges::any_of(lines, [&](auto& l) { return l.contains(part); });
     };
     EXPECT_TRUE(has("n1.election -> n1.replicator Fence term=3"));
     EXPECT_TRUE(has("n1.replicator <- n1.election Fence term=3"));

@@ -127,8 +127,7 @@ void ToyNode::start() {
 }
 
 std::string ToyNode::logged(const std::string& part) {
-    const auto line =
-        lines_->take([&](const std::string& l) { return l.find(part) != std::string::npos; });
+    const auto line = lines_->take([&](const std::string& l) { return l.contains(part); });
     if (!line) ADD_FAILURE() << "no line in the log holds: " << part;
     return line.value_or("");
 }

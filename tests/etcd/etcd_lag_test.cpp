@@ -46,7 +46,7 @@ protected:
         const std::string_view op = request["op"].text();
         if (op != "STATUS" && !(op == "GET" && current)) return requests.push_back(request);
         Value::Map reply{{"ok", true}, {"id", request["id"]}, {"leader", 2}};
-        reply.insert(reply.end(), status.begin(), status.end());
+        reply.append_range(status);
         translator.on_reply(SharedBytes::own(pack(reply)));
     }
     bool has_sent_a_write() const {

@@ -49,8 +49,7 @@ bool is_reset_without_a_request(const std::string& path, std::size_t missing_byt
     const std::string bytes = kPreface + call_of(path);
     Connection connection;
     connection.session->receive(bytes.substr(0, bytes.size() - missing_bytes));
-    return connection.output_after(etcd::kStallMax).find("\0\0\4\3\0\0\0\0\1"s) !=
-           std::string::npos;
+    return connection.output_after(etcd::kStallMax).contains("\0\0\4\3\0\0\0\0\1"s);
 }
 
 TEST(GrpcSession, OutlastsThousandsOfCancellations) {

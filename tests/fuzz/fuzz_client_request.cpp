@@ -56,7 +56,7 @@ void check_body(std::string_view body) {
     CHECK(reader.read(map), "no id can break the reply");
     CHECK(map.kind == MsgpackKind::map);
     CHECK(reader.done(), "no id can break the reply");
-    CHECK(reply.find(decoded.id) != std::string::npos, "the id comes back byte for byte");
+    CHECK(reply.contains(decoded.id), "the id comes back byte for byte");
 }
 
 void check_parcel(std::string_view parcel) {

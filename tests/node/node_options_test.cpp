@@ -21,7 +21,7 @@ constexpr const char* kPeers =
 // The settings from a valid command line with more options after it.
 NodeSettings settings_with(const std::vector<std::string>& more) {
     std::vector<std::string> arguments = {"--id", "2", "--data", "d", "--peers", kPeers};
-    arguments.insert(arguments.end(), more.begin(), more.end());
+    arguments.append_range(more);
     return node_settings(parse_arguments(node_option_specs(), arguments));
 }
 
@@ -37,7 +37,7 @@ std::string refusal_of(const std::vector<std::string>& arguments) {
 
 std::string refusal_with(const std::vector<std::string>& more) {
     std::vector<std::string> arguments = {"--id", "2", "--data", "d", "--peers", kPeers};
-    arguments.insert(arguments.end(), more.begin(), more.end());
+    arguments.append_range(more);
     return refusal_of(arguments);
 }
 
@@ -89,7 +89,7 @@ TEST(NodeOptions, ANodeThatJoinsNeedsNoPeers) {
     const auto joining = [](const std::vector<std::string>& more) {
         std::vector<std::string> arguments = {"--id", "4",      "--data",
                                               "d",    "--join", "tcp://127.0.0.1:7238"};
-        arguments.insert(arguments.end(), more.begin(), more.end());
+        arguments.append_range(more);
         return arguments;
     };
     const NodeSettings settings =

@@ -91,8 +91,7 @@ std::optional<Catch> hunt(const Bug& bug, std::uint64_t known) {
         caught.result = play(bug, caught.seed, Code::with_the_bug);
         caught.virtual_time += caught.result.at;
         if (!shows_a_bug(caught.result)) continue;
-        const bool not_raft =
-            caught.result.what.find(sim::Refinement::kNotRaft) != std::string::npos;
+        const bool not_raft = caught.result.what.contains(sim::Refinement::kNotRaft);
         if (bug.finder == Bug::Finder::one_piece_node && !not_raft) continue;
         caught.wall_time = std::chrono::steady_clock::now() - begin;
         return caught;

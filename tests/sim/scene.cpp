@@ -190,7 +190,7 @@ void Scene::wait_for_members(const std::string& members, Duration limit) {
 Scene::Nodes Scene::others(const Nodes& nodes) const {
     Nodes rest;
     for (std::uint32_t n = 1; n <= cluster.size(); ++n)
-        if (std::find(nodes.begin(), nodes.end(), n) == nodes.end()) rest.push_back(n);
+        if (!std::ranges::contains(nodes, n)) rest.push_back(n);
     return rest;
 }
 

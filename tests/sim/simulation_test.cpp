@@ -184,7 +184,7 @@ public:
     bool heard = false;
 
 private:
-    void note(std::string_view text) { heard |= text.find(mark_) != std::string_view::npos; }
+    void note(std::string_view text) { heard |= text.contains(mark_); }
     const std::string mark_;
 };
 

@@ -27,7 +27,7 @@ protected:
         for (ReadAudit query{.from = LogIndex(1)};;) {
             const AuditRead page = read_audit_files(directory.path(), query).value();
             if (std::exchange(query.from, page.next) == page.next) return records;
-            records.insert(records.end(), page.records.begin(), page.records.end());
+            records.append_range(page.records);
         }
     }
 

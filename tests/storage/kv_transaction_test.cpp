@@ -115,8 +115,7 @@ TEST_P(KvTransactionTest, CarriesOutOneBranchOrTheOther) {
 TEST_P(KvTransactionTest, AllConditionsHaveToHold) {
     state.apply(set("k", "v"));
     const auto holds = [&](std::vector<TransactionCondition> conditions) {
-        return text(apply(of(std::move(conditions), {}))).find("\"succeeded\":true") !=
-               std::string::npos;
+        return text(apply(of(std::move(conditions), {}))).contains("\"succeeded\":true");
     };
     EXPECT_TRUE(holds({}));
     EXPECT_TRUE(holds({value_is("k", "v"), revision_is("k", 1), present("k", true)}));

@@ -26,7 +26,7 @@ struct TwoGroups {
         scene.append(second);
         end = scene.record_offsets(1).back();
         all = first;
-        all.insert(all.end(), second.begin(), second.end());
+        all.append_range(second);
     }
     std::vector<Batch> first{make_batch(1, 1, "a"), make_batch(2, 1, "b")};
     std::vector<Batch> all;

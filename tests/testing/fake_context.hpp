@@ -30,10 +30,10 @@ public:
     Moment now() const override { return now_; }
     WallTime wall_time() const override { return WallTime(now_.time_since_epoch().count()); }
     std::uint64_t random(std::uint64_t bound) override { return next_random % bound; }
-    void run_in_background(JobId id, std::function<void()> work) override {
+    void run_in_background(JobId id, JobWork work) override {
         jobs.emplace_back(id, std::move(work));
     }
-    void read_in_background(JobId id, std::function<void()> work) override {
+    void read_in_background(JobId id, JobWork work) override {
         run_in_background(id, std::move(work));
     }
     void log(LogLevel, std::string_view text) override { logged.emplace_back(text); }
@@ -85,7 +85,7 @@ public:
 
     std::vector<Sent> sent;
     std::map<TimerId, Moment> timers;
-    std::deque<std::pair<JobId, std::function<void()>>> jobs;
+    std::deque<std::pair<JobId, JobWork>> jobs;
     std::vector<std::string> logged;
     std::vector<Incident> noted;
     std::uint64_t next_random = 0;

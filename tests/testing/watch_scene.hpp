@@ -79,7 +79,7 @@ public:
         for (;;) {
             const std::vector<Json> some = streamed(client);
             if (some.empty()) return all;
-            all.insert(all.end(), some.begin(), some.end());
+            all.append_range(some);
             taken();
         }
     }

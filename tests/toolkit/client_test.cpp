@@ -226,7 +226,7 @@ TEST(ClientSession, ARefusalAfterAnAttemptWithoutAnAnswerLeavesTheWriteUnknown) 
         TestServer other([](const Value&) { return refuse_with("NO_LEADER"); }, breaks);
         Client client({breaks.endpoint(), other.endpoint()}, timeout);
         const Failure failure = failure_of(client, kSet, Effect::writes_once);
-        if (std::ranges::count(other.ops(), "SET") == 0) return false;
+        if (!std::ranges::contains(other.ops(), "SET")) return false;
         EXPECT_EQ(failure.exit, Exit::unknown);
         return true;
     });

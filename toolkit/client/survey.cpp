@@ -47,9 +47,7 @@ std::vector<std::string> unasked_members(const Answers& answers) {
         if (!answered(answer)) continue;
         for (const Value& member : answer.reply->body[Field::members].list()) {
             const std::string told = reachable(member[Field::client].text(), endpoint);
-            const bool known =
-                answers.contains(told) ||
-                std::find(endpoints.begin(), endpoints.end(), told) != endpoints.end();
+            const bool known = answers.contains(told) || std::ranges::contains(endpoints, told);
             if (is_connectable(told) && !known) endpoints.push_back(told);
         }
     }

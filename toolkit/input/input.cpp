@@ -72,8 +72,9 @@ std::string next_utf8_piece(Input& encoded, TextEncoding encoding) {
 
 Input Input::of_file(const std::string& path) {
     if (path == "-") return {"stdin", pieces_of(*std::cin.rdbuf())};
-    const auto file = std::make_shared<OpenInputFile>(path);
-    return {path, [file, next = pieces_of(file->buffer)] { return next(); }};
+    auto file = std::make_unique<OpenInputFile>(path);
+    Source next = pieces_of(file->buffer);
+    return {path, [file = std::move(file), next = std::move(next)]() mutable { return next(); }};
 }
 
 Input Input::of_string(std::string bytes) {
@@ -85,8 +86,10 @@ Input Input::of_string(std::string bytes) {
 Input Input::as_utf8(Input encoded) {
     const TextEncoding encoding = encoding_of(encoded.peek(4));
     if (encoding.unit_bytes == 1) return encoded;
-    const auto shared = std::make_shared<Input>(std::move(encoded));
-    return {shared->name(), [shared, encoding] { return next_utf8_piece(*shared, encoding); }};
+    std::string name = encoded.name();
+    return {std::move(name), [encoded = std::move(encoded), encoding]() mutable {
+                return next_utf8_piece(encoded, encoding);
+            }};
 }
 
 std::string Input::take(std::size_t count) {

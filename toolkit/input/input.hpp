@@ -14,7 +14,7 @@ namespace raftbus::cli {
 class Input {
 public:
     // Returns the next piece of the input, or an empty string at the end.
-    using Source = std::function<std::string()>;
+    using Source = std::move_only_function<std::string()>;
 
     Input(std::string name, Source source) : name_(std::move(name)), source_(std::move(source)) {}
     // The path "-" means standard input.

@@ -142,7 +142,7 @@ std::string_view without_quotes(std::string_view value) {
 std::string as_config_value(std::string_view value) {
     if (without_quotes(value) == value && value.find_first_of("#;") == std::string_view::npos)
         return std::string(value);
-    return fmt::format("{0}{1}{0}", value.find('"') == std::string_view::npos ? '"' : '\'', value);
+    return fmt::format("{0}{1}{0}", value.contains('"') ? '\'' : '"', value);
 }
 
 std::string excerpt_of(std::string_view text) {

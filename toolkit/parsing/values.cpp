@@ -41,7 +41,7 @@ std::optional<double> microseconds_per(std::string_view unit) {
         {"w week weeks", 7 * 24 * 3600e6}};
     if (unit == "M") return std::nullopt;  // It may mean minutes, months or mebibytes.
     for (const auto& [names, microseconds] : kUnits)
-        if (std::ranges::count(split(names, ' '), to_lower_case(unit)) > 0) return microseconds;
+        if (std::ranges::contains(split(names, ' '), to_lower_case(unit))) return microseconds;
     return std::nullopt;
 }
 

@@ -37,7 +37,7 @@ RequestId HeartbeatRounds::request() const {
 
 std::vector<WaitingRead> HeartbeatRounds::abandon() {
     std::vector<WaitingRead> all = confirm(newest_);
-    all.insert(all.end(), arrived_.begin(), arrived_.end());
+    all.append_range(arrived_);
     arrived_.clear();
     return all;
 }

@@ -2,6 +2,7 @@
 #include "actors/state_machine/watches/log_piece.hpp"
 
 #include <algorithm>
+#include <ranges>
 
 #include "messages/check.hpp"
 #include "storage/kv/commands/change_history.hpp"
@@ -17,7 +18,9 @@ public:
 
     void begin_group(const ChangePosition& first) { next_ = first; }
     std::uint64_t bytes() const { return bytes_; }
-    std::vector<SharedPage> pages() const { return {pages_.begin(), pages_.end()}; }
+    std::vector<SharedPage> pages() const {
+        return std::ranges::to<std::vector<SharedPage>>(pages_);
+    }
 
     void on_change(const Change& change) override {
         const ChangePosition at = next_;

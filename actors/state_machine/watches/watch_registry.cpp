@@ -93,7 +93,7 @@ void WatchRegistry::defer(WatchNumber watch) {
 }
 
 void WatchRegistry::release_deferred() {
-    turns_.insert(turns_.end(), deferred_.begin(), deferred_.end());
+    turns_.append_range(deferred_);
     deferred_.clear();
 }
 

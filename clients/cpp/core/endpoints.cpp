@@ -45,16 +45,16 @@ Result<std::string> without_scheme(const std::string& item) {
     if (scheme != "tcp" && scheme != "http")
         return Error{'"' + item + "\" is not host:port, tcp://host:port or ipc://PATH"};
     if (address.ends_with('/')) address.pop_back();
-    if (address.empty() || address.find('/') != std::string::npos)
+    if (address.empty() || address.contains('/'))
         return Error{'"' + item + "\" is not host:port: an endpoint has a host and no path"};
     return address;
 }
 
 // A name without a slash may also be a host's, so that directory must have sockets.
 bool names_directory(const std::string& item) {
-    if (item.empty() || item.find("://") != std::string::npos) return false;
+    if (item.empty() || item.contains("://")) return false;
     std::filesystem::path directory = item;
-    if (item.find('/') == std::string::npos) directory /= kSocketDirectory;
+    if (!item.contains('/')) directory /= kSocketDirectory;
     std::error_code error;
     return std::filesystem::is_directory(directory, error);
 }
@@ -124,7 +124,7 @@ Result<std::vector<std::string>> parse_endpoints(std::string_view text) {
         if (*kind == HostKind::any)
             return Error{'"' + item + "\" is a wildcard address; use a specific address"};
         const std::string endpoint = Endpoint{host, port, *kind}.text();
-        if (std::find(endpoints.begin(), endpoints.end(), endpoint) == endpoints.end()) {
+        if (!std::ranges::contains(endpoints, endpoint)) {
             endpoints.push_back(endpoint);
         }
     }

@@ -226,7 +226,7 @@ void Link::open_socket() {
     socket_.set(zmq::sockopt::handshake_ivl,
                 milliseconds_of(rules_.standing ? kSilence : kHandshakePatience));
     socket_.set(zmq::sockopt::reconnect_ivl, kReconnectMs);
-    socket_.set(zmq::sockopt::ipv6, address_.find('[') != std::string::npos);
+    socket_.set(zmq::sockopt::ipv6, address_.contains('['));
     if (address_.starts_with("tcp://")) connect_with(socket_, rules_.key);
     monitor_ = zmq::socket_t(*rules_.context, zmq::socket_type::pair);
     monitor_socket(socket_, kEvents, monitor_);

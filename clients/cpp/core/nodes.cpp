@@ -80,7 +80,7 @@ bool Nodes::can_lose_another(const std::vector<std::uint64_t>& lost) const {
         const auto is_node = [node](const Value& peer) {
             return peer[Field::node].number() == node;
         };
-        if (std::ranges::count(lost, node) == 0 &&
+        if (!std::ranges::contains(lost, node) &&
             std::ranges::any_of(status[Field::unreachable].list(), is_node))
             ++down;
     }
@@ -116,7 +116,7 @@ void Nodes::put_last(const Link& link) {
 }
 
 bool Nodes::is_seed(const Link& link) const {
-    return std::ranges::count(cluster_.seeds, link.endpoint()) > 0;
+    return std::ranges::contains(cluster_.seeds, link.endpoint());
 }
 
 // From here, as through a tunnel, a member's address may lead to another cluster.
@@ -152,11 +152,11 @@ void Nodes::connect_to(const std::vector<std::string>& endpoints) {
     std::list<Link> dropped;
     for (auto next = links_.begin(); next != links_.end();) {
         const auto link = next++;
-        if (std::ranges::count(endpoints, link->endpoint()) == 0)
+        if (!std::ranges::contains(endpoints, link->endpoint()))
             dropped.splice(dropped.end(), links_, link);
     }
     for (const std::string& endpoint : endpoints)
-        if (std::ranges::count(links_, endpoint, &Link::endpoint) == 0)
+        if (!std::ranges::contains(links_, endpoint, &Link::endpoint))
             links_.emplace_back(loop_, cluster_.rules, endpoint,
                                 [this](Link& link) { on_status(link); });
 }

@@ -22,7 +22,7 @@ std::string expand_home(const std::string& path, const Environment& environment)
 Result<auth::ClientKey> client_key_for(const std::string& given, const Environment& environment,
                                        const std::string& endpoint) {
     std::string path = given.empty() ? environment("RAFTBUS_KEY").value_or("") : given;
-    if (path.find('\n') != std::string::npos)
+    if (path.contains('\n'))
         return Error{"RAFTBUS_KEY and --key-file take the path of a key file, not its content"};
     const std::string at = short_form(endpoint);
     const std::string alias =

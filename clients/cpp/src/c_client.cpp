@@ -190,7 +190,7 @@ Value map_of(Page page) {
 
 Value with_fields(Value map, const Value::Map& more) {
     auto& fields = std::get<Value::Map>(map.data);
-    fields.insert(fields.end(), more.begin(), more.end());
+    fields.append_range(more);
     return map;
 }
 

@@ -3,6 +3,8 @@
 
 #include <absl/strings/str_split.h>
 
+#include <algorithm>
+
 #include "etcd/api/url.hpp"
 #include "etcd/services/cluster/guarded_status.hpp"
 #include "etcd/translator/failures.hpp"
@@ -143,7 +145,7 @@ std::optional<PeerAddress> peer_address_for(Exchange& exchange, const ValueView&
     for (const ValueView& member : status[Field::members].list())
         for (const Url& used : peer_urls_of(member, schemes))
             if (member[Field::node].number() != id &&
-                std::ranges::count(*urls, used.address, &Url::address) > 0)
+                std::ranges::contains(*urls, used.address, &Url::address))
                 return refuse(etcd_error(Code::failed_precondition, "Peer URLs already exists"));
     return PeerAddress{urls->front().peer_endpoint(), list_of(*urls)};
 }
@@ -210,7 +212,7 @@ const ValueView& member_in(const ValueView& reply, std::uint64_t id) {
 std::vector<Url> peer_urls_of(const ValueView& member, const PeerSchemes& schemes) {
     const std::string_view peer = member[Field::peer].text();
     const auto stored = parse_urls(member[Field::peer_urls].text(), UrlUse::advertise);
-    if (stored && std::ranges::count(*stored, peer, &Url::peer_endpoint) > 0) return *stored;
+    if (stored && std::ranges::contains(*stored, peer, &Url::peer_endpoint)) return *stored;
     const Result<Endpoint> endpoint = parse_endpoint(peer);
     if (!endpoint) return {};
     return {schemes.url_at(*endpoint)};

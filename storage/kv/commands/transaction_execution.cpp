@@ -435,7 +435,7 @@ private:
         if (!scanned_) {
             scanned_ = std::move(part);
         } else if (part.bytes_read <= query.bytes_max) {
-            scanned_->items.insert(scanned_->items.end(), part.items.begin(), part.items.end());
+            scanned_->items.append_range(part.items);
             scanned_->bytes_read += part.bytes_read;
             scanned_->more = part.more;
         } else {

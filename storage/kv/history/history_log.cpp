@@ -82,7 +82,7 @@ void HistoryLog::open_gap(HistoryGap gap) {
 
 void HistoryLog::close_gap() {
     const Gap gap = std::exchange(gap_, std::nullopt).value();
-    pages_.insert(pages_.end(), gap.pages.begin(), gap.pages.end());
+    pages_.append_range(gap.pages);
     if (!gap.pages.empty()) tail_ = gap.tail;
     count(gap.bytes);
     closed_gap_bytes_ = memory_bytes_;

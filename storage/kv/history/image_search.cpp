@@ -82,8 +82,7 @@ bool ImageSearch::read_values(SegmentSource& source, bool may_read) {
 }
 
 void ImageSearch::search_page(const HistoryPage& page) {
-    if (key_hash_ && std::ranges::find(page.key_hashes, *key_hash_) == page.key_hashes.end())
-        return;
+    if (key_hash_ && !std::ranges::contains(page.key_hashes, *key_hash_)) return;
     page.each([&](const ChangeRecord& change, std::size_t) {
         if (change.revision > as_of_.value && range_.contains(change.key) &&
             !images_.contains(change.key))

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <map>
 #include <memory_resource>
+#include <ranges>
 #include <utility>
 
 namespace raftbus {
@@ -237,7 +238,7 @@ bool rewrite_segment(SegmentStore& store, SegmentInfo info,
                            info.referenced <= complete_bytes);
     info.bytes = complete_bytes - info.referenced;
     blocks[kHeaderBlock] = encode_header({info, files});
-    const std::vector<std::string_view> views(blocks.begin(), blocks.end());
+    const auto views = std::ranges::to<std::vector<std::string_view>>(blocks);
     return store.has_space_for_history(info.bytes, 0) &&
            store.remove_segments(info.end_page, info.end_page) &&
            store.write_segment(info.end_page, views);

@@ -41,7 +41,7 @@ bool VersionSearch::advance(const HistoryView& view, SegmentSource& source,
 // Returns false if a large value is needed, and there is no source to read it from.
 bool VersionSearch::search_page(const HistoryPage& page, SegmentSource* source) {
     const std::string_view key = query_.key.view();
-    if (std::ranges::find(page.key_hashes, crc32c(key)) == page.key_hashes.end()) return true;
+    if (!std::ranges::contains(page.key_hashes, crc32c(key))) return true;
     std::vector<ChangeRecord> changes;
     page.each([&](const ChangeRecord& change, std::size_t) {
         if (change.key == key && change.revision > first_.value && change.revision <= as_of_.value)

@@ -26,7 +26,7 @@ void Deletions::add(std::string_view first, std::string_view last, std::uint64_t
 Deletions::Interval Deletions::keep(Interval interval) {
     const auto copy = [this](std::string_view key) {
         CHECK(keys_.capacity() - keys_.size() >= key.size(), "the earlier keys stay in place");
-        keys_.insert(keys_.end(), key.begin(), key.end());
+        keys_.append_range(key);
         return std::string_view(keys_.data() + keys_.size() - key.size(), key.size());
     };
     const std::string_view last = copy(interval.last);

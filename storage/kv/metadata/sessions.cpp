@@ -83,7 +83,7 @@ Sessions::Ended Sessions::open(std::uint64_t id, std::uint64_t index, Duration l
     schedule(session);
     count(session);
     const Ended more = forget_beyond_all(id);
-    gone.insert(gone.end(), more.begin(), more.end());
+    gone.append_range(more);
     return gone;
 }
 

@@ -51,7 +51,7 @@ std::string too_new(const std::string& directory, const std::string& evidence) {
 
 rocksdb::CompressionType block_compression() {
     const std::vector<rocksdb::CompressionType> built_in = rocksdb::GetSupportedCompressions();
-    const bool lz4 = std::ranges::find(built_in, rocksdb::kLZ4Compression) != built_in.end();
+    const bool lz4 = std::ranges::contains(built_in, rocksdb::kLZ4Compression);
     return lz4 ? rocksdb::kLZ4Compression : rocksdb::kNoCompression;
 }
 
@@ -145,7 +145,7 @@ std::optional<std::string> newer_manifest(const std::string& directory,
                                           const rocksdb::Status& opened) {
     const std::string cause = opened.ToString();
     for (const char* unknown : {"VersionEdit: unknown tag", "custom field not supported"})
-        if (cause.find(unknown) != std::string::npos)
+        if (cause.contains(unknown))
             return too_new(directory, "its MANIFEST has a record of an unknown type");
     return std::nullopt;
 }

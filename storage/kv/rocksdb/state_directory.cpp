@@ -43,8 +43,7 @@ void remove_empty_logs(const fs::path& directory, std::error_code& error) {
 
 bool too_many_open(std::string_view message) {
     for (const int error : {EMFILE, ENFILE})
-        if (message.find(std::generic_category().message(error)) != std::string_view::npos)
-            return true;
+        if (message.contains(std::generic_category().message(error))) return true;
     return false;
 }
 
