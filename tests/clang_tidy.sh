@@ -13,9 +13,7 @@ Checks the sources that have changed since REVISION, also those that git does no
 default is the commit named in tests/lint/clang_tidy_base.txt. A source that has passed on this
 machine is not checked again until it changes; ~/.cache/raftbus/clang-tidy lists those sources.
 --all checks every source.
-The exit code is 1 if anything is found, and 2 if the revision is missing. .clang-tidy is written for
-version 14. Other versions have other checks, so their findings are only warnings, and their passes
-are not remembered.
+The exit code is 1 if anything is found, and 2 if the revision is missing.
 END
 }
 
@@ -50,12 +48,6 @@ case ${1:-} in
 esac
 hashes=$(with_hashes <<<"$sources") # A source may change while clang-tidy runs.
 
-tidy=(clang-tidy-14)
-if ! command -v clang-tidy-14 >/dev/null; then
-    tidy=(clang-tidy '--warnings-as-errors=-*')
-    hashes=
-fi
-
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 for source in $sources; do
@@ -71,7 +63,7 @@ for source in $sources; do
 done
 echo "clang-tidy: $(wc -w <<<"$sources") sources"
 find "$scratch" -name '*.cpp' -print0 | xargs -0 -r -P "$(nproc)" -I {} \
-    "${tidy[@]}" --quiet --config-file=.clang-tidy {} -- -std=c++20 -I. -fno-caret-diagnostics \
+    clang-tidy-22 --quiet --config-file=.clang-tidy {} -- -std=c++23 -Wno-cpp -I. -fno-caret-diagnostics \
     -I./clients/cpp/include -I./node/library/include -DMSGPACK_NO_BOOST -DSPDLOG_COMPILED_LIB -DSPDLOG_FMT_EXTERNAL \
     -DRAFTBUS_SIM -DRAFTBUS_VERSION='"0"' || exit 1
 if [[ -n $hashes ]] && mkdir -p "${passed%/*}"; then echo "$hashes" >>"$passed"; fi
