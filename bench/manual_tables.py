@@ -152,19 +152,29 @@ def readme_regions(page: str) -> dict[str, str]:
         ratio = float(cells("control-plane", f"{load}: CPU time of the three servers")[2])
         return f"{100 * ratio:.0f} %"
 
-    writes, etcd_writes = map(number_in, cells("native", "durable SET, 256 in flight(?= \\|)"))
-    reads, etcd_reads = map(number_in, cells("native", "linearizable GET, 256 in flight(?= \\|)"))
-    failover, etcd_failover = map(number_in, cells("native", "failover after kill -9"))
-    count, behind = find(r"of the (\d+) ratios of CPU time is .* in (\d+) of them", page).groups()
+    def rates(load: str) -> str:
+        ours, theirs, _ = map(number_in, cells("control-plane", f"{load}: updates per second"))
+        return f"{ours:,.0f} | {theirs:,.0f}"
+
+    writes = number_in(cells("native", "durable SET, 256 in flight(?= \\|)")[0])
+    reads = number_in(cells("native", "linearizable GET, 256 in flight(?= \\|)")[0])
+    pauses = find(r"^\| Slowest update(?s:.*?)^\| Kill and restart the leader \| (.*) \|$", page)[1]
+    _, pause, _, etcd_pause = map(number_in, pauses.split(" | "))  # These two stores have the same size.
+    count, mean, behind = find(r"of the (\d+) ratios of CPU time is ([\d.]+)\. .* in (\d+) of them", page).groups()
     return {
         "advantages":
             "| | raftbus | etcd 3.5 |\n| --- | ---: | ---: |\n"
-            f"| Durable writes per second, with each store's own protocol | {writes:,.0f} | {etcd_writes:,.0f} |\n"
-            f"| Linearizable reads per second, with that protocol | {reads:,.0f} | {etcd_reads:,.0f} |\n"
-            f"| Pause of those writes when the leader is killed | {failover:,.0f} ms | {etcd_failover:,.0f} ms |\n"
-            f"| CPU time for Kubernetes' updates at full load, small objects | {cpu_share('leases')} | 100 % |\n"
-            f"| CPU time for Kubernetes' updates at full load, large objects | {cpu_share('pods')} | 100 % |",
+            f"| Kubernetes' updates per second, small objects | {rates('leases')} |\n"
+            f"| Kubernetes' updates per second, large objects | {rates('pods')} |\n"
+            f"| CPU time for one such update at full load, small objects | {cpu_share('leases')} | 100 % |\n"
+            f"| CPU time for one such update at full load, large objects | {cpu_share('pods')} | 100 % |\n"
+            f"| CPU time at 500 updates a second | {cpu_share('steady')} | 100 % |\n"
+            "| Slowest of 200 updates a second while the leader of 2.1 GB is killed and restarted "
+            f"| {pause:,.0f} ms | {etcd_pause:,.0f} ms |",
         "workloads":
-            f"- At 500 Kubernetes updates a second, `raftbus etcd` needs {cpu_share('steady')} of etcd's CPU time.\n"
-            "- raftbus needs [more CPU time than etcd](docs/reference/performance.md#other-workloads-of-etcd) "
-            f"in {behind} of {count} measurements of lists, watches, leases and other calls."}
+            "- In [lists, watches, leases and other calls](docs/reference/performance.md#other-workloads-of-etcd), "
+            f"raftbus needs {100 * float(mean):.0f} % of etcd's CPU time, as a geometric mean. "
+            f"It needs more than etcd in {behind} of those {count} measurements.\n"
+            f"- With its own protocol, raftbus serves {writes:,.0f} durable writes or {reads:,.0f} linearizable reads "
+            "a second. That load has 256 requests in flight, compressible values of 64 bytes, no encryption, "
+            "and no history."}
