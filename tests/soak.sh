@@ -84,17 +84,17 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
               with FetchContent from the last commit. Also tries each planted mistake of a machine
               with 100 seeds, and links other versions of spdlog, fmt and nlohmann's JSON, which
               micromamba installs from conda-forge in build/
-  platforms   builds for Debian 13, with clang and the newest libraries, and for arm64, and compares
+  platforms   builds on Debian testing with GCC, with clang, and for arm64, and compares
               those builds with build/raftbus. Needs root; --help lists the steps
   packages    builds the Debian packages in a bare Debian; installs, upgrades and purges them under
               systemd; plays the Dockerfile and the compose file. Needs root
   unit        tests launch/raftbus.service with build/raftbus under a real systemd, without building
               anything. Needs root
-  upgrade     builds earlier revisions (default: tests/system/upgrades/old_releases.txt), and takes a
-              cluster of each to build/raftbus, back, and there again, node by node under load. It
-              stays mixed under faults for SECONDS (default 3600)
-  fuzz        runs each libFuzzer target of tests/fuzz, MINUTES long (default 5); does nothing if
-              clang is not installed
+  upgrade     builds earlier revisions (default: tests/system/upgrades/old_releases.txt) with Debian's
+              g++, and takes a cluster of each to build/raftbus, back, and there again, node by node
+              under load. It stays mixed under faults for SECONDS (default 3600)
+  fuzz        runs each libFuzzer target of tests/fuzz, MINUTES long (default 5). Needs Debian's
+              clang-22 and libclang-rt-22-dev
   clang-tidy  looks for suspicious code in all sources (.clang-tidy)
   planted     checks that the simulator finds each deliberate bug of tests/planted
   sanitized   runs all C++ tests with every source instrumented by ASan and all checks of UBSan
@@ -281,16 +281,18 @@ if [[ ${1:-} == perfetto ]]; then
         trace_views_test.Views.test_the_viewer_of_perfetto_shows_each_event_and_flow
 fi
 
-# build_old REVISION: builds build/upgrade/REVISION/build/raftbus, unless it is there.
+# build_old REVISION: builds build/upgrade/REVISION/build/raftbus, unless it is there. The releases
+# were built with Debian's own compiler, and a newer one rejects some of them.
 build_old() {
     local old=build/upgrade/$1 msgpack
     [[ ! -x $old/build/raftbus ]] || return 0
-    require libcivetweb-dev libhttp-parser-dev # Only earlier revisions use these.
+    require g++ libcivetweb-dev libhttp-parser-dev # Only earlier revisions use these.
     mkdir -p "$old"
     git archive "$1" | tar -x -C "$old"
     # Early revisions would find msgpack for C, which the tests install, and fail to link.
     msgpack=$(dpkg -L libmsgpack-cxx-dev | grep 'config\.cmake$')
-    cmake -S "$old" -B "$old/build" -G Ninja -DRAFTBUS_TESTS=OFF -Dmsgpack_DIR="${msgpack%/*}" >/dev/null
+    cmake -S "$old" -B "$old/build" -G Ninja -DCMAKE_CXX_COMPILER=/usr/bin/g++ -DRAFTBUS_TESTS=OFF \
+        -Dmsgpack_DIR="${msgpack%/*}" >/dev/null
     cmake --build "$old/build" --target raftbus -j "$(build_jobs)"
 }
 
@@ -336,10 +338,7 @@ if [[ ${1:-} == fuzz ]]; then
         echo "tests/soak.sh: '$minutes' is not a number of minutes" >&2
         exit 2
     fi
-    if ! command -v clang++ >/dev/null; then
-        echo "skipped: there is no clang++, and libFuzzer comes with it (Debian: clang, libclang-rt-dev)"
-        exit 0
-    fi
+    require clang-22 libclang-rt-22-dev
     cd "$top"
     # shellcheck source=launch/jobs.sh
     source launch/jobs.sh

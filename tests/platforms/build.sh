@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MPL-2.0
 # build.sh PLATFORM [TARGET...]: builds raftbus without optimization in build/PLATFORM. run.sh calls
-# this script inside Debian 13.
+# this script inside Debian testing.
 #
 # Owns: each platform's compiler and libraries. Must not know: what is done with the programs.
 set -euo pipefail
@@ -34,13 +34,13 @@ fill_sysroot() {
 
 platform=$1
 shift
-install_missing cmake/packages.txt
+install_missing cmake/packages.txt <(echo g++)
 case $platform in
 gcc) options=(-DCMAKE_CXX_COMPILER=g++) ;;
 clang)
-    install_missing <(echo clang)
+    install_missing <(echo clang-22)
     # Each library is named, so that the other libraries in that prefix do not replace Debian's.
-    options=(-DCMAKE_CXX_COMPILER=clang++ -DRocksDB_DIR=/opt/newest/lib/cmake/rocksdb
+    options=(-DCMAKE_CXX_COMPILER=clang++-22 -DRocksDB_DIR=/opt/newest/lib/cmake/rocksdb
         -Dfmt_DIR=/opt/newest/lib/cmake/fmt -Dspdlog_DIR=/opt/newest/lib/cmake/spdlog
         -DCMAKE_EXE_LINKER_FLAGS=-L/opt/newest/lib)
     ;;

@@ -3,26 +3,28 @@
 # run.sh: builds raftbus for the other supported platforms, and compares those builds with this
 # machine's. `tests/soak.sh platforms` calls it.
 #
-# Owns: the Debian 13 system, and the steps. Must not know: how a platform is built (build.sh).
+# Owns: the system with Debian testing, and the steps. Must not know: how a platform is built (build.sh).
 set -euo pipefail
 
 usage() {
     cat <<'END'
 usage: tests/soak.sh platforms [STEP...]
 
-Tests the last commit in a Debian 13 that debootstrap creates. Needs root and micromamba.
+Tests the last commit in a Debian testing that debootstrap creates. Needs root, and micromamba,
+which installs CMake there.
 
-  gcc       builds with GCC 14 and Debian 13's libraries
+  gcc       builds with that system's GCC and libraries
   clang     builds with clang, and conda-forge's newest RocksDB, fmt and spdlog
   rocksdb   compiles the code that uses RocksDB against RocksDB 10
   arm64     cross-compiles for arm64
   crc       checks under qemu that CRC32C is correct on arm64, and uses the CPU's instructions
   seeds     compares the simulator's runs in each of the three builds with those of build/raftbus
   exchange  exchanges data directories, snapshots and backups between each build and build/raftbus
-  readme    runs both commands of the README in Debian 13, and then the other tests of CI
+  readme    runs both commands of the README in that system
+  extra     runs the other tests of CI there, which takes half an hour
 
-By default all steps run, in this order.
-  RAFTBUS_DEBIAN13  the folder of that system, which is kept (default /var/tmp/raftbus-debian13)
+By default all steps but extra run, in this order.
+  RAFTBUS_SYSTEM    the folder of that system, which is kept (default /var/tmp/raftbus-testing)
   RAFTBUS_BIN       replaces build/raftbus, which must be built from the same commit
   RAFTBUS_BUILDS    the builds that seeds and exchange use (default "gcc clang arm64")
   RAFTBUS_SEEDS     the number of seeds (default 100)
@@ -34,7 +36,7 @@ cd "$(dirname "$(realpath "${BASH_SOURCE[0]}")")/../.."
 # shellcheck source=launch/packages.sh
 source launch/packages.sh
 
-root=${RAFTBUS_DEBIAN13:-/var/tmp/raftbus-debian13}
+root=${RAFTBUS_SYSTEM:-/var/tmp/raftbus-testing}
 tree=/root/raftbus # the clone's path inside that system
 reference=$(realpath -m "${RAFTBUS_BIN:-build/raftbus}")
 read -ra builds <<<"${RAFTBUS_BUILDS:-gcc clang arm64}"
@@ -49,17 +51,21 @@ inside() {
         pivot_root . mnt
         umount --lazy /mnt
         exec "$@"' "$root" \
-        env -i -C "$tree" HOME=/root LANG=C.UTF-8 PATH=/usr/sbin:/usr/bin \
+        env -i -C "$tree" HOME=/root LANG=C.UTF-8 PATH=/usr/local/bin:/usr/sbin:/usr/bin \
         RAFTBUS_JOBS="${RAFTBUS_JOBS:-}" bash -euo pipefail -c "$1"
 }
 
 prepare() {
     if [[ ! -x $root/usr/bin/git ]]; then
         install_missing <(echo debootstrap)
-        debootstrap --variant=minbase --include=ca-certificates,git trixie "$root"
+        debootstrap --variant=minbase --include=ca-certificates,git testing "$root"
     fi
     cp /etc/hosts /etc/resolv.conf "$root/etc/"
-    cp /etc/ssl/certs/ca-certificates.crt "$root/etc/ssl/certs/" # A proxy may need this machine's CAs.
+    # A proxy may need this machine's CAs, and its options for apt.
+    cp /etc/ssl/certs/ca-certificates.crt "$root/etc/ssl/certs/"
+    apt-config dump Acquire >"$root/etc/apt/apt.conf.d/90host"
+    conda cmake cmake=4.4
+    ln -sf /opt/cmake/bin/{cmake,ctest} "$root/usr/local/bin/"
     git init --quiet "$root$tree"
     git -C "$root$tree" fetch --quiet "$PWD" HEAD
     git -C "$root$tree" checkout --quiet --force --detach FETCH_HEAD
@@ -67,10 +73,11 @@ prepare() {
 
 # conda NAME ARGUMENT...: installs packages in /opt/NAME of that system.
 conda() {
-    [[ -d $root/opt/$1/lib ]] || micromamba create -y -q -p "$root/opt/$1" -c conda-forge "${@:2}"
+    [[ -d $root/opt/$1/lib ]] ||
+        micromamba create -y -q -p "$root/opt/$1" --relocate-prefix "/opt/$1" -c conda-forge "${@:2}"
 }
 
-# program BUILD NAME: prints the path of a script that runs that program of the build outside of Debian 13.
+# program BUILD NAME: prints the path of a script that runs that program of the build outside of its system.
 program() {
     local binary=$root$tree/build/$1/$2 libraries=$root/usr/lib/x86_64-linux-gnu loader
     case $1 in
@@ -93,14 +100,14 @@ step_clang() {
 step_rocksdb() {
     conda rocksdb10 --no-deps rocksdb=10
     inside 'printf "#include \"%s\"\n" storage/kv/rocksdb/*.cpp |
-        g++ -std=c++20 -fsyntax-only -DMSGPACK_NO_BOOST -I. -isystem /opt/rocksdb10/include -x c++ -'
+        g++ -std=c++23 -fsyntax-only -DMSGPACK_NO_BOOST -I. -isystem /opt/rocksdb10/include -x c++ -'
 }
 
 step_arm64() { inside 'tests/platforms/build.sh arm64'; }
 
 # qemu's log lists the instructions that were executed.
 step_crc() {
-    inside 'aarch64-linux-gnu-g++ -std=c++20 -O2 -static -I. -o build/crc32c_check \
+    inside 'aarch64-linux-gnu-g++ -std=c++23 -O2 -static -I. -o build/crc32c_check \
             tests/platforms/crc32c_check.cpp messages/crc32c.cpp
         qemu-aarch64 -d in_asm -D build/crc32c_check.log build/crc32c_check
         grep -m 1 crc32cx build/crc32c_check.log'
@@ -135,10 +142,18 @@ step_exchange() {
 }
 
 step_readme() {
-    inside 'trap "launch/cluster.sh down && launch/cluster.sh wipe" EXIT
+    inside 'source launch/packages.sh
+        install_missing <(echo g++)
+        trap "launch/cluster.sh down && launch/cluster.sh wipe" EXIT
         launch/cluster.sh up
         build/raftbus set colour blue'
-    inside 'tests/run.sh all'
+    inside tests/run.sh
+}
+
+step_extra() {
+    conda node nodejs=26
+    ln -sf /opt/node/bin/{node,npm,npx} "$root/usr/local/bin/"
+    inside 'tests/run.sh extra'
 }
 
 steps=("$@")
