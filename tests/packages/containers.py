@@ -5,7 +5,8 @@ usage: containers.py build|image|compose WORK
   build, image   make the Dockerfile's first or second stage in WORK/build or WORK/image
   compose        runs the services in WORK/image; call it in a network namespace of its own
 
-WORK/bare is the Debian that stands for the base image, and WORK/source the context.
+WORK/bare is the Debian that stands for the base image, and WORK/source the context. This machine
+stands for micromamba's image.
 Owns: what these two files mean, as far as they use Docker. Must not know: the packages' files.
 """
 
@@ -13,6 +14,7 @@ import contextlib
 import json
 import os
 import pathlib
+import shutil
 import subprocess
 import sys
 import time
@@ -36,6 +38,15 @@ def stages():
     return found
 
 
+def files_of(origin, pattern):
+    """The files that COPY takes from the context, from a stage or from micromamba's image."""
+    if origin.startswith("mambaorg/micromamba:"):
+        return [os.path.realpath(shutil.which("micromamba") if pattern == "/bin/micromamba" else pattern)]
+    if pattern == ".":
+        return [f"{WORK / origin}/."]
+    return (WORK / origin).glob(pattern.lstrip("/"))
+
+
 def make_stage(root, instructions):
     subprocess.run(["cp", "-a", WORK / "bare", root], check=True)
     folder = "/"
@@ -43,10 +54,8 @@ def make_stage(root, instructions):
         if word == "WORKDIR":
             folder = rest
         elif word == "COPY":
-            *stage, pattern, target = rest.split()
-            sources = [WORK / "source/." if pattern == "." else WORK / "source" / pattern]
-            if stage:
-                sources = list((WORK / stage[0].removeprefix("--from=")).glob(pattern[1:]))
+            *origin, pattern, target = rest.split()
+            sources = files_of(origin[0].removeprefix("--from=") if origin else "source", pattern)
             target = root / target[1:]
             target.parent.mkdir(parents=True, exist_ok=True)
             subprocess.run(["cp", "-a", *sources, target], check=True)

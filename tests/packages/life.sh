@@ -25,6 +25,12 @@ systemctl enable --now raftbus
 [[ $(stat -c %U "/proc/$(property MainPID)") == raftbus ]]
 raftbus set before upgrade
 
+# ---- the node has loaded only the private C++ runtime, which other programs do not see
+[[ $(grep -o '/.*libstdc++.*' "/proc/$(property MainPID)/maps" | sort -u) == /usr/lib/raftbus/libstdc++.so.6 ]]
+[[ $(ldd /usr/bin/apt-get) != *raftbus* ]]
+cp /usr/bin/raftbus copy
+[[ $(./copy get before) == upgrade ]]
+
 # ---- each shell finds its completion
 [[ $(fish -c 'complete --do-complete "raftbus hear"') == heartbeat ]]
 [[ $(zsh -fc 'autoload compinit; compinit -D; echo $_comps[raftbus]') == _raftbus ]]
@@ -35,8 +41,25 @@ raftbus set before upgrade
 [[ ! -e /usr/include/zmq.h ]]
 time { cmake -S stranger -B made && cmake --build made; }
 [[ $(made/stranger) == hello ]]
+read -ra flags < <(pkg-config --cflags --libs raftbus)
+g++ -std=c++20 stranger/main.cpp "${flags[@]}" -o with_pkg_config
+[[ $(./with_pkg_config) == hello ]]
+python3 -c 'import ctypes; ctypes.CDLL("libraftbus.so.1")'
 [[ $(python3 -c 'import raftbus
 with raftbus.SyncClient() as client: print(client.get("greeting").value)') == "b'hello'" ]]
+
+# ---- a user's state machine
+apt-get install -y --no-install-recommends ./machine/*.deb
+cat >CMakeLists.txt <<'END'
+cmake_minimum_required(VERSION 3.24)
+project(bank CXX)
+find_package(raftbus-machine REQUIRED)
+add_executable(bank bank.cpp)
+target_link_libraries(bank PRIVATE raftbus::machine)
+END
+cmake -S . -B bank && cmake --build bank
+bank/bank --version
+dpkg --purge libraftbus-machine-dev
 
 # ---- upgrade: the node restarts, with its data and the operator's configuration
 echo 'log-level = debug' >>/etc/raftbus/raftbus.conf

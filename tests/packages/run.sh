@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MPL-2.0
 # run.sh: builds the Debian packages of this tree in a bare Debian, as the Dockerfile does, and tries
-# them there. `tests/soak.sh packages` calls it. It needs root, and leaves the packages in
-# build/packages.
+# them there. `tests/soak.sh packages` calls it. It needs root and micromamba, and leaves the packages
+# in build/packages.
 #
 # Owns: the throwaway systems, and the order of the steps. RAFTBUS_BARE_DEBIAN names a folder that
 # debootstrap has filled already; debian/rules says how to build faster.
@@ -35,13 +35,15 @@ build() {
     lintian --fail-on error "$work"/build/build/*.changes
 }
 
-# The system boots without a network, so apt fetches everything before.
+# The system has only Debian's own compiler and C++ runtime. It boots without a network, so apt
+# fetches everything before.
 try_under_systemd() {
     local trial=$work/trial/trial
     cp -a "$work/bare" "$work/trial"
-    mkdir -p "$trial"/{first,later}
-    cp -r tests/packages/life.sh clients/cpp/tests/stranger "$trial"
+    mkdir -p "$trial"/{first,later,machine}
+    cp -r tests/packages/life.sh clients/cpp/tests/stranger docs/examples/bank/bank.cpp "$trial"
     cp "$results"/{raftbus,libraftbus1,libraftbus-dev,python3-raftbus}_*.deb "$trial/first"
+    cp "$results"/libraftbus-machine-dev_*.deb "$trial/machine"
     dpkg-deb --raw-extract "$results"/raftbus_*.deb "$trial/unpacked"
     sed -i 's/^Version: .*/&+later/' "$trial/unpacked/DEBIAN/control"
     dpkg-deb -Znone --build "$trial/unpacked" "$trial/later"
@@ -49,8 +51,8 @@ try_under_systemd() {
     rm -f "$work"/trial/{usr/sbin/policy-rc.d,etc/apt/apt.conf.d/docker-clean}
     in_trial -E DEBIAN_FRONTEND=noninteractive sh -ec 'apt-get update
         apt-get install -y --no-install-recommends systemd systemd-sysv dbus man-db g++ cmake make \
-            bash-completion fish zsh
-        apt-get install -y --no-install-recommends --download-only /trial/first/*.deb' </dev/null
+            pkg-config bash-completion fish zsh
+        apt-get install -y --no-install-recommends --download-only /trial/first/*.deb /trial/machine/*.deb' </dev/null
     in_trial --private-network --boot systemd.run=/trial/life.sh </dev/null || true
     cat "$trial/life.log"
     [[ -f $trial/passed ]]
