@@ -5,6 +5,8 @@
 // how the bytes travel, and etcd's API.
 #pragma once
 
+#include <cstdint>
+// Debian 12's Abseil needs that header first.
 #include <absl/container/flat_hash_map.h>
 
 #include <functional>

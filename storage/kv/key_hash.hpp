@@ -5,6 +5,8 @@
 // Owns: the hash tables, and what is fetched ahead. Has no order: it is never iterated.
 #pragma once
 
+#include <cstdint>
+// Debian 12's Abseil needs that header first.
 #include <absl/container/flat_hash_set.h>
 #include <absl/hash/hash.h>
 

@@ -9,6 +9,8 @@
 // wrong, because a process uses no place twice. Must not know: keys.
 #pragma once
 
+#include <cstdint>
+// Debian 12's Abseil needs that header first.
 #include <absl/container/flat_hash_map.h>
 
 #include <array>

@@ -4,9 +4,10 @@
 // Owns: the records, and which keys are still to be loaded. Must not know: threads, the base.
 #pragma once
 
+#include <cstdint>
+// Debian 12's Abseil needs that header first.
 #include <absl/container/flat_hash_map.h>
 
-#include <cstdint>
 #include <deque>
 #include <optional>
 #include <span>
