@@ -57,7 +57,7 @@ struct ClientPortOptions {
     // (receive_budget.hpp).
     std::uint64_t partial_bytes_max = 512 << 20;
     std::uint64_t queued_bytes_max = 64 << 20;
-    int replies_waiting_max = 32'768;  // for one client; further ones are dropped
+    int replies_waiting_max = 32'768;  // for one client, which is then disconnected
     // Bytes of long messages to clients that watch, which libzmq may hold: of one connection, and
     // of all. The rest waits in the gateway.
     std::uint64_t stream_bytes_per_client_max = 8 << 20;

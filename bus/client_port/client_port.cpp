@@ -159,8 +159,8 @@ void ClientPort::add_message(std::vector<ClientFrame>& requests, bool whole) {
         ClientSockets& sockets = shared_.load.native_sockets();
         if (chose_id) sockets.forget(packed_);
         sockets.note(packed_, socket(), zmq_msg_gets(incoming_.back().handle(), "Peer-Address"));
+        gate_.closed().heard(socket(), client_of(packed_), steady_now());
     }
-    if (arrival.socket_unknown) gate_.closed().heard(socket(), client_of(packed_), steady_now());
     request.route = std::move(arrival.route);
     if (parcel) {
         for (const std::string_view one : opened_) add_copy(requests, request, one);
@@ -209,6 +209,7 @@ void ClientPort::share_short_bodies(std::vector<ClientFrame>& requests) {
 }
 
 void ClientPort::reply(const ClientReplies& replies) {
+    std::string_view disconnected;
     for (std::span<const ClientFrame> left = replies.frames; !left.empty();) {
         const ClientFrame& first = left.front();
         CHECK(first.body, "a reply has a body");
@@ -219,11 +220,21 @@ void ClientPort::reply(const ClientReplies& replies) {
                                    : body_frame(first));
         if (result == SendResult::sent) continue;
         shared_.counters.client_unsent.add(count);
-        if (result == SendResult::full)
-            complaints_.say(LogLevel::warning, "slow client",
-                            "dropped a reply: a client is not reading its replies", steady_now());
+        const std::string_view client = client_of(first.route.view());
+        if (result == SendResult::full && std::exchange(disconnected, client) != client)
+            disconnect_deaf(client);
     }
     set_ready(true);
+}
+
+// On an open connection, the client would wait for the lost reply forever.
+void ClientPort::disconnect_deaf(std::string_view client) {
+    if (const std::optional<int> fd = gate_.closed().descriptor_of(client)) gate_.disconnect(*fd);
+    complaints_.say(LogLevel::warning, "slow client",
+                    "disconnected a client that is not reading its replies: " +
+                        std::to_string(shared_.config.client_port.replies_waiting_max) +
+                        " of them are waiting",
+                    steady_now());
 }
 
 // Takes the first replies, as far as they share a route; returns how many. The parcel stays a short

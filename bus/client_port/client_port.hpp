@@ -65,7 +65,7 @@ public:
     // Binds a listener of socket() so that its connections are read within the receive budget.
     Status bind(Listener& listener, const std::string& endpoint, std::string secret);
     // Sends each frame's body along its route. What cannot be sent at once is dropped and counted:
-    // the client is gone, or leaves too many replies unread.
+    // the client is gone, or leaves too many replies unread and is disconnected.
     void reply(const ClientReplies& replies);
     // How much of their long replies clients have read since the last call: what has left this
     // process, or was dropped. ShortMessages bounds the short replies.
@@ -89,6 +89,7 @@ private:
     void add_copy(std::vector<ClientFrame>& requests, ClientFrame request, std::string_view body);
     ClientFault fault(bool whole, bool delimited, std::size_t body) const;
     void share_short_bodies(std::vector<ClientFrame>& requests);
+    void disconnect_deaf(std::string_view client);
     std::size_t fill_parcel(std::span<const ClientFrame> replies);
     SendResult send(const SharedBytes& route, zmq::message_t body);
     SendResult send(const StreamFrame& frame);

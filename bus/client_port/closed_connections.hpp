@@ -6,6 +6,7 @@
 #pragma once
 
 #include <deque>
+#include <optional>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -24,6 +25,13 @@ public:
         open_.try_emplace(fd, connection);
     }
 
+    // Returns the descriptor of an open connection. The search is linear.
+    std::optional<int> descriptor_of(std::string_view connection) const {
+        for (const auto& [fd, known] : open_)
+            if (known == connection) return fd;
+        return std::nullopt;
+    }
+
     void closed(int fd, Moment now) {
         if (auto known = open_.extract(fd))
             closed_.emplace_back(now, SharedBytes::own(std::move(known.mapped())));
@@ -39,7 +47,7 @@ public:
     }
 
 private:
-    std::unordered_map<int, std::string> open_;  // It is never iterated.
+    std::unordered_map<int, std::string> open_;  // Its order has no effect.
     std::deque<std::pair<Moment, SharedBytes>> closed_;
 };
 

@@ -172,7 +172,7 @@ TEST_F(ClientPortTest, AClientThatReadsNothingHoldsUpNobody) {
     Wire deaf(zmq::socket_type::dealer, node.config.client_bind);
     deaf.socket().set(zmq::sockopt::rcvhwm, 1);
     for (int i = 0; i < 200; ++i) deaf.send({"", "big"});
-    node.logged("dropped a reply: a client is not reading");
+    node.logged("disconnected a client that is not reading its replies");
     EXPECT_EQ(answer_to(zmq::socket_type::req, {"hello"}), (Message{"small"}));
     EXPECT_GT(node.node().counts().client_unsent, 0u);
 }
@@ -220,7 +220,7 @@ TEST_F(ClientPortTest, OfAClientThatIsNotServedOnlySomeRequestsAreReadAndNoneIsL
     for (int i = 0; i < sent; ++i) ASSERT_EQ(client.receive(), (Message{"", body})) << i;
 }
 
-TEST_F(ClientPortTest, ShortRepliesThatAClientDoesNotReadAreDroppedBeyondTheirNumber) {
+TEST_F(ClientPortTest, AConnectionIsClosedAtTheFirstReplyThatCannotBeQueued) {
     constexpr std::uint64_t kReplies = 50'000;
     node.config.client_port.replies_waiting_max = 10;
     node.scripts[ActorName::gateway].receive = [](Context& me, const Envelope&,
@@ -239,18 +239,19 @@ TEST_F(ClientPortTest, ShortRepliesThatAClientDoesNotReadAreDroppedBeyondTheirNu
     };
     node.start();
     Wire late(zmq::socket_type::dealer, node.config.client_bind);
+    zmq::monitor_t monitor;
+    monitor.init(late.socket(), "inproc://late-client", ZMQ_EVENT_DISCONNECTED);
     late.send({"", "begin"});
     node.received<StreamsTaken>(ActorName::gateway);
-    const std::uint64_t dropped = node.node().counts().client_unsent;
-    EXPECT_GT(dropped, 0u);
-    std::uint64_t next = 0;
-    for (std::uint64_t i = dropped; i < kReplies; ++i) {
-        const auto message = late.receive();
-        ASSERT_TRUE(message.has_value()) << i;
-        const std::uint64_t number = std::stoull(message->at(1));
-        ASSERT_GE(number, next) << "in order";
-        next = number + 1;
+    EXPECT_GT(node.node().counts().client_unsent, 0u);
+    // libzmq sees the end of the connection only after the replies that were queued.
+    bool closed = false;
+    zmq::message_t frame;
+    for (int waits = 0; !closed && waits < 3'000; ++waits) {
+        while (late.socket().recv(frame, zmq::recv_flags::dontwait)) continue;
+        closed = monitor.check_event(10);
     }
+    EXPECT_TRUE(closed);
 }
 
 TEST_F(ClientPortTest, AReplyToAClientThatHasGoneIsDropped) {
