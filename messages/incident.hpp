@@ -50,6 +50,8 @@ struct Incident {
         // clients
         refused,       // `request`, after `took`, with the error `code`, for `reason`
         slow_request,  // `request`, whose operation is `code`, took `took`
+        // the state machine
+        apply_stalled,  // The work on an entry does not advance. A leader hands over to `other`.
     };
 
     // Why a request was refused, where the error's code has several causes. Clients get it too.
@@ -98,8 +100,8 @@ inline constexpr std::string_view kIncidentNames[] = {
     "disk-full",           "state-unfit",    "saves-machine",     "no-voter",      "peer-up",
     "peer-lost",           "snapshot-begun", "snapshot-ended",    "started",       "stalled",
     "clock-jumped",        "slow-sync",      "log-full",          "state-wrong",   "refused",
-    "slow-request"};
-static_assert(std::size(kIncidentNames) == Incident::slow_request + 1);
+    "slow-request",        "apply-stalled"};
+static_assert(std::size(kIncidentNames) == Incident::apply_stalled + 1);
 
 inline constexpr std::string_view kIncidentReasonNames[] = {"",
                                                             "state-wrong",
@@ -142,6 +144,9 @@ constexpr std::string_view overload_text(Incident::Reason reason) {
                ? "writes arrive faster than the log commits them"
                : "writes arrive faster than the state machine applies them";
 }
+
+// STATUS reports an overload for this long after the last refusal.
+inline constexpr Duration kOverloadShownFor = std::chrono::seconds(2);
 
 // A sync or a request is worth an incident from this time on.
 inline constexpr Duration kSlowFrom = std::chrono::milliseconds(50);

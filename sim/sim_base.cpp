@@ -11,26 +11,37 @@ namespace raftbus::sim {
 // In a snapshot, this bit of a revision says that the key's origin follows.
 constexpr std::uint64_t kSimWithOrigin = std::uint64_t{1} << 62;
 
+// With this weight, a scan finds a single tombstone worth remembering as a gap.
+constexpr std::uint64_t kEntriesPerTombstone = 8;
+
+// Like RocksDB's iterator, the cursor reads the first key beyond its range to find the end.
 class SimBase::Cursor final : public KvCursor {
 public:
-    Cursor(const SimBase& base, const ScanQuery& query, bool may_miss)
+    Cursor(SimBase& base, const ScanQuery& query, std::uint64_t hidden_max, bool waits)
         : base_(base),
-          may_miss_(may_miss),
+          range_(KeyInterval::of(query)),
+          tombstones_max_(hidden_max == 0 ? UINT64_MAX : base.tombstones_per_move.value_or(0)),
+          waits_(waits),
           reverse_(query.reverse),
-          low_(base.records_.lower_bound(query.start.view())),
-          high_(query.end ? base.records_.lower_bound(query.end->view()) : base.records_.end()) {
-        check();
+          low_(base.records_.lower_bound(range_.start)),
+          high_(range_.end ? base.records_.lower_bound(*range_.end) : base.records_.end()) {
+        arrive_from(reverse_ ? range_.end : range_.start);
     }
-    bool valid() const override { return low_ != high_ && !cold_; }
-    bool lost() const override { return cold_; }
+    bool valid() const override { return low_ != high_ && !lost(); }
+    bool lost() const override { return cold_ || lost_at_; }
     bool cold() const override { return cold_; }
+    std::string lost_at() const override { return lost_at_.value(); }
+    std::uint64_t hidden() const override { return tombstones_ * kEntriesPerTombstone; }
     void next() override {
+        const std::string from(key());
         step();
-        check();
+        arrive_from(from);
     }
     void seek(std::string_view to) override {
+        tombstones_ = 0;
+        if (!valid() || (key() >= to) != reverse_) return;
         while (valid() && (key() >= to) == reverse_) step();
-        check();
+        arrive_from(std::string(to));
     }
     std::string_view key() const override { return at()->first; }
     bool erased() const override { return false; }
@@ -41,18 +52,50 @@ public:
 private:
     Records::const_iterator at() const { return reverse_ ? std::prev(high_) : low_; }
     void step() { reverse_ ? --high_ : ++low_; }
-    void check() {
-        cold_ = cold_ || (may_miss_ && !base_.cached());
+
+    // `from` is where the move began; nullopt is the end of all keys.
+    void arrive_from(const std::optional<std::string>& from) {
+        KeyInterval passed = range_;
+        if (reverse_) {
+            passed.end = from;
+            if (low_ != high_) passed.start = key();
+        } else {
+            passed.start = *from;
+            if (low_ != high_) passed.end = key();
+        }
+        pass_tombstones(passed);
+        if (lost()) return;
+        const bool at_edge =
+            reverse_ ? high_ == base_.records_.begin() : low_ == base_.records_.end();
+        const std::string_view reached = at_edge ? std::string_view() : key();
+        cold_ = !waits_ && !base_.is_cached(reached);
+        if (waits_ && base_.page_cache) base_.page_cache->read(reached);
         if (valid()) base_.read(key());
     }
+    void pass_tombstones(const KeyInterval& passed) {
+        tombstones_ = 0;
+        for (auto tombstone = base_.tombstones_.lower_bound(passed.start);
+             tombstone != base_.tombstones_.end() && passed.contains(*tombstone) && !lost();
+             ++tombstone) {
+            if (tombstones_ == tombstones_max_)
+                lost_at_ = *tombstone;
+            else
+                ++tombstones_;
+        }
+    }
 
-    const SimBase& base_;
-    const bool may_miss_, reverse_;
+    SimBase& base_;
+    const KeyInterval range_;
+    const std::uint64_t tombstones_max_;
+    const bool waits_, reverse_;
     bool cold_ = false;
+    std::optional<std::string> lost_at_;  // The tombstone that exceeded the limit of one move.
+    std::uint64_t tombstones_ = 0;        // The last move has passed this many.
     Records::const_iterator low_, high_;  // what is left
 };
 
 std::optional<KvFound> SimBase::find(std::string_view key) {
+    if (page_cache) page_cache->read(key);
     const auto found = records_.find(key);
     if (found == records_.end()) return std::nullopt;
     read(key);
@@ -60,12 +103,16 @@ std::optional<KvFound> SimBase::find(std::string_view key) {
                    found->second.origin};
 }
 
-std::unique_ptr<KvCursor> SimBase::cursor(const ScanQuery& query, std::uint64_t) {
-    return std::make_unique<Cursor>(*this, query, /*may_miss=*/false);
+std::unique_ptr<KvCursor> SimBase::cursor(const ScanQuery& query, std::uint64_t hidden_max) {
+    return std::make_unique<Cursor>(*this, query, hidden_max, /*waits=*/true);
 }
 
-std::unique_ptr<KvCursor> SimBase::cached_cursor(const ScanQuery& query, std::uint64_t) {
-    return std::make_unique<Cursor>(*this, query, /*may_miss=*/bool(cached));
+std::unique_ptr<KvCursor> SimBase::cached_cursor(const ScanQuery& query, std::uint64_t hidden_max) {
+    return std::make_unique<Cursor>(*this, query, hidden_max, /*waits=*/false);
+}
+
+bool SimBase::is_cached(std::string_view key) const {
+    return (!cached || cached()) && (!page_cache || page_cache->has(key));
 }
 
 void SimBase::read(std::string_view key) const {
@@ -98,6 +145,7 @@ bool SimBase::rot_value(SimDisk& disk, Random& random) {
 
 void SimBase::become(const SimBase& other) {
     records_ = other.records_;
+    tombstones_ = other.tombstones_;
     notes_ = other.notes_;
     progress_ = other.progress_;
     installed_ = other.installed_;
@@ -112,6 +160,8 @@ bool SimBase::write(const KvTable& table, const KvProgress& progress) {
     for (const auto& [key, entry] : table.entries()) read(key.view());
     for (const std::string& key : rotten_)
         if (table.hides(key)) read(key);
+    if (page_cache) page_cache->clear();
+    if (tombstones_per_move) record_tombstones(table);
     for (const auto& [begin, end] : table.erased_ranges().all())
         records_.erase(records_.lower_bound(begin), records_.lower_bound(end.value()));
     for (const auto& [key, entry] : table.entries()) {
@@ -130,6 +180,17 @@ bool SimBase::write(const KvTable& table, const KvProgress& progress) {
     installed_ = installed_ && progress.applied == progress_.applied;
     progress_ = progress;
     return true;
+}
+
+void SimBase::record_tombstones(const KvTable& table) {
+    constexpr std::uint64_t kFlushesPerMerge = 16;
+    if (++flushes_ % kFlushesPerMerge == 0) tombstones_.clear();
+    for (const auto& [key, entry] : table.entries()) {
+        if (entry->record)
+            tombstones_.erase(std::string(key.view()));
+        else
+            tombstones_.emplace(key.view());
+    }
 }
 
 // ---- the history
@@ -252,6 +313,7 @@ Status SimBase::install(IncomingSnapshot& snapshot, EntryId last,
     if (std::exchange(incoming_rotten_, false)) return Error{"a wrong checksum"};
     if (Status adopted = adopt(fresh, intake); !adopted) return adopted;
     records_ = std::move(fresh.records_);
+    tombstones_.clear();
     notes_ = std::move(fresh.notes_);
     rotten_.clear();
     value_rotten_ = false;

@@ -10,6 +10,7 @@
 #include <string>
 
 #include "messages/random.hpp"
+#include "sim/page_cache.hpp"
 #include "storage/kv/layers.hpp"
 
 namespace raftbus::sim {
@@ -27,7 +28,7 @@ public:
 
     std::optional<KvFound> find(std::string_view key) override;
     bool find_cached(std::string_view key, std::optional<KvFound>& found) override {
-        return (!cached || cached()) && KvBase::find_cached(key, found);
+        return is_cached(key) && KvBase::find_cached(key, found);
     }
     std::unique_ptr<KvCursor> cursor(const ScanQuery& query, std::uint64_t hidden_max) override;
     std::unique_ptr<KvCursor> cached_cursor(const ScanQuery& query,
@@ -60,8 +61,13 @@ public:
     // Holds from now on what the other one holds.
     void become(const SimBase& other);
 
-    // Decides whether the next look-up or step of a cursor hits the cache. If it is empty, all do.
+    // Without a page cache, all keys are in memory.
+    std::optional<PageCache> page_cache;
+    // A test may decide whether the next look-up or step of a cursor can do without the disk.
     std::function<bool()> cached;
+    // If this is set, a deleted key leaves a tombstone until the next merge. A cursor with a limit
+    // gets lost beyond this many, so that a few keys reach the limits of a scan.
+    std::optional<std::uint64_t> tombstones_per_move;
 
 private:
     struct Record {
@@ -79,10 +85,14 @@ private:
     std::string to_bytes() const;
     Status from_bytes(std::string_view bytes, EntryId last);
 
+    bool is_cached(std::string_view key) const;
     void read(std::string_view key) const;
+    void record_tombstones(const KvTable& table);
 
     const std::function<bool()> room_, room_to_receive_;
     Records records_;
+    std::set<std::string, std::less<>> tombstones_;
+    std::uint64_t flushes_ = 0;
     std::map<std::string, std::string> notes_;  // They include the blocks of the history.
     KvProgress progress_;
     bool installed_ = false;                     // and no later entry written since

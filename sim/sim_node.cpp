@@ -92,7 +92,8 @@ std::shared_ptr<SimBase> SimNode::new_base() {
     auto base = std::make_shared<SimBase>([this] { return disk_.room_for_flush(); },
                                           [this] { return disk_.takes_snapshots(); });
     if (options_.cache_miss_percent > 0)
-        base->cached = [this] { return cache_random_.below(100) >= options_.cache_miss_percent; };
+        base->page_cache.emplace(options_.cache_miss_percent, cache_random_.below(UINT32_MAX));
+    base->tombstones_per_move = options_.tombstones_per_move;
     return base;
 }
 

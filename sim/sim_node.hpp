@@ -56,7 +56,8 @@ struct NodeOptions {
     std::uint64_t work_max = kStateWorkMax;  // of one burst of the state machine
     KvLayersOptions state{.flush_bytes = 1 << 20, .replay_bytes = 16 << 10};
     std::uint64_t past_piece_bytes = kPastPieceBytes;  // for watches
-    std::uint64_t cache_miss_percent = 0;              // of the look-ups in the state's base
+    std::uint64_t cache_miss_percent = 0;              // See PageCache; 0: the base is in memory.
+    std::optional<std::uint64_t> tombstones_per_move = {};  // See SimBase.
     bool audit = false, archive = false;
     bool refines = false;    // see sim/checkers/refinement.hpp
     bool raft_only = false;  // the data actors are left out of that

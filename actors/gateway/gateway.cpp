@@ -260,7 +260,7 @@ void Gateway::begin(RequestKey key, const client::Request& request, auth::Caller
     if (command.kind == CommandKind::set) return writes_.add(key, command);
     // The decoder should have refused whatever the log cannot hold, but no request may stop a node.
     const char* const fault = validate(command);
-    const std::optional<std::uint64_t> steps = fault ? std::nullopt : expensive_steps(command);
+    const std::optional<WriteCost> steps = fault ? std::nullopt : cost_of_steps(command);
     if (!steps)
         return replies_.give(
             key, Failure{ErrorCode::bad_request, std::string("the log cannot hold this write: ") +

@@ -24,6 +24,9 @@ constexpr std::size_t kGroupsPerExpiry = 1'024;
 // Groups of scans of one kind that the state machine has, and the scans in one group. Another read
 // waits for at most one turn of each group.
 constexpr std::size_t kScanGroupsMax = 4, kScansInGroup = 32;
+// Long reads run one after the other, so that those that begin also finish. A very long one lets
+// the other connections have their turns after this time.
+constexpr Duration kLongTurn = 500ms;
 constexpr ReadMode kModes[] = {ReadMode::confirm, ReadMode::lease};
 
 // Numbers of reads start at a random point, so that a late answer to a question from before a
@@ -44,6 +47,11 @@ bool is_scan(const Query& query) {
 bool begins_a_scan(const Query& query) {
     if (const auto* range = std::get_if<RangeQuery>(&query)) return !range->as_of;
     return std::holds_alternative<ScanQuery>(query) || std::holds_alternative<MachineQuery>(query);
+}
+
+bool is_long(const Query& query) {
+    const auto* range = std::get_if<RangeQuery>(&query);
+    return range != nullptr && !range->on_trial;
 }
 
 client::Failure too_many_scans() {
@@ -156,8 +164,9 @@ void GatewayReads::note(Group& group, RequestKey key) {
 void GatewayReads::send_waiting() {
     if (abandoned_ > 0 && abandoned_ * kGroupsPerExpiry >= reading_.size()) drop_abandoned();
     if (!local_.empty()) read(std::exchange(local_, {}), LogIndex(), ReadKind::local);
-    send_scans(ReadKind::confirmed);
-    send_scans(ReadKind::local);
+    for (const ReadKind kind : {ReadKind::confirmed, ReadKind::local})
+        for (const Place place : {Place::long_read, Place::scans})
+            if (!queue_for(kind, place).waiting.empty()) send_scans(kind, place);
     for (const ReadMode mode : kModes) {
         if (expired_ * 2 > waiting(mode).size()) prune(waiting(mode));
         if (!leader_.leader || held_)
@@ -203,9 +212,11 @@ void GatewayReads::queue_scans(Reading& reading, bool resumed) {
     for (std::size_t n = 0; n < keys.size(); ++n) {
         const std::size_t i = resumed ? keys.size() - 1 - n : n;  // each then goes to the front
         if (is_scan(queries[i])) {
-            scans_[static_cast<std::size_t>(reading.kind)].add(
-                {keys[i], std::move(queries[i]), reading.at, reading.kind}, in_flight_,
-                resumed ? Queue::End::front : Queue::End::back);
+            const Place place = is_long(queries[i]) ? Place::long_read : Place::scans;
+            const bool refusable = place == Place::scans ? begins_a_scan(queries[i]) : !resumed;
+            queue_for(reading.kind, place)
+                .waiting.add({keys[i], std::move(queries[i]), reading.at, reading.kind, refusable},
+                             in_flight_, resumed ? Queue::End::front : Queue::End::back);
         } else {
             reading.reads.push_back(keys[i]);
             reading.queries.push_back(std::move(queries[i]));
@@ -215,22 +226,23 @@ void GatewayReads::queue_scans(Reading& reading, bool resumed) {
 
 // The state machine may answer only the first read of a group, so each group begins with another
 // connection.
-void GatewayReads::send_scans(ReadKind kind) {
-    Queue& queue = scans_[static_cast<std::size_t>(kind)];
-    while (!queue.empty() && places_taken(kind, Place::scans) < kScanGroupsMax) {
-        Reading group{.kind = kind, .place = Place::scans};
+void GatewayReads::send_scans(ReadKind kind, Place place) {
+    auto& [queue, time] = queue_for(kind, place);
+    const std::size_t groups_max = place == Place::scans ? kScanGroupsMax : 1;
+    const std::size_t reads_max = place == Place::scans ? kScansInGroup : 1;
+    const Moment now = context_.now();
+    while (!queue.empty() && places_taken(kind, place) < groups_max) {
+        Reading group{.kind = kind, .place = place, .began = now};
         std::string first_client;
-        while (group.reads.size() < kScansInGroup) {
+        while (group.reads.size() < reads_max) {
             std::optional<Queued> scan = queue.take_next(in_flight_);
             if (!scan) break;
             const InFlightRequest& request = *in_flight_.find(scan->key);
-            if (begins_a_scan(scan->query) && shedder_.refuses(request, context_.now())) {
+            if (scan->refusable && !queue.empty() &&
+                time.too_late(request.taken, request.deadline, now)) {
+                overloaded_until_ = now + kOverloadShownFor;
                 replies_.give(scan->key, too_many_scans());
                 continue;
-            }
-            if (request.deadline < group.due) {
-                group.due = request.deadline;
-                group.timeout = request.deadline - request.taken;
             }
             if (group.reads.empty()) first_client = queue.last_connection();
             if (group.reads.empty() || request.trace) group.request = request.request;
@@ -432,10 +444,10 @@ void GatewayReads::on_answers(const StateRead& state) {
     CHECK(!found.empty(), "the state machine answers each read once");
     Reading& reading = found.mapped();
     --places_taken(reading.kind, reading.place);
-    if (reading.due <= context_.now()) shedder_.timed_out(reading.timeout, context_.now());
     const std::size_t count = state.answers.size();
     CHECK(count <= reading.reads.size() && (count > 0 || reading.reads.empty()));
     Reading later{{}, {}, reading.at, reading.kind, reading.request}, rest = later, again = later;
+    Reading unfinished = later;
     const auto repeat_in = [&](Reading& next, std::size_t i, Query query) {
         if (!in_flight_.has(reading.reads[i])) return;
         next.reads.push_back(reading.reads[i]);
@@ -447,11 +459,11 @@ void GatewayReads::on_answers(const StateRead& state) {
             later.queries.push_back(std::move(reading.queries.at(i)));
         } else if (std::holds_alternative<AskAgain>(state.answers[i])) {
             repeat_in(again, i, std::move(reading.queries.at(i)));
-        } else if (const auto* unfinished = std::get_if<Unfinished>(&state.answers[i])) {
+        } else if (const auto* part = std::get_if<Unfinished>(&state.answers[i])) {
             // The tracking of the last change may begin before this read ends.
             in_flight_.fix_revision(reading.reads[i],
                                     revision_at(state.applied, state.last_change));
-            repeat_in(rest, i, unfinished->rest);
+            repeat_in(is_long(part->rest) ? unfinished : rest, i, part->rest);
         } else {
             in_flight_.fix_revision(reading.reads[i], state.last_change);
             give(reading.reads[i], state, state.answers[i], reading.kind);
@@ -467,10 +479,22 @@ void GatewayReads::on_answers(const StateRead& state) {
     }
     for (std::size_t i = count; i < reading.reads.size(); ++i)
         repeat_in(rest, i, std::move(reading.queries.at(i)));
+    if (reading.place == Place::scans ||
+        (reading.place == Place::long_read && unfinished.reads.empty()))
+        queue_for(reading.kind, reading.place).time.served(reading.began, context_.now());
+    if (!unfinished.reads.empty()) continue_unfinished(std::move(unfinished), reading);
     send(std::move(again));
     send(std::move(rest),
          /*resumed=*/reading.place == Place::scans || count == reading.reads.size());
     send_put_off();
+}
+
+void GatewayReads::continue_unfinished(Reading unfinished, const Reading& before) {
+    if (before.place != Place::long_read || context_.now() - before.began >= kLongTurn)
+        return send(std::move(unfinished), /*resumed=*/before.place != Place::scans);
+    unfinished.place = Place::long_read;
+    unfinished.began = before.began;
+    tell(std::move(unfinished));
 }
 
 void GatewayReads::give(RequestKey key, const StateRead& state, const Answer& answer,

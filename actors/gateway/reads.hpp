@@ -21,9 +21,9 @@
 #include "actors/gateway/requests/connection_queue.hpp"
 #include "actors/gateway/requests/in_flight.hpp"
 #include "actors/gateway/requests/replies.hpp"
-#include "actors/gateway/requests/scan_shedder.hpp"
 #include "actors/timer.hpp"
 #include "messages/protocol/protocol.hpp"
+#include "messages/service_time.hpp"
 #include "messages/short_copies.hpp"
 
 namespace raftbus {
@@ -63,7 +63,8 @@ public:
     void on_answers(const StateRead& state);
     // Clients have read replies, so their parked reads may continue.
     void on_room();
-    bool overloaded() const { return shedder_.has_refused_lately(context_.now()); }
+    // Returns true if a scan was refused for overload just now.
+    bool overloaded() const { return context_.now() < overloaded_until_; }
 
     // These two answer a QUERY, and LEASES or a RENEW.
     void give_query(RequestKey key, const client::QueryReply& reply);
@@ -101,9 +102,10 @@ private:
     };
     // The limit against which a group counts while the state machine has it.
     enum class Place : std::uint8_t {
-        plain,  // The group has had no answer yet.
-        scans,  // Likewise, but each of its reads may take a whole turn.
-        slow,   // The group waits for the disk or a deletion, and has no limit of its own.
+        plain,      // The group has had no answer yet.
+        scans,      // Likewise, but each of its reads may take a whole turn.
+        long_read,  // The group is one read that needs many turns.
+        slow,       // The group waits for the disk or a deletion, and has no limit of its own.
     };
     struct Reading {
         std::vector<RequestKey> reads;
@@ -112,10 +114,9 @@ private:
         ReadKind kind = ReadKind::confirmed;
         RequestId request = {};  // that traces follow; 0: several groups were joined
         Place place = Place::plain;
-        bool dropped = false;        // A DropRead was sent.
-        Moment due = Moment::max();  // The first deadline in a group of scans.
-        Duration timeout = {};       // The timeout of the scan with that deadline.
-        RAFTBUS_STATE(reads, queries, at, kind, request, place, dropped, due, timeout);
+        bool dropped = false;  // A DropRead was sent.
+        Moment began = {};     // When the scans or the long read have left their queue.
+        RAFTBUS_STATE(reads, queries, at, kind, request, place, dropped, began);
     };
 
     // A read that waits for the turn of its connection.
@@ -124,16 +125,26 @@ private:
         Query query;
         LogIndex at;  // The read is answered once this index is applied.
         ReadKind kind = ReadKind::confirmed;
-        RAFTBUS_STATE(key, query, at, kind);
+        bool refusable = false;  // A refusal would waste no considerable work.
+        RAFTBUS_STATE(key, query, at, kind, refusable);
     };
     using Queue = ConnectionQueue<Queued>;
+    // The reads that wait for Place::scans, or for Place::long_read.
+    struct ScanQueue {
+        Queue waiting;
+        ServiceTime time;
+        RAFTBUS_STATE(waiting, time);
+    };
 
-    static constexpr std::size_t kPlaceCount = 3;
+    static constexpr std::size_t kPlaceCount = 4;
 
     Group& waiting(ReadMode mode) { return waiting_[static_cast<std::size_t>(mode)]; }
     std::size_t& places_taken(ReadKind kind, Place place) {
         return places_taken_[static_cast<std::size_t>(kind) * kPlaceCount +
                              static_cast<std::size_t>(place)];
+    }
+    ScanQueue& queue_for(ReadKind kind, Place place) {
+        return (place == Place::scans ? scans_ : long_reads_)[static_cast<std::size_t>(kind)];
     }
     void await_answer(ReadNumber number, Reading reading);
     void note(Group& group, RequestKey key);
@@ -141,7 +152,8 @@ private:
     void read(Group group, LogIndex at, ReadKind kind);
     void send(Reading reading, bool resumed = false);
     void queue_scans(Reading& reading, bool resumed);
-    void send_scans(ReadKind kind);
+    void send_scans(ReadKind kind, Place place);
+    void continue_unfinished(Reading unfinished, const Reading& before);
     void tell(Reading reading);
     void give(RequestKey key, const StateRead& state, const Answer& answer, ReadKind kind);
     void park_if_full(Reading& reading);
@@ -172,9 +184,10 @@ private:
     std::map<ReadNumber, Reading> reading_;  // the state machine has yet to answer them
     std::array<Reading, 2> put_off_;         // until it has answered some; by ReadKind
     std::size_t prune_at_ = InFlight::kPruneFrom;
-    Queue parked_;                // The clients of these reads have too many unread replies.
-    std::array<Queue, 2> scans_;  // The reads of many keys and users' queries, by ReadKind.
-    ScanShedder shedder_;
+    Queue parked_;                    // The clients of these reads have too many unread replies.
+    std::array<ScanQueue, 2> scans_;  // The reads of many keys and users' queries, by ReadKind.
+    std::array<ScanQueue, 2> long_reads_;  // The scans that have proved long, likewise.
+    Moment overloaded_until_;
     // The number of groups in reading_, by ReadKind and Place.
     std::array<std::size_t, 2 * kPlaceCount> places_taken_{};
     ReadNumber last_read_;
@@ -184,8 +197,8 @@ private:
     Timer retry_;                // runs while held_, and while a confirmation is awaited
     Moment retry_at_;            // when it fires, if it runs
     RAFTBUS_STATE(leader_, waiting_, local_, asked_, reading_, put_off_, prune_at_, parked_, scans_,
-                  shedder_, places_taken_, last_read_, expired_, abandoned_, held_, retry_,
-                  retry_at_);
+                  long_reads_, overloaded_until_, places_taken_, last_read_, expired_, abandoned_,
+                  held_, retry_, retry_at_);
 };
 
 }  // namespace raftbus

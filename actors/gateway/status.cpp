@@ -160,6 +160,7 @@ void GatewayStatus::answer(const Asked& asked) {
                                   *asked.state),
         .backend_quota = asked.state->backend_quota,
         .overload = to_string(overload_()),
+        .stalled = asked.state->stalled,
     };
     if (asked.for_bus) tell_bus(asked, status);
     for (const RequestKey key : asked.keys) {

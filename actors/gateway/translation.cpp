@@ -197,6 +197,7 @@ RangeQuery range_query_of(const client::Scan& scan, const GatewayOptions& option
     query.scan.with_version = scan.with_version;
     query.scan.with_size = scan.with_size;
     query.pin = scan.pin;
+    query.on_trial = true;
     return query;
 }
 
@@ -271,23 +272,27 @@ Command command_of(const client::Operation& operation, const GatewayOptions& opt
     return std::visit(CommandMaker(options, limits, bytes), operation);
 }
 
-std::optional<std::uint64_t> expensive_steps(const Command& command) {
-    if (command.kind == CommandKind::quota || command.kind == CommandKind::apply) return 1;
-    if (command.kind != CommandKind::transaction) return 0;
-    const Result<Transaction> read = read_transaction(command.value);
-    if (!read) return std::nullopt;
-    const Transaction& transaction = *read;
-    const auto in = [](const std::vector<TransactionStep>& steps) {
+std::optional<WriteCost> cost_of_steps(const Command& command) {
+    if (command.kind == CommandKind::quota || command.kind == CommandKind::apply)
+        return WriteCost{.walks = 1};
+    if (command.kind != CommandKind::transaction) return WriteCost{};
+    const Result<Transaction> transaction = read_transaction(command.value);
+    if (!transaction) return std::nullopt;
+    const auto cost_of = [](const std::vector<TransactionStep>& steps) {
         // The GETs of a branch share one limit on their bytes, so together they count as one step.
-        const bool gets = std::ranges::contains(steps, StepKind::get, &TransactionStep::kind);
-        return gets + std::ranges::count_if(steps, [](const TransactionStep& step) {
-                   return info_of(step.kind).has(StepInfo::kExpensive);
-               });
+        WriteCost cost{.lookups =
+                           std::ranges::contains(steps, StepKind::get, &TransactionStep::kind)};
+        for (const TransactionStep& step : steps)
+            if (info_of(step.kind).has(StepInfo::kExpensive))
+                ++(step.on_key() ? cost.lookups : cost.walks);
+        return cost;
     };
-    return static_cast<std::uint64_t>(
-        std::ranges::count_if(transaction.conditions, &TransactionCondition::on_prefix) +
-        std::ranges::count_if(transaction.conditions, &TransactionCondition::on_range) +
-        std::max(in(transaction.then), in(transaction.otherwise)));
+    const WriteCost then = cost_of(transaction->then), otherwise = cost_of(transaction->otherwise);
+    WriteCost cost{.lookups = std::max(then.lookups, otherwise.lookups),
+                   .walks = std::max(then.walks, otherwise.walks)};
+    for (const TransactionCondition& condition : transaction->conditions)
+        if (condition.on_prefix() || condition.on_range()) ++cost.walks;
+    return cost;
 }
 
 Query query_of(const client::Operation& operation, const GatewayOptions& options,

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "actors/gateway/options.hpp"
+#include "actors/gateway/requests/write_cost.hpp"
 #include "messages/protocol/codec.hpp"
 #include "messages/short_copies.hpp"
 #include "storage/kv/commands/command.hpp"
@@ -23,8 +24,8 @@ Command command_of(const client::Operation& operation, const GatewayOptions& opt
 Query query_of(const client::Operation& operation, const GatewayOptions& options,
                ShortCopies& keys);
 
-// The number of the valid command's steps whose work does not follow from their size
-// (actors/gateway/requests/write_pacer.hpp). Returns nullopt for a malformed transaction.
-std::optional<std::uint64_t> expensive_steps(const Command& command);
+// Counts the valid command's steps whose work does not follow from their size. Returns nullopt for
+// a malformed transaction.
+std::optional<WriteCost> cost_of_steps(const Command& command);
 
 }  // namespace raftbus

@@ -42,14 +42,14 @@ inline Failure not_taken() {
         "no leader accepted the write before its deadline, so the write was not executed");
 }
 
-// The deadline has passed while the write waited for earlier writes to be applied.
+// The write has waited for earlier writes until it was too late, and they are not moving.
 inline Failure paced() {
     return not_executed(ErrorCode::busy,
                         "the write waited too long behind earlier writes, and was not executed: "
                         "send fewer writes at once, or allow a longer timeout");
 }
 
-// The write would have to wait too long for the stage that `reason` names.
+// The write has waited too long for the stage that `reason` names.
 inline Failure overloaded(Incident::Reason reason) {
     return {.code = ErrorCode::busy,
             .message = "overload: " + std::string(overload_text(reason)) +

@@ -25,8 +25,6 @@ constexpr BatchNumber kPaced{UINT64_MAX}, kJoined{UINT64_MAX - 1};
 constexpr Duration kSampleEvery = 25ms;
 // A proposal that is not in an idle log after this time was probably lost.
 constexpr Duration kProposalLostAfter = 1s;
-// STATUS reports an overload for this long after the last refusal.
-constexpr Duration kOverloadShownFor = 2s;
 // What even the smallest write counts against the window of bytes.
 constexpr std::uint64_t kPacedWriteBytes = 128;
 constexpr std::size_t kRefusedAtOnce = 4'096;
@@ -37,7 +35,7 @@ bool bypasses_pacer(CommandKind kind) {
            kind == CommandKind::keys || kind == CommandKind::setting;
 }
 
-WritePacer::Write waiting_write(RequestKey key, const Command& command, WritePacer::Cost cost) {
+WritePacer::Write waiting_write(RequestKey key, const Command& command, const WriteCost& cost) {
     std::string packed;
     append_command(packed, command);
     return {key, SharedBytes::own(std::move(packed)), cost};
@@ -72,7 +70,7 @@ GatewayWrites::GatewayWrites(Context& context, TimerTable& timers, const Gateway
       replies_(replies),
       proposals_(in_flight, options.batch_bytes_max,
                  ProposalNumber(context.random(kProposalsFrom))),
-      pacers_{{in_flight, WritePacer::Target::keys}, {in_flight, WritePacer::Target::machine}},
+      pacers_{WritePacer(in_flight), WritePacer(in_flight)},
       sampling_{.next = Timer(timers, gateway_timer::kSampleLog, [this] { sample(); })},
       delay_(options.batching),
       delay_end_(timers, gateway_timer::kBatchDelay),
@@ -83,7 +81,7 @@ GatewayWrites::GatewayWrites(Context& context, TimerTable& timers, const Gateway
       pieces_(options.pieces),
       body_again_(timers, gateway_timer::kPieces) {}
 
-void GatewayWrites::add(RequestKey key, Command command, std::uint64_t expensive_steps) {
+void GatewayWrites::add(RequestKey key, Command command, WriteCost cost) {
     if (command.value.size() >= kSummedOnceFrom && command.kind == CommandKind::set &&
         version_ >= kKnowsPieces)
         command.value_crc = crc32c(command.value);
@@ -96,19 +94,16 @@ void GatewayWrites::add(RequestKey key, Command command, std::uint64_t expensive
     }
     // The leader has its own queue for huge writes, which other writes pass.
     const std::uint64_t bytes = command.key.size() + command.value.size();
-    const WritePacer::Cost cost{expensive_steps,
-                                kPacedWriteBytes + (bytes < pieces_.huge_bytes ? bytes : 0)};
+    cost.bytes = kPacedWriteBytes + (bytes < pieces_.huge_bytes ? bytes : 0);
     if (overdue_.empty() || !overdue_.has_attempt_of(command)) return pace(key, command, cost);
     in_flight_.set_batch(key, kJoined);
     overdue_.join(command, waiting_write(key, command, cost));
 }
 
-void GatewayWrites::pace(RequestKey key, const Command& command, WritePacer::Cost cost) {
+void GatewayWrites::pace(RequestKey key, const Command& command, const WriteCost& cost) {
     WritePacer& pacer = command.kind == CommandKind::apply ? pacers_.machine : pacers_.keys;
-    const Moment now = context_.now();
     if (pacer.admits(key, cost) || bypasses_pacer(command.kind))
-        return pacer.proposed(propose(key, command), cost, now);
-    if (pacer.refuses(key, now)) return replies_.give(key, refusal_by(pacer));
+        return pacer.proposed(propose(key, command), cost, context_.now());
     in_flight_.set_batch(key, kPaced);
     pacer.hold(waiting_write(key, command, cost));
 }
@@ -129,17 +124,16 @@ void GatewayWrites::announce_if_due() {
 
 void GatewayWrites::release_paced(WritePacer& pacer) {
     const Moment now = context_.now();
-    for (std::size_t refused = 0; refused < kRefusedAtOnce;) {
-        const std::optional<WritePacer::Write> write = pacer.release(now);
-        if (!write) return;
-        if (pacer.too_late(write->key, now)) {
-            replies_.give(write->key, refusal_by(pacer));
-            ++refused;
-        } else {
-            pacer.proposed(propose(write->key, command_in(*write)), write->cost, now);
-        }
-    }
-    if (!more_.running()) more_.start(Duration(0));
+    const auto propose_write = [&](const WritePacer::Write& write) {
+        pacer.proposed(propose(write.key, command_in(write)), write.cost, now);
+    };
+    std::size_t refused = 0;
+    pacer.release(now, propose_write, [&](const WritePacer::Write& write) {
+        if (++refused > kRefusedAtOnce) return false;
+        replies_.give(write.key, refusal_by(pacer));
+        return true;
+    });
+    if (refused > kRefusedAtOnce && !more_.running()) more_.start(Duration(0));
 }
 
 void GatewayWrites::finish_paced(WritePacer::Ended how) {
@@ -150,8 +144,10 @@ void GatewayWrites::finish_paced(WritePacer::Ended how) {
 }
 
 client::Failure GatewayWrites::refusal_by(const WritePacer& pacer) {
-    if (pacer.bottleneck() == Incident::Reason::none) return write_failures::paced();
-    overload_.stage = pacer.bottleneck();
+    if (!leader_.leader) return write_failures::not_taken();
+    const Incident::Reason stage = pacer.bottleneck(context_.now());
+    if (stage == Incident::Reason::none) return write_failures::paced();
+    overload_.stage = stage;
     overload_.shown_until = context_.now() + kOverloadShownFor;
     return write_failures::overloaded(overload_.stage);
 }
@@ -321,7 +317,7 @@ void GatewayWrites::hold() {
 void GatewayWrites::on_outcomes(const OutcomesReady& ready) {
     applied_term_ = std::max(applied_term_, ready.term);
     last_change_ = ready.last_change;
-    for (WritePacer* pacer : pacers()) pacer->on_applied(ready.index);
+    for (WritePacer* pacer : pacers()) pacer->others_wrote(ready.other_bytes);
     if (ready.skipped) {
         for (const RequestKey key : proposals_.lose(ready.term))
             replies_.give(key, write_failures::outcome_skipped());
@@ -433,11 +429,9 @@ client::Failure GatewayWrites::expired(const InFlightRequest& request) {
     if (!request.batch) return write_failures::reply_late();
     const WritePacer& own =
         request.op == client::kOp<client::ApplyToMachine> ? pacers_.machine : pacers_.keys;
-    const Incident::Reason backlog =
-        own.makes_progress(context_.now()) ? own.bottleneck() : Incident::Reason::none;
+    const Incident::Reason backlog = own.bottleneck(context_.now());
     if (request.batch == kJoined) return write_failures::maybe_committed(backlog);
-    if (request.batch == kPaced)
-        return leader_.leader ? refusal_by(own) : write_failures::not_taken();
+    if (request.batch == kPaced) return refusal_by(own);
     const ProposalNumber proposed = proposals_.proposed(request.batch);
     for (WritePacer* pacer : pacers()) pacer->abandoned(request.batch, proposed);
     pacers_.stale = true;

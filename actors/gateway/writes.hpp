@@ -30,8 +30,8 @@ public:
     GatewayWrites(Context& context, TimerTable& timers, const GatewayOptions& options,
                   InFlight& in_flight, Replies& replies);
 
-    // Takes the write of a request that is in flight. Copies its bytes.
-    void add(RequestKey key, Command command, std::uint64_t expensive_steps = 0);
+    // Takes the write of a request that is in flight. Copies its bytes, and adds them to `cost`.
+    void add(RequestKey key, Command command, WriteCost cost = {});
     // Proposes what waits, if there is a leader.
     void send_waiting();
 
@@ -65,7 +65,7 @@ public:
 
 private:
     std::array<WritePacer*, 2> pacers() { return {&pacers_.keys, &pacers_.machine}; }
-    void pace(RequestKey key, const Command& command, WritePacer::Cost cost);
+    void pace(RequestKey key, const Command& command, const WriteCost& cost);
     BatchNumber propose(RequestKey key, const Command& command);
     void release_paced(WritePacer& pacer);
     void finish_paced(WritePacer::Ended how);

@@ -85,7 +85,8 @@ void Follower::on(const Heartbeat& heartbeat, NodeId leader, const Offer& offer)
                          .overloaded = log_.state_overloaded(),
                          .nearly_full = room.nearly_full,
                          .room = room.room,
-                         .drift = drift});
+                         .drift = drift,
+                         .applied = log_.applied()});
 }
 
 // ---- snapshots

@@ -41,7 +41,8 @@ RaftLog::RaftLog(Context& context, const RaftOptions& options, const RecoveredLo
       clock_(clock),
       newest_time_(std::max(recovered.newest_time, clock)),
       newest_since_(context.now()),
-      handed_(applied) {
+      handed_(applied),
+      applied_(applied) {
     CHECK(applied <= recovered.last.index, "the state is never ahead of the log");
     CHECK(commit_ <= recovered.last.index, "storage reports as committed only what it still has");
 }
@@ -213,6 +214,7 @@ bool RaftLog::hand_over(std::vector<Batch> batches, LogIndex limit) {
 void RaftLog::on(const Applied& applied) {
     CHECK(applied.index <= handed_ || installing_, "only entries that it was given are applied");
     applying_.release_to(applied.index);
+    applied_ = applied.index;
     clock_ = std::max(clock_, applied.clock);
     if (clock_ > newest_time_) {
         newest_time_ = clock_;

@@ -79,6 +79,11 @@ public:
     }
     // The state's digest as the state machine last reported it.
     const std::optional<StateDigest>& state() const { return state_; }
+    // Returns the last entry that the state machine has applied.
+    LogIndex applied() const { return applied_; }
+    // The state machine has stopped advancing in the next entry.
+    bool state_stalled() const { return state_stalled_; }
+    void set_state_stalled(bool stalled) { state_stalled_ = stalled; }
     const std::optional<StateDigest>& machine_hash() const { return machine_hash_; }  // likewise
     bool state_overloaded() const { return overloaded_; }                             // likewise
 
@@ -174,14 +179,16 @@ private:
 
     LogIndex state_wanted_;
     LogIndex handed_;  // the state machine was given everything up to here
+    LogIndex applied_;
+    bool state_stalled_ = false;
     ByteWindow applying_;
     std::optional<SnapshotName> installing_;
     std::optional<StorageNumber> reading_;  // the read of batches for the state machine
     RAFTBUS_STATE(last_request_, tail_, requests_, configurations_, on_disk_, unsent_from_,
                   out_of_space_, asked_for_room_, commit_, uncommitted_, clock_, due_, needs_ticks_,
-                  state_, overloaded_, newest_time_, state_wanted_, handed_, applying_, installing_,
-                  reading_, retry_bytes_, room_, room_wanted_until_, newest_since_, time_ran_until_,
-                  machine_hash_);
+                  state_, overloaded_, newest_time_, state_wanted_, handed_, applied_,
+                  state_stalled_, applying_, installing_, reading_, retry_bytes_, room_,
+                  room_wanted_until_, newest_since_, time_ran_until_, machine_hash_);
 };
 
 }  // namespace raftbus

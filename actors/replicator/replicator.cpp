@@ -194,8 +194,8 @@ void Replicator::follow(const AppendEntries& append, const Envelope& envelope) {
 void Replicator::on(const Heartbeat& heartbeat, const Envelope& envelope) {
     if (!admit(heartbeat.term, envelope)) return hold(envelope, heartbeat);
     if (reject_rival_leader(envelope)) return;
-    const bool fit =
-        log_.storage_answers(options_.storage_stall) && !log_.out_of_space() && !diverged_;
+    const bool fit = log_.storage_answers(options_.storage_stall) && !log_.out_of_space() &&
+                     !diverged_ && !log_.state_stalled();
     following().on(heartbeat, envelope.from.node,
                    {fit ? options_.priority : 0, promise_.offer(), options_.clock_drift_percent});
     leader_heard(envelope.from.node);
@@ -403,6 +403,7 @@ void Replicator::on(const PeerSpeaks& speaks, const Envelope&) {
 // that the cluster keeps its majority. But it should not lead.
 void Replicator::on(const StateJudged& judged, const Envelope&) {
     diverged_ = judged.diverged || judged.damaged;
+    log_.set_state_stalled(judged.stalled);
     if (judged.damaged) log_.state_damaged(judged.damaged->applied);
     if (Leader* leading = this->leading())
         diverged_ ? leading->state_became_unfit() : leading->state_became_fit();

@@ -14,6 +14,11 @@ bool awaits_scan_job(Pacer& pacer, const Work& work) {
     return (work.left() || !pacer.skipping()) && pacer.skip_tombstones();
 }
 
+// Returns true if an unfinished step has done something that need not be done again.
+bool has_advanced(const ScanStops& stops, std::uint64_t work_done) {
+    return work_done > 0 && !stops.repeated();
+}
+
 }  // namespace
 
 void Applier::enqueue(const Apply& apply) {
@@ -42,6 +47,27 @@ bool Applier::may_delete() const {
            !deletion_awaits_skip_ && !awaits_disk() && !state_.history().log().gap_backlogged();
 }
 
+std::string Applier::describe_wait() const {
+    CHECK(!idle());
+    const bool in_deletion = deleting() && (queue_.empty() || state_.parts().deletion->awaited());
+    const std::uint64_t entry =
+        in_deletion ? state_.parts().deletion->revision() : state_.applied().index.next().value;
+    return "entry " + std::to_string(entry) + " waits for " + std::string(awaited());
+}
+
+std::string_view Applier::awaited() const {
+    if (state_.values().awaited()) return "large values to be read from the disk";
+    if (audit_.writer().backlogged()) return "the audit to be written";
+    if (archive_.writer().backlogged()) return "the archive to be written";
+    const HistoryLog& history = state_.history().log();
+    if (history.backlogged() || history.gap_backlogged()) return "the history to be written";
+    if (!queue_.empty() && prefetcher_.delays(queue_.front()))
+        return "its keys to be read from the disk";
+    if (stage_ == Stage::awaits_skip || deletion_awaits_skip_)
+        return "a range of keys to be read from the disk";
+    return "its next step";
+}
+
 // A deletion that kept a core busy would delay the writes that pass it by whole time slices on a
 // small machine. So it pauses between its steps, until those writes become many.
 void Applier::resume_if_ready() {
@@ -67,10 +93,13 @@ void Applier::delete_some() {
     const std::uint64_t revision = deletion.revision();
     const bool whole_turn = deletion.awaited() && pacer_.work().left();
     Work step(pacer_.work_max() / kStepsPerTurn + 1);
-    const KeyLookups::Pass pass(state_.lookups(), KeyLookups::OnMiss::block);
+    const KeyLookups::Pass pass(state_.lookups(), KeyLookups::OnMiss::block, nullptr,
+                                &deletion_stops_);
     Work& work = whole_turn ? pacer_.work() : step;
+    const std::uint64_t spent = work.spent();
     state_.tell_changes_to(audit_.late_sink(archive_.late_sink(nullptr)));
     const std::optional<Transacted> outcome = state_.delete_some(work);
+    if (outcome || has_advanced(deletion_stops_, work.spent() - spent)) ++advances_;
     pacer_.work().spend(step.spent());
     for (ChangeTrail* trail : trails()) {
         if (outcome)
@@ -97,6 +126,7 @@ bool Applier::run(ChangeSink* sink, bool reads_wait) {
         // A batch is already applied if it was resent after a start.
         if (batch.header.last() > state_.applied().index && !execute(batch, sink)) continue;
         stage_ = Stage::applied;
+        ++advances_;
         const bool configures = batch.header.kind == BatchKind::config;
         prefetcher_.applied(batch.header.last());
         queue_.pop_front();
@@ -107,9 +137,14 @@ bool Applier::run(ChangeSink* sink, bool reads_wait) {
 
 // Returns true if the batch is complete.
 bool Applier::execute(const Batch& batch, ChangeSink* sink) {
-    if (!mid_batch()) prefetcher_.prepare(queue_);
+    if (!mid_batch()) {
+        prefetcher_.prepare(queue_);
+        batch_stops_ = {};
+    }
     if (prefetcher_.delays(batch)) return false;
-    const KeyLookups::Pass pass(state_.lookups(), KeyLookups::OnMiss::block, prefetcher_.keys());
+    const KeyLookups::Pass pass(state_.lookups(), KeyLookups::OnMiss::block, prefetcher_.keys(),
+                                &batch_stops_);
+    const std::uint64_t spent = pacer_.work().spent();
     const bool ours = batch.header.origin == self_ && batch.header.kind == BatchKind::commands;
     const std::size_t before = outcomes_.size();
     const KvParts& parts = state_.parts();
@@ -127,6 +162,7 @@ bool Applier::execute(const Batch& batch, ChangeSink* sink) {
             parts.deletion->wait();
     }
     if (!complete) {
+        if (has_advanced(batch_stops_, pacer_.work().spent() - spent)) ++advances_;
         reader_.fetch();
         const bool skips = !state_.values().awaited() && awaits_scan_job(pacer_, pacer_.work());
         stage_ = skips ? Stage::awaits_skip : Stage::mid_batch;
@@ -135,6 +171,8 @@ bool Applier::execute(const Batch& batch, ChangeSink* sink) {
     if (ours)
         ready_.batches.push_back(
             {batch.header.proposal, std::exchange(outcomes_, {}), parts.last_change.of_commands()});
+    else
+        ready_.other_bytes += batch.body.size();
     digests_.applied(parts.progress.applied.index, parts.progress.digest);
 
     return true;
@@ -168,6 +206,7 @@ OutcomesReady Applier::take_outcomes() {
 void Applier::abandon() {
     take_outcomes();
     abandoned_ = true;
+    deletion_stops_ = {};
     queue_.clear();
     prefetcher_.abandon();
     for (ChangeTrail* trail : trails()) trail->abandon();

@@ -7,6 +7,8 @@
 #pragma once
 
 #include <deque>
+#include <string>
+#include <string_view>
 #include <vector>
 
 #include "actors/state_machine/archive_trail.hpp"
@@ -50,6 +52,11 @@ public:
     // Lets a long deletion take one step in the next run(). Call it once in each turn.
     void begin_turn() { deletion_turn_ = true; }
 
+    // Returns a number that changes whenever the work on a batch or a deletion advances.
+    std::uint64_t advances() const { return advances_ + prefetcher_.keys_loaded(); }
+    // Describes the unfinished entry, and what it waits for. The applier must not be idle.
+    std::string describe_wait() const;
+
     bool idle() const { return queue_.empty() && !deleting(); }
     // Returns true while a range deletion runs beside the batches.
     bool deleting() const;
@@ -75,6 +82,7 @@ private:
     bool awaits_disk() const;
     bool may_apply() const;
     bool may_delete() const;
+    std::string_view awaited() const;
     void delete_some();
     bool execute(const Batch& batch, ChangeSink* sink);
     void bound_answers(std::size_t first);
@@ -89,6 +97,8 @@ private:
     ArchiveTrail& archive_;
     std::deque<Batch> queue_;  // The replicator's credit bounds the queue.
     Stage stage_ = Stage::reported;
+    ScanStops batch_stops_, deletion_stops_;
+    std::uint64_t advances_ = 0;            // The complete batches, and the useful partial steps.
     bool abandoned_ = false;                // The state is damaged.
     bool deletion_turn_ = false;            // See begin_turn().
     bool deletion_awaits_skip_ = false;     // The deletion waits for the pacer's job.

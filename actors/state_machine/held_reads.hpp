@@ -19,8 +19,15 @@
 #include "messages/local/reads.hpp"
 #include "storage/kv/history/history_search.hpp"
 #include "storage/kv/lookups/key_set.hpp"
+#include "storage/kv/scan_stops.hpp"
 
 namespace raftbus {
+
+// The evaluations of a read that have ended without an answer.
+struct ReadStops {
+    ScanStops scan;          // The record of the first query's scan.
+    std::uint32_t keys = 0;  // How often the read has waited for keys to be loaded.
+};
 
 // A read that is evaluated again later.
 struct HeldRead {
@@ -29,6 +36,7 @@ struct HeldRead {
     // The search of each query, or null. The list may be shorter than the queries.
     std::vector<SharedSearch> searches = {};
     std::shared_ptr<KeySet> keys = {};
+    ReadStops stops = {};
 };
 
 class HeldReads {

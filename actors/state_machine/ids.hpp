@@ -53,7 +53,8 @@ enum Id : TimerId {
     kConfirmArchive,
     kFlushDeletions,
     kSaveTurn,
-    kWatchSurge
+    kWatchSurge,
+    kLookForStall
 };
 }  // namespace state_timer
 

@@ -170,6 +170,7 @@ QueryResult Queries::range(const RangeQuery& asked, SharedSearch& search, Work& 
     if (answer) return *std::move(answer);
     if (search && search->pending) return ReadWait::history;
     query.pin = true;  // A compaction must not end a read that has begun.
+    if (query.scan != asked.scan) query.on_trial = false;
     if (query == asked) return ReadWait::turn;
     // The gateway decides whether a read that has made progress gets another turn.
     return Unfinished{std::move(query)};

@@ -122,7 +122,7 @@ std::string ReadQueue::answer_due() {
 void ReadQueue::answer_long_read() {
     if (!first_due(ReadWait::turn) || !may_answer() || !pacer_.work().fresh()) return;
     HeldRead first = held_.take_first(ReadWait::turn);
-    if (!answer(first.read, first.envelope))
+    if (!answer(first.read, first.envelope, first.stops))
         held_.add(std::move(first), ReadWait::turn, HeldReads::End::front);
 }
 
@@ -132,7 +132,7 @@ void ReadQueue::answer_due(ReadWait wait) {
         if (due == nullptr) return;
         const HeldRead held = *held_.take(due->read.read);
         if (held.keys) key_reader_.release(held.keys);
-        answer_or_hold(held.read, held.envelope, held.searches, held.keys.get());
+        answer_or_hold(held.read, held.envelope, held.stops, held.searches, held.keys.get());
     }
 }
 
@@ -144,10 +144,12 @@ void ReadQueue::search_history() {
 // `read.keys` holds the keys that the queries have missed, if any.
 void ReadQueue::hold(HeldRead read, ReadWait wait) {
     if (wait == ReadWait::keys && key_reader_full()) wait = ReadWait::key_reader;
-    if (wait == ReadWait::keys)
+    if (wait == ReadWait::keys) {
         key_reader_.load(read.keys);
-    else
+        ++read.stops.keys;
+    } else {
         read.keys.reset();
+    }
     if (wait == ReadWait::deletion) read.searches.clear();
     held_.add(std::move(read), wait);
     if (wait == ReadWait::history) search_history();
@@ -170,16 +172,16 @@ void ReadQueue::drop(ReadNumber number) {
     if (held_.size() > 0) pacer_.resume_later();  // Another read may take its place.
 }
 
-void ReadQueue::answer_or_hold(const ReadState& read, const Envelope& envelope,
+void ReadQueue::answer_or_hold(const ReadState& read, const Envelope& envelope, ReadStops stops,
                                std::span<const SharedSearch> searches, const KeySet* loaded) {
-    if (answer(read, envelope, searches, loaded)) return;
-    held_.add({envelope, read}, ReadWait::turn);
+    if (answer(read, envelope, stops, searches, loaded)) return;
+    held_.add({.envelope = envelope, .read = read, .stops = std::move(stops)}, ReadWait::turn);
     pacer_.resume_later();
 }
 
 // Answers at least the first query, or queues the read if all its queries wait for the reader.
 // Returns false if the first query needs more turns.
-bool ReadQueue::answer(const ReadState& read, const Envelope& envelope,
+bool ReadQueue::answer(const ReadState& read, const Envelope& envelope, ReadStops& stops,
                        std::span<const SharedSearch> searches, const KeySet* loaded) {
     CHECK(damage_.empty(), "a damaged state answers nothing");
     CHECK(read.at <= state_.applied().index, "a read waits for its index");
@@ -188,10 +190,12 @@ bool ReadQueue::answer(const ReadState& read, const Envelope& envelope,
     };
     if (reader_.full() && std::ranges::all_of(read.queries, needs_reader)) {
         answer_all_with(LaterAnswer{}, read, envelope);
-        held_.add({envelope, read}, ReadWait::value_reader);
+        held_.add({.envelope = envelope, .read = read, .stops = stops}, ReadWait::value_reader);
         return true;
     }
-    const KeyLookups::Pass pass(lookups_, KeyLookups::OnMiss::collect, loaded);
+    const auto on_miss =
+        stops.keys < kLoadsMax ? KeyLookups::OnMiss::collect : KeyLookups::OnMiss::block;
+    const KeyLookups::Pass pass(lookups_, on_miss, loaded, &stops.scan);
     ReadAnswers answers = evaluate(read, searches);
     if (answers.empty()) {
         reader_.fetch();  // Otherwise the next read would wait for this one's values.
@@ -208,12 +212,16 @@ bool ReadQueue::answer(const ReadState& read, const Envelope& envelope,
         return true;
     }
     reader_.fetch();  // Queries without an answer may have requested values too.
-    if (auto* later = std::get_if<ReadAnswers::AfterWait>(&replies.later))
+    if (auto* later = std::get_if<ReadAnswers::AfterWait>(&replies.later)) {
+        // A read that has fewer queries left has advanced.
+        if (later->queries.size() < read.queries.size()) stops = {};
         hold({.envelope = envelope,
               .read = {read.read, read.at, std::move(later->queries), read.bytes_max},
               .searches = std::move(later->searches),
-              .keys = pass.collected()},
+              .keys = pass.collected(),
+              .stops = stops},
              later->wait);
+    }
     return true;
 }
 

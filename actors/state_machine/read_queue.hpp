@@ -71,6 +71,9 @@ private:
     static constexpr std::size_t kLoadingReadsMax = 256;
     // The keys of one read are loaded until their values reach this size.
     static constexpr std::uint64_t kLoadedBytesMax = 1 << 20;
+    // A read loses its loaded keys while it waits for something else. After this many loads, it
+    // reads them on the main thread, so that it cannot alternate between two waits forever.
+    static constexpr std::uint32_t kLoadsMax = 8;
 
     bool may_answer() const;
     bool key_reader_full() const;
@@ -79,10 +82,10 @@ private:
     void answer_due(ReadWait wait);
     void search_history();
     void hold(HeldRead read, ReadWait wait);
-    void answer_or_hold(const ReadState& read, const Envelope& envelope,
+    void answer_or_hold(const ReadState& read, const Envelope& envelope, ReadStops stops = {},
                         std::span<const SharedSearch> searches = {},
                         const KeySet* loaded = nullptr);
-    bool answer(const ReadState& read, const Envelope& envelope,
+    bool answer(const ReadState& read, const Envelope& envelope, ReadStops& stops,
                 std::span<const SharedSearch> searches = {}, const KeySet* loaded = nullptr);
     ReadAnswers evaluate(const ReadState& read, std::span<const SharedSearch> searches);
     QueryResult result_of(const Query& query, SharedSearch& search, bool may_fetch);

@@ -97,6 +97,7 @@ void StateMachine::apply_queued() {
     state_.tell_changes_to(nullptr);
     if (!damage.empty()) return on_damage(damage);
     applier_.resume_if_ready();
+    if (!applier_.idle()) stall_watch_.watch();
     if (applier_.unreported() && !applier_.mid_batch()) report_applied();
 }
 
@@ -158,6 +159,25 @@ void StateMachine::resume() {
 void StateMachine::on_tombstones_skipped() {
     applier_.tombstones_skipped();
     reads_.tombstones_skipped();
+}
+
+// A user's machine may take any time for its save.
+StallWatch::Progress StateMachine::apply_progress() const {
+    const bool saving = usable() && state_.parts().machine.saving();
+    return {.has_work = usable() && !applier_.idle(),
+            .advances = applier_.advances(),
+            .excused = saving};
+}
+
+void StateMachine::on_stall_changed() {
+    if (stall_watch_.stalled())
+        context_.report(LogLevel::error, {Incident::apply_stalled},
+                        "this node is stalled: " + applier_.describe_wait() +
+                            ". Check the node's disk. If the disk works, save a bug report and "
+                            "restart the node");
+    else
+        context_.log(LogLevel::info, "this node is no longer stalled");
+    context_.tell(ActorName::replicator, judgement());
 }
 
 // ---- reads and watches
@@ -248,6 +268,7 @@ StateReport StateMachine::report() const {
     report.diverged = verdicts_.diverged();
     report.most_work = pacer_.most_work();
     report.damaged = damage_;
+    if (stall_watch_.stalled() && !applier_.idle()) report.stalled = applier_.describe_wait();
     report.values = state_.values().usage();
     const KvParts& parts = state_.parts();
     Quotas quotas = parts.quotas;
@@ -500,7 +521,12 @@ void StateMachine::report_health() {
     else
         context_.log(LogLevel::info, "the state of this node is intact again");
     for (const ActorName actor : {ActorName::replicator, ActorName::gateway})
-        context_.tell(actor, StateJudged{diverged, damage_});
+        context_.tell(actor, judgement());
+}
+
+StateJudged StateMachine::judgement() const {
+    return {
+        .diverged = verdicts_.diverged(), .damaged = damage_, .stalled = stall_watch_.stalled()};
 }
 
 }  // namespace raftbus

@@ -34,6 +34,7 @@
 #include "actors/state_machine/read_queue.hpp"
 #include "actors/state_machine/snapshots/snapshot_reader.hpp"
 #include "actors/state_machine/snapshots/snapshot_receiver.hpp"
+#include "actors/state_machine/stall_watch.hpp"
 #include "actors/state_machine/watches/watch_server.hpp"
 
 namespace raftbus {
@@ -147,6 +148,9 @@ private:
     void resume_requests();
     void resume();
     void on_tombstones_skipped();
+    StallWatch::Progress apply_progress() const;
+    void on_stall_changed();
+    StateJudged judgement() const;
 
     bool recovered() const;
     void release_early_requests_if_recovered();
@@ -179,6 +183,8 @@ private:
     ValueCollector collector_{context_, timers_, jobs_, state_};
     Prefetcher prefetcher_{jobs_, state_};
     Applier applier_;
+    StallWatch stall_watch_{timers_, [this] { return apply_progress(); },
+                            [this] { on_stall_changed(); }};
     Queries queries_{context_, timers_, state_, [this] { release_pins(); }};
     ReadQueue reads_{context_, jobs_, state_, pacer_, reader_, queries_};
     WatchServer watches_;

@@ -47,6 +47,7 @@ bool is_corrupt(const ValueView& status) {
 std::string_view service_fault(Exchange& exchange, const ValueView& status) {
     if (!exchange.translator().serves() || !succeeded(status))
         return "the node is stopping, removed, damaged or far behind";
+    if (!status[Field::stalled].empty()) return "the node is stalled";
     if (!exchange.translator().prepared()) return "the node is starting";
     if (setting_in(status, "key-versions")[Field::value].number() == 0)
         return "run raftbus config set key-versions on";

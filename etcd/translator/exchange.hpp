@@ -141,7 +141,7 @@ public:
     void leave_lists() { ticket_.reset(); }
     // These two methods call `then` once the call has entered the lists, and once the client has
     // read most of what was sent. Only one function may wait at a time.
-    // A `refusable` call has had no effect, and ends early if it would miss its deadline.
+    // A `refusable` call has had no effect, and is refused if it is too late at its turn.
     void await_lists(std::function<void()> then, bool refusable = false);
     // Returns true if enter_lists() would fail because other calls are waiting.
     bool is_behind_lists() const { return !ticket_ && translator_.lists().has_waiting(); }

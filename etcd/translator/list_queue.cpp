@@ -10,30 +10,28 @@
 namespace raftbus::etcd {
 
 void ListQueue::wait(Exchange& exchange, std::optional<Moment> deadline, Moment now) {
-    // After a pause, the next lists may have another size.
-    if (waiting_.empty() && now - admitted_at_.back() > BacklogForecast::kStandingWait) {
-        forecast_.interrupted(now);
-        admitted_at_.fill(now);
-    }
-    forecast_.contended(now);
-    if (deadline && !waiting_.empty() && forecast_.refuses(waiting_.size(), *deadline - now, now))
-        return exchange.finish(too_many_lists());
-    waiting_.push_back({exchange.weak_from_this(), deadline});
+    if (waiting_.empty()) admitted_at_.fill(now);  // A pause is no part of a list's time.
+    waiting_[exchange.call().route.number].push_back({exchange.weak_from_this(), now, deadline});
 }
 
 void ListQueue::admit_due(Moment now) {
     while (due()) {
-        const Waiting first = std::move(waiting_.front());
-        waiting_.pop_front();
+        auto next = waiting_.upper_bound(last_route_);
+        if (next == waiting_.end()) next = waiting_.begin();
+        const std::uint64_t route = next->first;
+        const Waiting first = std::move(next->second.front());
+        next->second.pop_front();
+        if (next->second.empty()) waiting_.erase(next);
+
         const std::shared_ptr<Exchange> exchange = first.exchange.lock();
         if (!exchange || !exchange->open()) continue;
         if (first.deadline && !waiting_.empty() &&
-            forecast_.too_late(kAdmittedMax, *first.deadline - now)) {
+            list_time_.too_late(first.since, *first.deadline, now)) {
             exchange->finish(too_many_lists());
             continue;
         }
-        forecast_.contended(now);
-        forecast_.served(1, now - admitted_at_.front(), now);
+        last_route_ = route;
+        list_time_.served(admitted_at_.front(), now);
         std::shift_left(admitted_at_.begin(), admitted_at_.end(), 1);
         admitted_at_.back() = now;
         exchange->on_admitted(ticket_);

@@ -1,16 +1,20 @@
 // SPDX-License-Identifier: MPL-2.0
-// list_queue: admits the calls that collect large responses, a few at a time and in the order of
-// their arrival. No call is admitted while the lists' share of the budget is in use. The queue
-// measures its progress, so that a call that would miss its deadline can be refused early.
+// list_queue: admits the calls that collect large responses, a few at a time. Connections take
+// turns, and the calls of one connection keep their order. No call is admitted while the lists'
+// share of the budget is in use. A call that is too late at its turn is refused.
+//
+// Invariant: no connection has an empty queue.
 #pragma once
 
 #include <array>
+#include <cstdint>
 #include <deque>
+#include <map>
 #include <memory>
 #include <optional>
 
 #include "etcd/translator/budget.hpp"
-#include "messages/backlog_forecast.hpp"
+#include "messages/service_time.hpp"
 
 namespace raftbus::etcd {
 
@@ -26,10 +30,10 @@ public:
     // Returns null if the call has to wait.
     Ticket try_enter() const { return waiting_.empty() && has_room() ? ticket_ : nullptr; }
     bool has_waiting() const { return !waiting_.empty(); }
-    // A call with a `deadline` is refused if it would miss that deadline, now or at its turn.
+    // Only a call with a `deadline` can be refused.
     void wait(Exchange& exchange, std::optional<Moment> deadline, Moment now);
 
-    // Returns true if the first waiting call may enter.
+    // Returns true if a waiting call may enter.
     bool due() const { return !waiting_.empty() && has_room(); }
     void admit_due(Moment now);
 
@@ -38,6 +42,7 @@ private:
 
     struct Waiting {
         std::weak_ptr<Exchange> exchange;
+        Moment since;
         std::optional<Moment> deadline;
     };
 
@@ -47,8 +52,9 @@ private:
 
     const Budget& budget_;
     const Ticket ticket_ = std::make_shared<const bool>();  // Each admitted call has a copy.
-    std::deque<Waiting> waiting_;
-    BacklogForecast forecast_;
+    std::map<std::uint64_t, std::deque<Waiting>> waiting_;  // By the route of the connection.
+    std::uint64_t last_route_ = 0;                          // It has had the last turn.
+    ServiceTime list_time_;
     // The times of the last admissions, oldest first. A call takes about as long as these span.
     std::array<Moment, kAdmittedMax> admitted_at_{};
 };

@@ -91,7 +91,10 @@ struct RangeQuery {
     // It is set only together with `counted`. The answer then lists these keys.
     std::optional<SortedKeys> sorted = {};
     bool pin = false;
-    RAFTBUS_FIELDS(RangeQuery, scan, as_of, min_revision, max_revision, counted, sorted, pin);
+    // The read has not proved long yet. It returns Unfinished after a short part without an item.
+    bool on_trial = false;
+    RAFTBUS_FIELDS(RangeQuery, scan, as_of, min_revision, max_revision, counted, sorted, pin,
+                   on_trial);
 };
 // The changes of one key, the newest first.
 struct HistoryQuery {

@@ -163,8 +163,9 @@ struct StateReport {
     StateCounts counts = {};  // Further counters, such as the numbers of sessions and leases.
     std::vector<NodeAlarm> alarms = {};       // The backend quota's alarm, and the manual one.
     std::optional<Quota> backend_quota = {};  // The quota of `--quota-backend-bytes`, if any.
+    std::string stalled = {};                 // During a stall, the entry and what it waits for.
     RAFTBUS_FIELDS(StateReport, ask, applied, digest, keys, diverged, most_work, damaged, values,
-                   counts, alarms, backend_quota);
+                   counts, alarms, backend_quota, stalled);
 };
 
 // The requests of one op that were answered alike, since the start.

@@ -159,7 +159,9 @@ struct OutcomesReady {
     // The replies of range deletions that have ended, each with its revision in `deleting`.
     std::vector<Transacted> deletions = {};
     StoreRevision last_change = {};  // The last entry that changed a key, or 0 if not tracked.
-    RAFTBUS_FIELDS(OutcomesReady, index, term, batches, skipped, deletions, last_change);
+    std::uint64_t other_bytes = 0;   // The size of the applied entries that other nodes proposed.
+    RAFTBUS_FIELDS(OutcomesReady, index, term, batches, skipped, deletions, last_change,
+                   other_bytes);
 };
 
 // What large values take on this node's disk.
@@ -191,12 +193,12 @@ struct StateDamage {
     RAFTBUS_FIELDS(StateDamage, applied, what);
 };
 // state machine -> replicator, gateway: Reports whether this node's state is usable. The node
-// serves no client from a wrong or damaged state. If neither field is set, the state is usable
-// again.
+// serves no client from a wrong or damaged state. If no field is set, the state is usable again.
 struct StateJudged {
     std::optional<Divergence> diverged;  // Set if the state differs from that of the other nodes.
     std::optional<StateDamage> damaged = {};  // Set if a part of the state cannot be read.
-    RAFTBUS_FIELDS(StateJudged, diverged, damaged);
+    bool stalled = false;  // Whether the work on an entry has not advanced for some seconds.
+    RAFTBUS_FIELDS(StateJudged, diverged, damaged, stalled);
 };
 // state machine -> storage: Stores whether this node's state has diverged, so that the node still
 // knows it after a restart.

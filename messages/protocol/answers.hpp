@@ -147,6 +147,7 @@ struct StatusReply {
     std::vector<NodeAlarm> alarms = {};  // Those of all members.
     std::optional<Quota> backend_quota = {};
     std::string_view overload = {};  // The reason of recent refusals for overload, if any.
+    std::string_view stalled = {};   // During a stall, the entry and what it waits for.
 };
 
 // A watch has begun: every change after the revision will be reported.

@@ -179,8 +179,11 @@ struct HeartbeatReply {
     // The sender's bound on its clock drift, in percent. It accompanies only a promise that
     // survives a restart, which older releases do not make.
     std::optional<std::uint64_t> drift = {};
+    // The last entry that the sender has applied. A stalled leader hands over to a node that has
+    // applied more. Older releases omit it.
+    LogIndex applied = {};
     RAFTBUS_FIELDS(HeartbeatReply, term, round, last, matched, priority, disk, state_wanted,
-                   promised, overloaded, nearly_full, room, drift);
+                   promised, overloaded, nearly_full, room, drift, applied);
 };
 
 // replicator -> former leader's replicator: Tells a leader that its term is over. It answers a

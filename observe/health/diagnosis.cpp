@@ -158,6 +158,11 @@ private:
                 "Check the node's disk. If a snapshot from the leader does not fix the damage, "
                 "stop the node and run `raftbus repair DIRECTORY`. " +
                     etcd_member_advice() + ".");
+        if (node.health().stalled)
+            add_from_status("stalled", node,
+                            fmt::format(" is stalled: {}.", escaped(node[Field::stalled].text())),
+                            "Check the node's disk. If the disk works, save a bug report and "
+                            "restart the node.");
         if (node.health().kept_out)
             add_from_status(
                 "kept-out", node,
@@ -283,6 +288,7 @@ private:
 
     void lag(const NodeLook& node) {
         if (!leader_ || !start().leader() || !start().find(node.node) || node.kind.empty()) return;
+        if (node.health().stalled) return;  // Such a node does not catch up.
         const std::uint64_t applied = node[Field::applied].number(),
                             commit = (*leader_)[Field::commit].number();
         if (!confirm(applied < std::min(commit, (*start().leader())[Field::commit].number())))

@@ -45,7 +45,9 @@ std::vector<HealthCheck> health_checks(const Value& status) {
             {"disk", health.disk_silent ? "disk not responding" : ""},
             {"room", health.disk_full ? "disk full" : ""},
             {"leader", status[Field::leader].number() == 0 ? "no known leader" : ""},
-            {"applied", behind > kBehindMax ? fmt::format("{} entries behind", behind) : ""},
+            {"applied", health.stalled        ? "stalled: " + escaped(status[Field::stalled].text())
+                        : behind > kBehindMax ? fmt::format("{} entries behind", behind)
+                                              : ""},
             {"", health.lease_wait.count() > 0
                      ? "waits " + in_words(health.lease_wait) + " for a leader lease to end"
                      : ""},

@@ -19,6 +19,7 @@ struct NodeHealth {
           kept_out(status[Field::kept_out].is_true()),
           diverged(!status[Field::diverged][Field::index].empty()),
           damaged(!status[Field::damaged].text().empty()),
+          stalled(!status[Field::stalled].text().empty()),
           disk_silent(status[Field::storage_answers] == Value(false)),
           disk_full(status[Field::storage_full].is_true()),
           lease_wait(status[Field::leader].number() == 0 ? status[Field::promise_ms].number() : 0) {
@@ -26,7 +27,7 @@ struct NodeHealth {
 
     bool removed;   // The node is not a member.
     bool kept_out;  // The cluster has a different data directory on record for the node.
-    bool diverged, damaged, disk_silent, disk_full;
+    bool diverged, damaged, stalled, disk_silent, disk_full;
     // The node knows no leader, but must not vote for this long because of a leader lease.
     std::chrono::milliseconds lease_wait;
 };

@@ -24,11 +24,11 @@ Evidence::Test in_term(Term term) {
 
 // What the leader noted in the turn in which it began to hand over.
 bool explain_resignation(const Evidence& evidence, const Clue& handing, Chain& chain) {
-    const Clue* reason =
-        evidence.last(handing.node,
-                      {Incident::prefers, Incident::disk_hangs, Incident::disk_full,
-                       Incident::state_unfit, Incident::saves_machine, Incident::no_voter},
-                      handing.at, [&](const Clue& clue) { return clue.at == handing.at; });
+    const Clue* reason = evidence.last(
+        handing.node,
+        {Incident::prefers, Incident::disk_hangs, Incident::disk_full, Incident::state_unfit,
+         Incident::saves_machine, Incident::no_voter, Incident::apply_stalled},
+        handing.at, [&](const Clue& clue) { return clue.at == handing.at; });
     if (!reason) return false;
     const std::string name = to_text(handing.node);
     switch (reason->kind) {
@@ -45,6 +45,8 @@ bool explain_resignation(const Evidence& evidence, const Clue& handing, Chain& c
             return chain.end(
                 "state-wrong", reason->at,
                 fmt::format("the state of {} was damaged, or differed from the others'", name));
+        case Incident::apply_stalled:
+            return chain.end("apply-stalled", reason->at, name + " had stopped applying entries");
         case Incident::saves_machine:
             return chain.end("slow-save", reason->at,
                              name + " had to save its machine, which is slow");

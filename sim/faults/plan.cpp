@@ -176,6 +176,7 @@ void draw_cache(const RunOptions& options, NodeOptions& node) {
     if (!options.cold_cache.value_or(drawn)) return;
     node.cache_miss_percent = one_of(random, std::array<std::uint64_t, 3>{10, 50, 100});
     if (random.below(2) == 0) node.state.replay_entries = 2 + random.below(10);
+    node.tombstones_per_move = one_of(random, std::array<std::uint64_t, 3>{0, 2, 1'000});
 }
 
 // The limits on what commands cause, on watches, and on the work of one turn.

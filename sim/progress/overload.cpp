@@ -40,12 +40,12 @@ public:
 
         const Span before = offer(2 * write_time_, 500ms);
         const Span flood = offer(write_time_ / static_cast<int>(3 + random_.below(8)), kFlood);
-        cluster_.run(2s);
+        cluster_.run(timeout_);
         const Span after = offer(2 * write_time_, 200ms);
         cluster_.run(timeout_);
 
         if (!all_quick(before)) return "writes are slow or refused at half the capacity";
-        if (!all_quick(after)) return "writes are slow or refused two seconds after an overload";
+        if (!all_quick(after)) return "writes are slow or refused one timeout after an overload";
         if (cluster_.rules().terms_led() != terms) return "an overload causes an election";
         if (!renewal_failure_.empty()) return "a renewal fails under overload: " + renewal_failure_;
         for (std::uint32_t node = 1; node <= kNodes && cluster_.options().node.refines; ++node)

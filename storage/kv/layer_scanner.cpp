@@ -169,23 +169,17 @@ ScanQuery behind(const KvGaps& gaps, ScanQuery query) {
     return query;
 }
 
-// Reads up to `keys` keys of the range, and narrows the range to them.
-void read_ahead(KvBase& base, KeyInterval& range, bool reverse, std::uint64_t keys,
+// Reads up to `keys` keys of the range.
+void read_ahead(KvBase& base, const KeyInterval& range, bool reverse, std::uint64_t keys,
                 const std::vector<KvGaps>& hidden) {
     ScanQuery query = range.query();
     query.reverse = reverse;
     query.limit = keys;
-    if (empty_range(query)) return;
     const std::unique_ptr<KvCursor> cursor = patient_cursor(base, query, hidden);
     for (std::uint64_t bytes = 0; cursor->valid() && keys > 0 && bytes < kBytesAheadMax; --keys) {
         bytes += cursor->key().size() + cursor->value().size();
         cursor->next();
     }
-    if (!cursor->valid()) return;
-    if (reverse)
-        range.start = cursor->key();
-    else
-        range.end = cursor->key();
 }
 
 }  // namespace
@@ -205,34 +199,48 @@ std::optional<ScanAnswer> LayerScanner::scan_within(const KvTable& newest, const
                                                     const ScanQuery& asked,
                                                     const ScanBounds& bounds, Work& work) {
     const ScanQuery query = behind(gaps_, asked);
-    if (empty_range(query)) return ScanAnswer{.with_version = query.with_version};
-    const Work before = work;
-    auto [result, cold] = step(newest, frozen, query, bounds, !lookups_.in_pass(), work);
-    if (cold && read_ahead_ && read_ahead_->start <= *result.lost_at &&
-        (!read_ahead_->end || *result.lost_at <= *read_ahead_->end)) {
-        read_ahead_.reset();
-        cold = false;
-        result = step(newest, frozen, query, bounds, /*waits=*/true, work = before).step;
+    ScanStops* const stops = lookups_.scan_stops();
+    if (empty_range(query)) {
+        if (stops != nullptr) stops->answered();
+        return ScanAnswer{.with_version = query.with_version};
     }
-    if (result.answer && bounds.large && !query.keys_only)
-        for (Item& item : result.answer->items)
+    const Work before = work;
+    Step last = step(newest, frozen, query, bounds, /*waits=*/stops == nullptr, work);
+    if (stops != nullptr) {
+        // The job has read the keys in vain, so another job would do no better.
+        if (last.cold && stops->was_read_ahead())
+            last = step(newest, frozen, query, bounds, /*waits=*/true, work = before);
+        if (!last.step.answer) stops->stopped(last.step.reached, query.reverse);
+        if (stops->exhausted()) {
+            const ScanBounds none{.in_parts = true, .large = bounds.large};
+            last = step(newest, frozen, query, none, /*waits=*/true, work = before);
+            CHECK(last.step.answer, "a step without bounds cannot stop");
+        }
+        if (last.step.answer) stops->answered();
+    }
+    std::optional<ScanAnswer>& answer = last.step.answer;
+    if (answer && bounds.large && !query.keys_only)
+        for (Item& item : answer->items)
             if (const ValueRef* large =
                     item.value.empty() ? values_.index().find(item.key.view()) : nullptr)
-                item.value =
-                    result.answer->more ? values_.read_in_bulk(*large) : values_.read(*large);
-    if (result.lost_at) {
-        wanted_ = std::make_shared<Search>(
-            Search{KeyInterval::of(query), KeyInterval::of(query), query.reverse});
-        (query.reverse ? *wanted_->keys.end : wanted_->keys.start) = *result.lost_at;
-        CHECK(!empty_range(wanted_->keys.query()),
-              "a job for an empty range would achieve nothing");
-        for (const KvTable* table : {frozen, &newest})
-            if (table) wanted_->hidden.push_back(table->erased_ranges());
-        // A caller that reads in parts comes back for more.
-        const bool small = query.limit < kKeysAheadMax && (!bounds.in_parts || query.limit == 1);
-        if (cold) wanted_->keys_ahead = small ? query.limit + 1 : kKeysAheadMax;
-    }
-    return std::move(result.answer);
+                item.value = answer->more ? values_.read_in_bulk(*large) : values_.read(*large);
+    if (last.step.lost_at) want_search(newest, frozen, query, bounds, last);
+    return std::move(answer);
+}
+
+// Replaces the wish of another scan, which asks again when it is repeated.
+void LayerScanner::want_search(const KvTable& newest, const KvTable* frozen, const ScanQuery& query,
+                               const ScanBounds& bounds, const Step& stop) {
+    wanted_ = std::make_shared<Search>(Search{KeyInterval::of(query), query.reverse});
+    (query.reverse ? *wanted_->keys.end : wanted_->keys.start) = *stop.step.lost_at;
+    CHECK(!empty_range(wanted_->keys.query()), "a job for an empty range would achieve nothing");
+    for (const KvTable* table : {frozen, &newest})
+        if (table) wanted_->hidden.push_back(table->erased_ranges());
+    if (!stop.cold) return;
+    // A caller that reads in parts comes back for more.
+    const bool small = query.limit < kKeysAheadMax && (!bounds.in_parts || query.limit == 1);
+    wanted_->keys_ahead = small ? query.limit + 1 : kKeysAheadMax;
+    lookups_.scan_stops()->await_read_ahead({wanted_, &wanted_->ended});
 }
 
 LayerScanner::Step LayerScanner::step(const KvTable& newest, const KvTable* frozen,
@@ -246,8 +254,9 @@ LayerScanner::Step LayerScanner::step(const KvTable& newest, const KvTable* froz
     if (frozen)
         layers.push_back(without(newest.erased_ranges(),
                                  std::make_unique<TableCursor>(*frozen, query), query.reverse));
-    std::unique_ptr<KvCursor> base = waits ? base_->cursor(beneath, kPassedAtOnce)
-                                           : base_->cached_cursor(beneath, kPassedAtOnce);
+    const std::uint64_t hidden_max = bounds.passed_max == UINT64_MAX ? 0 : bounds.passed_max;
+    std::unique_ptr<KvCursor> base =
+        waits ? base_->cursor(beneath, hidden_max) : base_->cached_cursor(beneath, hidden_max);
     if (!base_gaps_.empty())
         base = std::make_unique<HoppingCursor>(std::move(base), base_gaps_, query.reverse);
     if (frozen) base = without(frozen->erased_ranges(), std::move(base), query.reverse);
@@ -268,7 +277,6 @@ std::function<void()> LayerScanner::begin_skip_tombstones() {
             return read_ahead(*base, keys, search->reverse, search->keys_ahead, search->hidden);
         ScanQuery query = keys.query();
         query.reverse = search->reverse;
-        if (empty_range(query)) return;
         const auto found = patient_cursor(*base, query, search->hidden);
         if (!found->valid()) return;
         if (search->reverse)
@@ -281,18 +289,11 @@ std::function<void()> LayerScanner::begin_skip_tombstones() {
 void LayerScanner::end_skip_tombstones() {
     const auto search = std::exchange(running_, nullptr);
     CHECK(search, "a search was begun");
-    if (search->keys_ahead == 0) {
-        // The flush may have put newer keys into the ranges that the job has passed over.
-        const bool skipped = !std::ranges::all_of(search->hidden, &KvGaps::empty);
-        if (!search->outdated || !skipped) base_gaps_.add(search->keys.start, search->keys.end);
-        return;
-    }
-    read_ahead_ = search->keys;
-    // The scan is repeated from its beginning, where it may stop again.
-    if (search->reverse)
-        read_ahead_->end = search->scanned.end;
-    else
-        read_ahead_->start = search->scanned.start;
+    search->ended = true;
+    if (search->keys_ahead > 0) return;
+    // The flush may have put newer keys into the ranges that the job has passed over.
+    const bool skipped = !std::ranges::all_of(search->hidden, &KvGaps::empty);
+    if (!search->outdated || !skipped) base_gaps_.add(search->keys.start, search->keys.end);
 }
 
 // A search that has not begun may have copied ranges that the base now has, with newer keys in

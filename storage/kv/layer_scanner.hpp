@@ -2,8 +2,9 @@
 // layer_scanner: reads key ranges from the layers of the state, in either direction.
 //
 // Owns: the ranges that are known to hold only tombstones, the search that finds the end of a long
-// one, and the job that reads ahead for a scan that must not wait for the disk. Must not know: when
-// the layers are flushed.
+// one, and the job that reads ahead for a scan that must not wait for the disk. These affect only
+// the speed: the caller's ScanStops guarantees progress. Must not know: when the layers are
+// flushed.
 #pragma once
 
 #include <functional>
@@ -47,14 +48,14 @@ public:
 private:
     // A range in which the base could not find the next key within one step.
     struct Search {
-        KeyInterval scanned;  // The range of the scan that has stopped.
-        KeyInterval keys;     // The job narrows the range to the part that it has covered.
+        KeyInterval keys;  // The search for the first key narrows the range to what it has passed.
         bool reverse = false;
         // If it is 0, the job looks for the first key. Otherwise it reads this many keys.
         std::uint64_t keys_ahead = 0;
         // The tables' erased ranges. The job does not stop at a key in one of them.
         std::vector<KvGaps> hidden = {};
         bool outdated = false;  // A flush has ended since the job was handed out.
+        bool ended = false;     // The job has returned.
     };
     struct Step {
         ScanStep step;
@@ -65,13 +66,12 @@ private:
                                           Work& work);
     Step step(const KvTable& newest, const KvTable* frozen, const ScanQuery& query,
               const ScanBounds& bounds, bool waits, Work& work);
+    void want_search(const KvTable& newest, const KvTable* frozen, const ScanQuery& query,
+                     const ScanBounds& bounds, const Step& stop);
 
     const std::shared_ptr<KvBase> base_;
     LargeValues& values_;
     const KeyLookups& lookups_;
-    // The last job that read ahead has covered this range. The first scan that stops inside it may
-    // wait for the disk, so that scans make progress even if the page cache keeps nothing.
-    std::optional<KeyInterval> read_ahead_;
     KvGaps gaps_;                      // These ranges hold no key in the merged layers.
     KvGaps base_gaps_;                 // These ranges hold no key in the base.
     std::shared_ptr<Search> wanted_;   // A scan needs this search; null if none does.

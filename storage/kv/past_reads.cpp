@@ -173,7 +173,7 @@ public:
             std::optional<ScanAnswer> part = state_.scan_some(next_part(), work_);
             if (!part) break;
             if (merge(*part) && !part->more) return finish();
-        } while (!answer_.more && work_.left());
+        } while (!answer_.more && work_.left() && !(query_.on_trial && answer_.items.empty()));
         if (answer_.items.empty()) return std::nullopt;
         answer_.more = true;
         return finish();

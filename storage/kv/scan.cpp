@@ -85,8 +85,9 @@ public:
             // Only a step that has learned something may end: the next one would do the same again.
             if (learned_ >= bounds_.passed_max ||
                 (learned_ + run_ >= bounds_.passed_max && is_news(edge_at(newest->key())))) {
-                end_run(edge_at(newest->key()));
-                if (take_deferred()) return {};
+                const std::string edge = edge_at(newest->key());
+                end_run(edge);
+                if (take_deferred()) return {.reached = edge};
             } else if (newest->erased()) {
                 key_ = newest->key();
                 pass(1);
@@ -99,7 +100,7 @@ public:
             if (!began_fresh_ && !bounds_.in_parts) return {};
             collector_.end_early();
         }
-        return {collector_.finish(), {}};
+        return {.answer = collector_.finish()};
     }
 
 private:
@@ -255,7 +256,7 @@ private:
     ScanStep lost() {
         const std::string from = end_of_known();
         end_run(from);
-        return {std::nullopt, from};
+        return {.lost_at = from, .reached = from};
     }
 
     const ScanQuery& query_;

@@ -96,10 +96,12 @@ struct ScanBounds {
 
 // The result of one step of a scan.
 struct ScanStep {
-    std::optional<ScanAnswer> answer;  // nullopt: not finished; the gaps know how far it came
+    std::optional<ScanAnswer> answer = {};  // nullopt: not finished; the gaps know how far it came
     // Not finished: a layer could not say which key comes next, from this one on; in reverse,
     // before it. That rest of the range is never empty. Nullopt: another step is enough.
-    std::optional<std::string> lost_at;
+    std::optional<std::string> lost_at = {};
+    // Not finished: the key that the step has reached. Nullopt: the step began too late in a turn.
+    std::optional<std::string> reached = {};
 };
 
 // A query in reverse has an end. Merges layers, the newest first: of the entries under one key only

@@ -115,7 +115,7 @@ public:
 };
 
 // Helps a scan or a batch that has stopped at a long run of tombstones in the base, or, within a
-// KeyLookups::Pass, at keys that are only on disk.
+// KeyLookups::Pass with ScanStops, at keys that are only on disk.
 class KvSkipping : public virtual KvView {
 public:
     // Returns a job that finds the end of the run or reads the next keys into the page cache, or an

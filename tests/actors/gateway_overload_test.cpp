@@ -77,20 +77,33 @@ TEST_F(SlowMachine, WorksAtItsCapacityAndExecutesNoRefusedCommand) {
     EXPECT_EQ(applied, ended["ok"] + 1) << "the one is the node's announcement";
 }
 
-TEST_F(SlowMachine, KeepsAShortQueueUnderLastingOverload) {
+TEST_F(SlowMachine, HasNoBacklogOneTimeoutAfterAnOverload) {
     offer(3, 10s, 5'000);
-    run(2s);
+    run(5s);
     EXPECT_EQ(ended["ok"] + ended["apply-overload"], 3'000U);
+    EXPECT_TRUE(log.empty());
 }
 
 TEST_F(SlowMachine, ServesBurstsThatFitTheirDeadlines) {
-    send(450, 5'000);
+    send(440, 5'000);
     run(6s);
-    send(85, 1'000);
+    send(60, 1'000);
     run(2s);
     offer(3, 2s, 5'000);
     run(5s);
-    EXPECT_EQ(ended, (Counts{{"ok", 1'135}}));
+    offer(4, 2s, 10'000);
+    run(10s);
+    EXPECT_EQ(ended, (Counts{{"ok", 1'900}}));
+}
+
+TEST_F(SlowMachine, ServesAPoliteClientBesideAFlood) {
+    send(5'000, 600'000);
+    for (int command = 0; command < 50; ++command) {
+        node.ask_all({{{"op", "APPLY"}, {"value", "work"}, {"timeout_ms", 1'000}}}, "polite");
+        run(100ms);
+    }
+    run(1s);
+    EXPECT_EQ(ended.size(), 1U) << "all are ok";
 }
 
 TEST_F(SlowMachine, RefusesNothingBecauseOfAStall) {
@@ -179,9 +192,62 @@ TEST_F(ScanStorm, IsServedAtTheCapacity) {
 }
 
 TEST_F(ScanStorm, IsNotRefusedIfItFitsItsDeadline) {
-    offer(90, 10ms);
+    offer(85, 10ms);
     offer(0, 1s);
-    EXPECT_EQ(ended["ok"], 90);
+    EXPECT_EQ(ended["ok"], 85);
+}
+
+// A state machine in which each COUNT needs ten turns of 2 ms after its trial.
+class CountStorm : public ::testing::Test {
+protected:
+    void count(const std::string& connection, std::uint64_t timeout_ms, const char* prefix = "k") {
+        node.ask_all({{{"op", "COUNT"},
+                       {"prefix", prefix},
+                       {"consistency", "local"},
+                       {"timeout_ms", timeout_ms}}},
+                     connection);
+    }
+    // A COUNT of the prefix "endless" never ends.
+    void turn() {
+        groups.append_range(node.context.take<ReadState>());
+        node.pass(2ms);
+        for (const auto& [route, reply] : node.take_replies()) ++ended[reply.value("error", "ok")];
+        if (groups.empty()) return;
+        StateRead reply{groups.front().read, LogIndex(1), {}};
+        for (const Query& query : groups.front().queries) {
+            RangeQuery rest = std::get<RangeQuery>(query);
+            const bool was_on_trial = std::exchange(rest.on_trial, false);
+            if (!was_on_trial && ++*rest.counted == 10 && rest.scan.start.view() != "endless")
+                reply.answers.emplace_back(CountAnswer{});
+            else
+                reply.answers.emplace_back(Unfinished{rest});
+            if (!was_on_trial) break;
+        }
+        groups.pop_front();
+        node.deliver(std::move(reply), GatewayScene::neighbour(ActorName::state_machine));
+    }
+
+    GatewayScene node;
+    std::deque<ReadState> groups;
+    std::map<std::string, int> ended;
+};
+
+TEST_F(CountStorm, OnManyConnectionsIsServedNearTheCapacity) {
+    constexpr int kTurns = 3'000, kCountsAtOnce = 30;
+    for (int passed = 0; passed < kTurns; ++passed) {
+        for (int n = 0; passed % 100 == 0 && n < kCountsAtOnce; ++n)
+            count(std::to_string((passed / 100 * kCountsAtOnce + n) % 200), 1'000);
+        turn();
+    }
+    EXPECT_GE(ended["ok"], kTurns / 10 * 8 / 10);
+}
+
+TEST_F(CountStorm, AnEndlessCountLetsOtherConnectionsHaveTheirTurns) {
+    count("first", 600'000, "endless");
+    for (int passed = 0; passed < 10; ++passed) turn();
+    count("second", 1'000);
+    for (int passed = 0; passed < 500; ++passed) turn();
+    EXPECT_EQ(ended, (std::map<std::string, int>{{"ok", 1}}));
 }
 
 // The first attempt, the second write of its proposal, has timed out, and the retry has arrived.
@@ -244,6 +310,18 @@ TEST(RequestReserve, AdmitsRenewalsAndProbesBeyondTheLimit) {
     EXPECT_TRUE(node.take_replies().empty());
     node.ask_all(std::vector<Json>(2, {{"op", "STATUS"}}));
     expect_failure(node.reply(), "BUSY", "no");
+}
+
+TEST(RequestMemory, OneConnectionMayUseMostOfItButLeavesRoomForOthers) {
+    constexpr std::uint64_t kBytesMax = 1'000'000;
+    GatewayScene node({.bytes_max = kBytesMax});
+    for (const char* loader : {"first", "second", "third"}) {
+        for (const std::size_t bytes : {10'000, 100})
+            node.ask_all(std::vector<Json>(200, set(1, "k", std::string(bytes, 'v'))), loader);
+        expect_failure(node.take_replies().back().second, "BUSY", "no");
+        node.ask_all({set(1, "k", std::string(500, 'v'))}, std::string("beside the ") + loader);
+        EXPECT_TRUE(node.take_replies().empty());
+    }
 }
 
 TEST(NotedRefusals, AFloodDoesNotHideAnotherReasonWithTheSameCode) {

@@ -106,17 +106,28 @@ protected:
 
     GatewayScene node;
     std::uint64_t index = 0;
-    static constexpr std::uint64_t kWindow = WritePacer::kWindowMin;
+    static constexpr std::uint64_t kWindow = WritePacer::kLeastWindows.lookups;
 };
 
 TEST_F(Appends, AreProposedInAWindowThatFollowsTheirSpeed) {
-    node.ask_all(appends(10 * kWindow));
+    node.ask_all(appends(20 * kWindow));
     Propose proposal = node.sent<Propose>();
     EXPECT_EQ(proposal.count, kWindow);
     proposal = apply(proposal);
-    EXPECT_EQ(proposal.count, 2 * kWindow);
-    node.context.pass(2 * WritePacer::kSlow);
-    EXPECT_EQ(apply(proposal).count, kWindow);
+    EXPECT_EQ(proposal.count, 8 * kWindow);
+    node.context.pass(2 * WritePacer::kWorkInLog);
+    EXPECT_EQ(apply(proposal).count, 4 * kWindow);
+}
+
+TEST_F(Appends, DoNotWidenTheWindowOfSlowTransactions) {
+    node.ask_all(appends(2 * kWindow));
+    apply(node.sent<Propose>());
+    const Json count{{"op", "COUNT"}, {"prefix", "many/"}};
+    node.ask_all(std::vector<Json>(16, {{"op", "TXN"}, {"then", std::vector{count}}}), "slow");
+    const Propose first = node.sent<Propose>();
+    EXPECT_EQ(first.count, 2U);
+    node.context.pass(800ms);
+    EXPECT_EQ(apply(first).count, 1U);
 }
 
 TEST_F(Appends, ShareTheWindowWithTransactionsThatReadValues) {

@@ -421,6 +421,25 @@ TEST_F(Figure2, Leader_OneWhoseDiskHangsHandsOver) {  // P6
     EXPECT_FALSE(std::get<LogStatus>(fenced.outcome).storage_answers) << "so it does not campaign";
 }
 
+TEST_F(Figure2, Leader_OneThatIsStalledHandsOverToANodeThatHasAppliedMore) {
+    begin();
+    options_.election_timeout_min = options_.storage_stall = 10s;
+    lead(1);
+    for (std::uint32_t peer : {2, 3})
+        give(AppendEntriesReply{Term(1), Matched{LogIndex(1)}}, replicator(peer));
+    give(StateJudged{.stalled = true}, Address{NodeId(1), ActorName::state_machine});
+    context_.run(*replicator_, 200ms);
+    EXPECT_TRUE(context_.take<TimeoutNow>().empty()) << "the others may be stalled too";
+    give(HeartbeatReply{.term = Term(1),
+                        .round = Round(1),
+                        .last = LogIndex(1),
+                        .matched = LogIndex(1),
+                        .applied = LogIndex(1)},
+         replicator(3));
+    context_.run(*replicator_, 200ms);
+    EXPECT_EQ(only<TimeoutNow>().term, Term(1));
+}
+
 TEST_F(Figure2, Leader_RepeatedAndReorderedAcknowledgementsCountOnce) {  // R3
     begin();
     lead(1);

@@ -330,5 +330,22 @@ TEST_F(StateMachineLookups, DamageThatAJobFindsFailsAllWaitingReads) {
     EXPECT_TRUE(actor.damage());
 }
 
+TEST_F(StateMachineLookups, AnEntryWhoseKeysDoNotArriveIsAStall) {
+    const auto stall_in_report = [&] {
+        give(AskReport{});
+        return node.take<StateReport>().at(0).stalled;
+    };
+    write({if_value("1", set("a", "3"))});
+    node.run(actor, (StallWatch::kLooksMax - 1) * StallWatch::kLookEvery);
+    EXPECT_EQ(stall_in_report(), "");
+    node.run(actor, StallWatch::kLookEvery);
+    EXPECT_EQ(stall_in_report(), "entry 3 waits for its keys to be read from the disk");
+    EXPECT_TRUE(node.take<StateJudged>().at(0).stalled);
+    finish_jobs();
+    EXPECT_EQ(stall_in_report(), "");
+    node.run(actor, StallWatch::kLookEvery);
+    EXPECT_FALSE(node.take<StateJudged>().at(0).stalled);
+}
+
 }  // namespace state_machine_lookups_test
 }  // namespace raftbus

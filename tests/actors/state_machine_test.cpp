@@ -139,7 +139,9 @@ TEST_F(StateMachineTest, TellsReplicatorAndGatewayTheAppliedIndex) {
     EXPECT_EQ(node.sent[0].message.get<Applied>(),
               (Applied{LogIndex(3), WallTime(), std::nullopt, state.digest()}));
     EXPECT_EQ(node.sent[1].to, kGateway);
-    EXPECT_EQ(node.sent[1].message.get<OutcomesReady>(), (OutcomesReady{LogIndex(3), Term(4), {}}))
+    OutcomesReady ready = node.sent[1].message.get<OutcomesReady>();
+    EXPECT_GT(std::exchange(ready.other_bytes, 0), 0U) << "node 2 has proposed the batch";
+    EXPECT_EQ(ready, (OutcomesReady{LogIndex(3), Term(4), {}}))
         << "sent even without a batch of this node: it settles older proposals";
 }
 

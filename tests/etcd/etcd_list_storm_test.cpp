@@ -26,11 +26,13 @@ protected:
         std::optional<etcd::Code> outcome;
     };
 
-    void offer(int lists, Duration interval) {
+    void offer(int lists, Duration interval, std::uint64_t connection = 1, Duration timeout = 5s) {
         for (; lists > 0; --lists) {
             Caller& caller = callers_.emplace_back();
-            caller.exchange = translator_.begin(
-                {.method = etcd::find_json_method("/v3/kv/range"), .timeout = 5s}, caller);
+            caller.exchange = translator_.begin({.method = etcd::find_json_method("/v3/kv/range"),
+                                                 .route = {connection},
+                                                 .timeout = timeout},
+                                                caller);
             caller.exchange->receive(
                 etcd::protobuf::encode(etcd::RangeRequest{.key = "0", .range_end = "a"}));
             pass(interval);
@@ -82,10 +84,10 @@ private:
     std::deque<Caller> callers_;
 };
 
-TEST_F(ListStorm, IsServedNearTheCapacityAndEndsWithItsLoad) {
+TEST_F(ListStorm, IsServedNearTheCapacityAndEndsWithinOneTimeout) {
     offer(200, 50ms);
     EXPECT_GE(ended(etcd::Code::ok), 40);
-    pass(2s);
+    pass(5s);
     EXPECT_EQ(ended(std::nullopt), 0);
     EXPECT_GE(ended(etcd::Code::ok) + ended(etcd::Code::resource_exhausted), 198)
         << "etcd's client would repeat an unavailable call";
@@ -95,6 +97,14 @@ TEST_F(ListStorm, IsNotRefusedIfItFitsItsDeadline) {
     offer(18, 0s);
     pass(5s);
     EXPECT_EQ(ended(etcd::Code::ok), 18);
+}
+
+TEST_F(ListStorm, DoesNotHoldUpTheListsOfAnotherConnection) {
+    offer(100, 0s, /*connection=*/1, /*timeout=*/10min);
+    pass(6s);  // The store answers the first pages of all those lists.
+    offer(5, 1s, /*connection=*/2, /*timeout=*/3s);
+    pass(30s);
+    EXPECT_EQ(ended(etcd::Code::ok), 105);
 }
 
 }  // namespace

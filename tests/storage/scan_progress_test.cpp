@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// A scan that stops at the disk gets its answer after one job, even if that job loads nothing.
+// A scan that stops gets its answer, whatever the jobs and the caches achieve.
 #include <gtest/gtest.h>
 
 #include <set>
@@ -54,7 +54,8 @@ private:
     }
     std::optional<ScanAnswer> attempt(const ScanQuery& query, int warm_moves) {
         base_->cached = [warm_moves]() mutable { return warm_moves-- > 0; };
-        const KeyLookups::Pass pass(state_.lookups(), KeyLookups::OnMiss::collect);
+        const KeyLookups::Pass pass(state_.lookups(), KeyLookups::OnMiss::collect, nullptr,
+                                    &stops_);
         Work work(1'000'000);
         return state_.scan_some(query, work);
     }
@@ -62,6 +63,7 @@ private:
     const std::shared_ptr<sim::SimBase> base_ = std::make_shared<sim::SimBase>();
     KvLayers state_{base_, KvLayersOptions{}};
     std::set<std::string> keys_;
+    ScanStops stops_;
 };
 
 TEST(ScanProgress, DoesNotDependOnWhereAKnownGapEnds) {
@@ -82,6 +84,57 @@ TEST(ScanProgress, DoesNotDependOnWhereAKnownGapEnds) {
                         StateWithGap state(first_deleted, end_of_deleted);
                         ASSERT_NO_FATAL_FAILURE(state.expect_answer(query, warm_moves));
                     }
+}
+
+// Of the keys "10" to "29", the base has the even ones, and tombstones for the others.
+class ScanWithoutHelp : public ::testing::TestWithParam<bool> {
+protected:
+    ScanWithoutHelp() {
+        base->tombstones_per_move = 0;
+        for (int key = kFirstKey; key < kEndOfKeys; ++key) {
+            const std::string name = std::to_string(key);
+            const Command command = key % 2 == 0 ? testing::set(name, "v") : testing::erase(name);
+            state.apply(testing::batch_of(state.applied().index.next(), Term(1),
+                                          {testing::set(name, "v"), command}),
+                        nullptr);
+        }
+        state.begin_flush()();
+        state.end_flush();
+    }
+    // No job ever runs for the scan. Returns the number of keys in its answer.
+    std::size_t scan(std::uint64_t spent_before = 0) {
+        ScanQuery query = testing::range("", std::nullopt);
+        query.reverse = GetParam();
+        ScanStops stops;
+        for (std::uint32_t attempt = 0; attempt <= ScanStops::kRepeatsMax; ++attempt) {
+            const KeyLookups::Pass pass(state.lookups(), KeyLookups::OnMiss::collect, nullptr,
+                                        &stops);
+            Work work(kBudget);
+            work.spend(spent_before);
+            if (const auto answer = state.scan_some(query, work)) return answer->items.size();
+        }
+        ADD_FAILURE() << "the scan keeps stopping";
+        return 0;
+    }
+
+    static constexpr std::uint64_t kBudget = 10'000;
+    const std::shared_ptr<sim::SimBase> base = std::make_shared<sim::SimBase>();
+    KvLayers state{base, KvLayersOptions{}};
+};
+INSTANTIATE_TEST_SUITE_P(InReverse, ScanWithoutHelp, ::testing::Bool());
+
+TEST_P(ScanWithoutHelp, PassesTombstones) {
+    EXPECT_EQ(scan(), 10U);
+}
+
+TEST_P(ScanWithoutHelp, WaitsForTheDisk) {
+    base->page_cache.emplace(/*miss_percent=*/100, /*seed=*/1);
+    EXPECT_EQ(scan(), 10U);
+}
+
+TEST_P(ScanWithoutHelp, AnswersAlthoughItAlwaysBeginsLateInATurn) {
+    base->tombstones_per_move = 100;
+    EXPECT_EQ(scan(/*spent_before=*/kBudget - 1), 1U);
 }
 
 }  // namespace scan_progress_test

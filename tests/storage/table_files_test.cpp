@@ -61,7 +61,8 @@ TEST_F(TableFiles, AScanThatMustNotWaitFindsTheKeysOfAFileThatLeftThePageCache) 
     const int fd = ::open(path_of(2).c_str(), O_RDONLY | O_CLOEXEC);
     ASSERT_EQ(::posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED), 0);
     ::close(fd);
-    const KeyLookups::Pass pass(state->lookups(), KeyLookups::OnMiss::block);
+    ScanStops stops;
+    const KeyLookups::Pass pass(state->lookups(), KeyLookups::OnMiss::block, nullptr, &stops);
     EXPECT_EQ(state->scan(KeyInterval().query()).items.size(), kKeys);
 }
 

@@ -35,27 +35,47 @@ public:
         if (waiting == nullptr) return;
         if (size_ > InFlight::kPruneFrom + 2 * in_flight.size()) prune(in_flight);
         Queue& queue = queues_[std::string(client_of(waiting->route.view()))];
-        queue.insert(end == End::front ? queue.begin() : queue.end(), std::move(request));
+        if (queue.requests.empty()) queue.served = served_;
+        queue.requests.insert(end == End::front ? queue.requests.begin() : queue.requests.end(),
+                              std::move(request));
         ++size_;
     }
 
-    // Takes the first request of the next connection, unless `may_take(request)` is false.
-    template <class MayTake>
-    std::optional<Request> take_next(const InFlight& in_flight, const MayTake& may_take) {
+    // Takes the first request of the next connection.
+    std::optional<Request> take_next(const InFlight& in_flight) {
         while (!queues_.empty()) {
             auto next = queues_.upper_bound(last_connection_);
             if (next == queues_.end()) next = queues_.begin();
-            const bool waits = in_flight.has(next->second.front().key);
-            if (waits && !may_take(next->second.front())) break;
-            if (waits) last_connection_ = next->first;
             Request request = pop(next->second);
-            if (next->second.empty()) queues_.erase(next);
+            const bool waits = in_flight.has(request.key);
+            if (waits) last_connection_ = next->first;
+            if (next->second.requests.empty()) queues_.erase(next);
             if (waits) return request;
         }
         return std::nullopt;
     }
-    std::optional<Request> take_next(const InFlight& in_flight) {
-        return take_next(in_flight, [](const Request&) { return true; });
+    // Offers requests to `take` so that each connection gets the same sum of `cost_of(request)`.
+    // If `take` returns false, the request stays, and its connection has no further turn in this
+    // call. As in fair queueing, the request that would finish first goes first.
+    template <class CostOf, class Take>
+    void take_by_cost(const InFlight& in_flight, const CostOf& cost_of, const Take& take) {
+        std::multimap<std::uint64_t, Queue*> turns;  // By the sum after the queue's first request.
+        const auto line_up = [&](Queue& queue) {
+            while (!queue.requests.empty() && !in_flight.has(queue.requests.front().key))
+                pop(queue);
+            if (!queue.requests.empty())
+                turns.emplace(queue.served + cost_of(queue.requests.front()), &queue);
+        };
+        for (auto& [connection, queue] : queues_) line_up(queue);
+        while (!turns.empty()) {
+            const auto [served, queue] = *turns.begin();
+            turns.erase(turns.begin());
+            if (!take(queue->requests.front())) continue;
+            pop(*queue);
+            served_ = std::max(served_, std::exchange(queue->served, served));
+            line_up(*queue);
+        }
+        erase_empty_queues();
     }
     // Calls `use` with up to `most` requests of each connection for which `may_take` is true.
     template <class MayTake, class Use>
@@ -63,13 +83,14 @@ public:
                         const Use& use) {
         for (auto at = queues_.begin(); at != queues_.end();) {
             auto& [connection, queue] = *at;
-            for (std::size_t left = may_take(connection) ? most : 0; left > 0 && !queue.empty();) {
+            for (std::size_t left = may_take(connection) ? most : 0;
+                 left > 0 && !queue.requests.empty();) {
                 Request request = pop(queue);
                 if (!in_flight.has(request.key)) continue;
                 use(std::move(request));
                 --left;
             }
-            at = queue.empty() ? queues_.erase(at) : std::next(at);
+            at = queue.requests.empty() ? queues_.erase(at) : std::next(at);
         }
     }
 
@@ -80,36 +101,39 @@ public:
     bool has_connection_of(std::string_view route) const {
         return queues_.contains(client_of(route));
     }
-    // Returns an upper bound of the requests that are taken before a new one on that route.
-    std::size_t ahead_of(std::string_view route) const {
-        const auto own = queues_.find(client_of(route));
-        const std::size_t turns = own == queues_.end() ? 1 : own->second.size() + 1;
-        return std::min(size_, turns * queues_.size());
-    }
     bool empty() const { return queues_.empty(); }
     std::size_t size() const { return size_; }
 
 private:
-    using Queue = std::deque<Request>;
+    struct Queue {
+        std::deque<Request> requests;
+        std::uint64_t served = 0;  // The sum of costs, which begins at that of the other queues.
+        RAFTBUS_STATE(requests, served);
+    };
 
     Request pop(Queue& queue) {
-        CHECK(!queue.empty() && size_ >= queue.size(), "the size counts every queue");
-        Request request = std::move(queue.front());
-        queue.pop_front();
+        CHECK(!queue.requests.empty() && size_ >= queue.requests.size(),
+              "the size counts every queue");
+        Request request = std::move(queue.requests.front());
+        queue.requests.pop_front();
         --size_;
         return request;
     }
     void prune(const InFlight& in_flight) {
         for (auto& [connection, queue] : queues_)
-            size_ -=
-                std::erase_if(queue, [&](const Request& one) { return !in_flight.has(one.key); });
-        std::erase_if(queues_, [](const auto& entry) { return entry.second.empty(); });
+            size_ -= std::erase_if(queue.requests,
+                                   [&](const Request& one) { return !in_flight.has(one.key); });
+        erase_empty_queues();
+    }
+    void erase_empty_queues() {
+        std::erase_if(queues_, [](const auto& entry) { return entry.second.requests.empty(); });
     }
 
     std::map<std::string, Queue, std::less<>> queues_;
     std::string last_connection_;
     std::size_t size_ = 0;
-    RAFTBUS_STATE(queues_, last_connection_, size_);
+    std::uint64_t served_ = 0;  // The highest sum of costs at which a queue has had a turn.
+    RAFTBUS_STATE(queues_, last_connection_, size_, served_);
 };
 
 }  // namespace raftbus

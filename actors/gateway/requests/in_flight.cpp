@@ -9,6 +9,15 @@
 #include "messages/protocol/route.hpp"
 
 namespace raftbus {
+namespace {
+
+// A lone connection may take eight ninths, and any number of connections leave room for one more.
+bool exceeds_share(std::uint64_t own, std::uint64_t free) {
+    constexpr std::uint64_t kTimesTheFreePart = 8;
+    return own / kTimesTheFreePart > free;
+}
+
+}  // namespace
 
 std::optional<std::string> InFlight::full(std::string_view route, std::uint64_t bytes) const {
     if (size() >= limits_.requests_max)
@@ -16,11 +25,22 @@ std::optional<std::string> InFlight::full(std::string_view route, std::uint64_t 
     if (bytes_ + bytes > limits_.bytes_max)
         return "the requests in flight on this node hold " + std::to_string(bytes_) +
                " bytes of at most " + std::to_string(limits_.bytes_max);
-    if (size() < limits_.requests_per_client_max) return std::nullopt;
+    if (size() < std::min(limits_.requests_per_client_max, limits_.requests_max / 2) &&
+        bytes_ + bytes <= limits_.bytes_max / 2)
+        return std::nullopt;
     const auto client = clients_.find(client_of(route));
-    if (client != clients_.end() && client->second >= limits_.requests_per_client_max)
-        return "this client has " + std::to_string(client->second) +
+    if (client == clients_.end()) return std::nullopt;
+    const Share& own = client->second;
+    // The limit of one connection leaves room for others, unless several have reached it.
+    const bool crowds_others =
+        clients_.size() > 1 && exceeds_share(own.requests, limits_.requests_max - size());
+    if (own.requests >= limits_.requests_per_client_max || crowds_others)
+        return "this client has " + std::to_string(own.requests) +
                " requests in flight, its limit: read replies before sending more";
+    if (exceeds_share(own.bytes, limits_.bytes_max - bytes_ - bytes))
+        return "the requests in flight of this client hold " + std::to_string(own.bytes) +
+               " bytes, its share of the node's " + std::to_string(limits_.bytes_max) +
+               ": read replies before sending more";
     return std::nullopt;
 }
 
@@ -30,7 +50,8 @@ bool InFlight::fits_reserve(std::string_view route, std::uint64_t bytes) const {
     };
     const auto client = clients_.find(client_of(route));
     return fits(size() + 1, limits_.requests_max) && fits(bytes_ + bytes, limits_.bytes_max) &&
-           (client == clients_.end() || fits(client->second + 1, limits_.requests_per_client_max));
+           (client == clients_.end() ||
+            fits(client->second.requests + 1, limits_.requests_per_client_max));
 }
 
 bool InFlight::within_share(auth::Caller caller) const {
@@ -55,7 +76,8 @@ RequestKey InFlight::add(InFlightRequest request) {
     CHECK(slot.client == nullptr);
 
     slot.client = entry_of(client_of(request.route.view()));
-    ++slot.client->second;
+    ++slot.client->second.requests;
+    slot.client->second.bytes += request.bytes;
     last_added_ = place;
 
     const RequestKey key{place, slot.generation};
@@ -76,7 +98,7 @@ InFlight::Clients::pointer InFlight::entry_of(std::string_view connection) {
         last_added_ < slots_.size() ? slots_[last_added_].client : nullptr;
     if (last != nullptr && last->first == connection) return last;
     const auto known = clients_.find(connection);
-    return &*(known != clients_.end() ? known : clients_.emplace(connection, 0).first);
+    return &*(known != clients_.end() ? known : clients_.emplace(connection, Share()).first);
 }
 
 const InFlightRequest* InFlight::find(RequestKey key) const {
@@ -104,8 +126,9 @@ std::optional<InFlightRequest> InFlight::take(RequestKey key) {
     }
     Clients::pointer client = std::exchange(slot.client, nullptr);
     CHECK(client != nullptr);
-    CHECK(client->second > 0, "each request counts for its client");
-    if (--client->second == 0) clients_.erase(clients_.find(client->first));
+    CHECK(client->second.requests > 0, "each request counts for its client");
+    client->second.bytes -= request.bytes;
+    if (--client->second.requests == 0) clients_.erase(clients_.find(client->first));
     return request;
 }
 
@@ -120,7 +143,7 @@ std::vector<RequestKey> InFlight::due(Moment now, std::size_t most) const {
 
 std::vector<ClientLoad> InFlight::busiest() const {
     std::vector<ClientLoad> all, most(std::min(clients_.size(), ClientLoad::kReportedMax));
-    for (const auto& [client, requests] : clients_) all.push_back({crc32c(client), requests});
+    for (const auto& [client, share] : clients_) all.push_back({crc32c(client), share.requests});
     std::partial_sort_copy(
         all.begin(), all.end(), most.begin(), most.end(), [](ClientLoad a, ClientLoad b) {
             return std::pair(a.requests, a.client) > std::pair(b.requests, b.client);

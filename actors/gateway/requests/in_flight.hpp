@@ -134,9 +134,13 @@ public:
     };
 
 private:
+    struct Share {
+        std::uint64_t requests = 0, bytes = 0;
+        RAFTBUS_STATE(requests, bytes);
+    };
     // Requests of each client, by connection: frames that a client adds to its route do not make it
     // another client. Its order has no effect.
-    using Clients = std::unordered_map<std::string, std::uint64_t, StringHash, std::equal_to<>>;
+    using Clients = std::unordered_map<std::string, Share, StringHash, std::equal_to<>>;
     struct Slot {
         std::uint32_t generation = 0;  // odd while the slot is in use
         InFlightRequest request;
@@ -154,12 +158,8 @@ private:
     std::vector<std::uint32_t> free_;
     Clients clients_;
     std::uint32_t last_added_ = 0;  // A slot. It only speeds up entry_of, so no picture has it.
-    struct Share {
-        std::uint64_t requests = 0, bytes = 0;
-        RAFTBUS_STATE(requests, bytes);
-    };
-    std::vector<Share> shares_;  // by the place of a name in the keyring
-    Deadlines deadlines_;        // of slots
+    std::vector<Share> shares_;     // by the place of a name in the keyring
+    Deadlines deadlines_;           // of slots
     std::uint64_t bytes_ = 0;
     RAFTBUS_STATE(limits_, slots_, free_, clients_, shares_, deadlines_, bytes_);
 };

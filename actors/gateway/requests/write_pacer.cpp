@@ -2,73 +2,69 @@
 #include "actors/gateway/requests/write_pacer.hpp"
 
 #include <algorithm>
-#include <string>
+#include <ranges>
+#include <utility>
 
 namespace raftbus {
-namespace {
 
-constexpr int kGrowthMax = 8;
-
-// Returns the window that takes `wanted`, given that `load` took `took`. A window grows only as far
-// as it is used, and a small load that was quick does not shrink it. Under a `steady` backlog, it
-// grows slowly, because one quick result is then more likely an outlier than a new capacity.
-std::uint64_t resized_window(std::uint64_t window, std::uint64_t load, Duration took,
-                             Duration wanted, bool steady) {
-    const Duration shortest = steady ? wanted * 2 / 3 : wanted / kGrowthMax;
-    const auto time = static_cast<std::uint64_t>(std::max(took, shortest).count());
-    const std::uint64_t fitting =
-        (load * static_cast<std::uint64_t>(wanted.count()) + time - 1) / time;
-    return took > wanted ? fitting : std::max(window, fitting);
-}
-
-}  // namespace
-
-WritePacer::WritePacer(const InFlight& in_flight, Target target)
-    : in_flight_(in_flight),
-      target_(target),
-      step_window_(target == Target::keys ? kWindowMin : kFirstCommands) {}
-
-Incident::Reason WritePacer::bottleneck() const {
-    if (!forecast_.steady()) return Incident::Reason::none;
+Incident::Reason WritePacer::bottleneck(Moment now) const {
+    if (!holds_writes() || now - last_applied_ > kWorkInLog + unloaded_latency_)
+        return Incident::Reason::none;
     return commit_dominates_ ? Incident::Reason::commit_overload : Incident::Reason::apply_overload;
 }
 
-// A plain write passes the expensive writes of other connections.
-bool WritePacer::may_pass(RequestKey key, Cost cost) const {
-    return cost.steps == 0 && !awaits_bytes_ &&
-           !waiting_.has_connection_of(in_flight_.find(key)->route.view());
+// A distant leader or a slow sync also delays the smallest load, so neither counts as congestion.
+// That delay counts twice, because a write may have to wait for a running sync before its own.
+Duration WritePacer::latency_target() const {
+    const Duration most = std::clamp(waiting_timeout_ / 2, kWorkInLog, kLatencyMax);
+    return std::min(2 * unloaded_latency_ + kWorkInLog, most);
 }
 
-bool WritePacer::refuses(RequestKey key, Moment now) {
-    const InFlightRequest& request = *in_flight_.find(key);
-    forecast_.contended(now);
-    return forecast_.refuses(waiting_.ahead_of(request.route.view()), request.deadline - now, now);
+// Returns the part of a window that the write takes, in millionths.
+std::uint64_t WritePacer::share_of(const WriteCost& cost) const {
+    constexpr std::uint64_t kWhole = 1'000'000;
+    return 1 +
+           std::max({kWhole * cost.bytes / bytes_.size(), kWhole * cost.lookups / lookups_.size(),
+                     kWhole * cost.walks / walks_.size()});
 }
 
-std::optional<WritePacer::Write> WritePacer::release(Moment now) {
-    std::string last = waiting_.last_connection();
-    std::optional<Write> write =
-        waiting_.take_next(in_flight_, [&](const Write& next) { return fits(next.cost); });
-    if (write && write->cost.steps == 0 && !awaits_bytes_)
-        waiting_.continue_after(std::move(last));  // It was free.
-    awaits_bytes_ = holds_writes() && (write ? awaits_bytes_ : sum_.bytes >= byte_window_);
-    if (holds_writes()) forecast_.contended(now);
-    return write;
+void WritePacer::hold(Write write) {
+    const InFlightRequest& request = *in_flight_.find(write.key);
+    waiting_timeout_ = request.deadline - request.taken;
+    waiting_.add(std::move(write), in_flight_);
 }
 
-bool WritePacer::too_late(RequestKey key, Moment now) const {
-    return forecast_.too_late(sum_.writes + waiting_.size() + 1,
-                              in_flight_.find(key)->deadline - now);
+void WritePacer::release(Moment now, const std::function<void(const Write&)>& propose,
+                         const std::function<bool(const Write&)>& refuse) {
+    if (!std::exchange(may_release_, false)) return;
+    const auto too_late = [&](const Write& write) {
+        const InFlightRequest& request = *in_flight_.find(write.key);
+        return time_in_log_.too_late(request.taken, request.deadline, now);
+    };
+    const auto cost_of = [&](const Write& write) {
+        return too_late(write) ? 0 : share_of(write.cost);
+    };
+    waiting_.take_by_cost(in_flight_, cost_of, [&](const Write& write) {
+        if (too_late(write)) {
+            may_release_ = !refuse(write);
+            return !may_release_;
+        }
+        if (!fits(write.cost)) return false;
+        propose(write);
+        return true;
+    });
 }
 
-// After a pause, the next writes may have another cost.
 void WritePacer::begin_batch(BatchNumber batch, Moment now) {
     CHECK(proposed_.empty() || proposed_.back().batch < batch);
-    if (sum_.steps == 0 && now - last_step_applied_ > kSlow)
-        step_window_ = std::min(step_window_, kWindowMin);
-    if (now - byte_window_used_ > late()) byte_window_ = std::min(byte_window_, kFirstBytes);
-    if (proposed_.empty() && now - last_applied_ > kSlow) forecast_.interrupted(now);
-    proposed_.push_back({.batch = batch, .at = now, .applied = applied_});
+    for (PaceWindow* window : {&bytes_, &lookups_, &walks_})
+        window->forget_if_unused_since(now - 2 * latency_target());
+    // Batches that are proposed together share a sync.
+    for (Proposed& earlier : std::views::reverse(proposed_)) {
+        if (earlier.at != now) break;
+        earlier.unloaded = false;
+    }
+    proposed_.push_back({.batch = batch, .at = now, .other_bytes = other_bytes_});
 }
 
 void WritePacer::committing(Duration time, Moment now) {
@@ -86,54 +82,42 @@ void WritePacer::settled(ProposalNumber first, ProposalNumber last) {
 }
 
 void WritePacer::finish(const std::function<bool(BatchNumber)>& pending, Ended how, Moment now) {
-    std::uint64_t applied = 0;
-    Duration latency{};
     std::erase_if(proposed_, [&](const Proposed& one) {
         if ((one.abandoned && now - one.at < kAbandonedFor) || pending(one.batch)) return false;
-        sum_ = {sum_.writes - one.own.writes, sum_.steps - one.own.steps,
-                sum_.bytes - one.own.bytes};
-        if (how == Ended::dropped) return true;
-        if (one.own.steps > 0) adapt_steps(one, now);
-        adapt_bytes(one, now);
-        applied += one.own.writes;
-        latency = std::max(latency, now - one.at);
-        commit_dominates_ = 2 * one.committing > now - one.at;
+        sum_ -= one.own;
+        if (how == Ended::applied) adapt(one, now);
         return true;
     });
-    CHECK(proposed_.empty() == (sum_.writes == 0), "the sum counts every batch");
-    if (applied == 0) return;
-    last_applied_ = now;
-    forecast_.served(applied, latency, now);
+    CHECK(proposed_.empty() == (sum_.bytes == 0), "the sum counts every batch");
+    may_release_ = true;
 }
 
-void WritePacer::adapt_steps(const Proposed& done, Moment now) {
-    const Duration applying = now - done.at - done.committing;
-    last_step_applied_ = now;
-    if (target_ == Target::machine)
-        step_window_ =
-            resized_window(step_window_, done.ahead.steps, applying, kSlow, forecast_.steady());
-    else
-        step_window_ =
-            std::clamp(applying > kSlow ? step_window_ / 2 : step_window_ + done.own.steps,
-                       kWindowMin, kWindowMax);
+// Beside many bytes of other nodes, the delay may be their backlog. If all of it counted, the
+// gateways would raise each other's targets without end.
+void WritePacer::measure_unloaded_latency(const Proposed& done, Duration took) {
+    constexpr Duration kBesideOthersMax = std::chrono::milliseconds(350);
+    const bool alone = other_bytes_ - done.other_bytes <= kFirstWindows.bytes;
+    if (done.unloaded)
+        unloaded_latency_ = alone ? took : std::max(unloaded_latency_, kBesideOthersMax);
+    unloaded_latency_ = std::min(unloaded_latency_, took);
 }
 
-// A distant leader or a slow sync also delays the smallest load, so neither counts as congestion.
-// But if most entries came from other nodes, their load may have caused the delay.
-void WritePacer::adapt_bytes(const Proposed& done, Moment now) {
+void WritePacer::adapt(const Proposed& done, Moment now) {
     const Duration took = now - done.at;
-    constexpr std::uint64_t kSharesMax = 8;
-    const bool smallest = byte_window_ == kBytesMin && awaits_bytes_ &&
-                          done.ahead.bytes - done.ahead.bytes / done.ahead.writes <= kBytesMin &&
-                          applied_.distance_from(done.applied) <= kSharesMax * done.ahead.writes;
-    if ((smallest && took > late()) || took < unloaded_latency_) unloaded_latency_ = took;
-    byte_window_ = std::max(kBytesMin, resized_window(byte_window_, done.ahead.bytes, took, late(),
-                                                      forecast_.steady()));
-    if (2 * done.ahead.bytes * kGrowthMax >= byte_window_) byte_window_used_ = now;
+    const Duration applying = took - done.committing;
+    measure_unloaded_latency(done, took);
+    bytes_.measured(done.own.bytes, done.ahead.bytes, took, latency_target(), now);
+    if (done.own.lookups > 0)
+        lookups_.measured(done.own.lookups, done.ahead.lookups, applying, kWorkInLog, now);
+    if (done.own.walks > 0)
+        walks_.measured(done.own.walks, done.ahead.walks, applying, kWorkInLog, now);
+    time_in_log_.served(done.at, now);
+    last_applied_ = now;
+    commit_dominates_ = done.committing > applying;
 }
 
 void WritePacer::on_leader_changed(Moment now) {
-    forecast_ = {};
+    time_in_log_ = {};
     for (Proposed& one : proposed_) {
         one.at = now;
         one.committing = {};

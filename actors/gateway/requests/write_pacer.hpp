@@ -2,81 +2,74 @@
 // write_pacer: keeps a backlog of writes outside the log, where it can still be refused.
 //
 // Every node must apply what is in the log before any later write, read, renewal or expiry. So only
-// about kSlow of work is proposed at a time, as measured by two windows:
-// - Expensive steps are small to send and slow to apply, such as an APPEND or a command of a user's
-//   machine. Their window follows the time of applying, so that slow syncs do not shrink batches.
-// - The window of bytes follows the whole latency. As in TCP, it grows only while it is used, so a
-//   sudden burst cannot fill the log before the speed of the disks is known.
+// about kWorkInLog of work is proposed at a time. Each part of WriteCost has a window for that. The
+// windows of steps follow the time of applying, and the window of bytes follows the whole latency.
+//
 // Writes beyond a window wait here, and so do the later writes of their connection, which keeps the
-// order. Connections take turns.
+// order. Connections share the windows by cost. A write is refused only if it is too late.
 //
 // Invariants: a waiting write was never proposed. Any write fits if nothing is proposed.
 // Owns: the windows and the waiting writes. Must not know: what a write does.
 #pragma once
 
 #include <functional>
-#include <optional>
 #include <vector>
 
 #include "actors/gateway/requests/connection_queue.hpp"
-#include "messages/backlog_forecast.hpp"
+#include "actors/gateway/requests/pace_window.hpp"
+#include "actors/gateway/requests/write_cost.hpp"
 #include "messages/incident.hpp"
+#include "messages/service_time.hpp"
 
 namespace raftbus {
 
 class WritePacer {
 public:
-    // The cost of a step on keys has a bound, whereas a machine's command can take any time.
-    enum class Target : std::uint8_t { keys, machine };
-    struct Cost {
-        std::uint64_t steps = 0;  // The number of expensive steps.
-        std::uint64_t bytes = 0;
-        RAFTBUS_STATE(steps, bytes);
-    };
     struct Write {
         RequestKey key;
         SharedBytes command;  // as append_command() packs it
-        Cost cost;
+        WriteCost cost;
         RAFTBUS_STATE(key, command, cost);
     };
 
-    static constexpr std::uint64_t kWindowMin = 16, kWindowMax = 512;  // steps on keys
-    static constexpr std::uint64_t kFirstCommands = 4;
-    static constexpr std::uint64_t kBytesMin = 64 << 10, kFirstBytes = 256 << 10;
-    static constexpr Duration kSlow = std::chrono::milliseconds(250);
+    static constexpr WriteCost kLeastWindows{.bytes = 64 << 10, .lookups = 16, .walks = 1};
+    static constexpr WriteCost kFirstWindows{.bytes = 256 << 10, .lookups = 16, .walks = 2};
+    static constexpr Duration kWorkInLog = std::chrono::milliseconds(250);
+    // The window of bytes aims at no longer latency, because renewals of leases share the log.
+    static constexpr Duration kLatencyMax = std::chrono::seconds(2);
     static constexpr Duration kAbandonedFor = std::chrono::seconds(10);
 
-    WritePacer(const InFlight& in_flight, Target target);
+    explicit WritePacer(const InFlight& in_flight) : in_flight_(in_flight) {}
 
     bool holds_writes() const { return !waiting_.empty(); }
     // Returns true if the pacer needs to learn of committing().
-    bool needs_samples() const { return sum_.steps > 0 || holds_writes(); }
+    bool needs_samples() const { return sum_.lookups > 0 || sum_.walks > 0 || holds_writes(); }
     // Returns the time since the oldest unfinished batch was proposed, or zero.
     Duration oldest_age(Moment now) const {
         return proposed_.empty() ? Duration::zero() : now - proposed_.front().at;
     }
-    // Returns the stage that limits a steady backlog, or `none` if there is no such backlog.
-    Incident::Reason bottleneck() const;
-    bool makes_progress(Moment now) const { return now - last_applied_ <= 2 * late(); }
+    // Returns the stage for which writes wait, or `none` if they do not wait, or nothing moves.
+    Incident::Reason bottleneck(Moment now) const;
 
-    // Returns true if a new write may be proposed at once.
-    bool admits(RequestKey key, Cost cost) const {
-        return fits(cost) && (waiting_.empty() || may_pass(key, cost));
+    // Returns true if a new write may be proposed at once. Otherwise, call hold().
+    bool admits(RequestKey key, const WriteCost& cost) const {
+        return fits(cost) && (waiting_.empty() ||
+                              !waiting_.has_connection_of(in_flight_.find(key)->route.view()));
     }
-    // Decides whether a write that was not admitted is refused. Otherwise, call hold().
-    bool refuses(RequestKey key, Moment now);
-    void hold(Write write) { waiting_.add(std::move(write), in_flight_); }
-    // Takes the next waiting write if the windows have room for it.
-    std::optional<Write> release(Moment now);
-    // Returns true if a write that was just released would miss its deadline.
-    bool too_late(RequestKey key, Moment now) const;
+    void hold(Write write);
+    // Passes on the waiting writes that fit, and those that are too late. `propose` must call
+    // proposed(). If `refuse` returns false, the write stays, and the next call offers it again.
+    void release(Moment now, const std::function<void(const Write&)>& propose,
+                 const std::function<bool(const Write&)>& refuse);
 
     // A write has joined that batch, which is the newest.
-    void proposed(BatchNumber batch, Cost cost, Moment now) {
+    void proposed(BatchNumber batch, const WriteCost& cost, Moment now) {
         if (proposed_.empty() || proposed_.back().batch != batch) begin_batch(batch, now);
-        proposed_.back().own.add(cost);
-        sum_.add(cost);
-        proposed_.back().ahead = sum_;
+        Proposed& newest = proposed_.back();
+        newest.unloaded = sum_.bytes <= kLeastWindows.bytes;
+        newest.own += cost;
+        sum_ += cost;
+        newest.ahead = sum_;
     }
     // The node had nothing to apply for that long until `now`, so its batches awaited their commit.
     void committing(Duration time, Moment now);
@@ -89,58 +82,51 @@ public:
     // Forgets the batches that are no longer pending. Those that were applied adapt the windows.
     enum class Ended : std::uint8_t { applied, dropped };
     void finish(const std::function<bool(BatchNumber)>& pending, Ended how, Moment now);
-    void on_applied(LogIndex index) { applied_ = std::max(applied_, index); }
+    void others_wrote(std::uint64_t bytes) { other_bytes_ += bytes; }
     // Discards the measurements, because a wait for a leader does not show the capacity.
     void on_leader_changed(Moment now);
 
 private:
-    struct Load {
-        std::uint64_t writes = 0, steps = 0, bytes = 0;
-        void add(Cost cost) {
-            ++writes;
-            steps += cost.steps;
-            bytes += cost.bytes;
-        }
-        RAFTBUS_STATE(writes, steps, bytes);
-    };
     struct Proposed {
         BatchNumber batch;
         Moment at;
-        LogIndex applied;  // The last entry that was applied at that time.
-        Load own = {};
-        Load ahead = {};                // The batch, and those that were unfinished before it.
+        std::uint64_t other_bytes = 0;  // The value of other_bytes_ at that time.
+        WriteCost own = {};
+        WriteCost ahead = {};           // The batch, and those that were unfinished before it.
+        bool unloaded = false;          // No smaller window would have delayed the batch.
         Duration committing = {};       // The part of its latency in which nothing was applied.
         ProposalNumber abandoned = {};  // It is zero unless a client has stopped waiting.
-        RAFTBUS_STATE(batch, at, applied, own, ahead, committing, abandoned);
+        RAFTBUS_STATE(batch, at, other_bytes, own, ahead, unloaded, committing, abandoned);
     };
 
-    bool fits(Cost cost) const {
-        return (cost.steps == 0 || sum_.steps == 0 || sum_.steps + cost.steps <= step_window_) &&
-               sum_.bytes < byte_window_;
+    bool fits(const WriteCost& cost) const {
+        return sum_.bytes < bytes_.size() &&
+               (cost.lookups == 0 || sum_.lookups < lookups_.size()) &&
+               (cost.walks == 0 || sum_.walks < walks_.size());
     }
-    Duration late() const { return kSlow + unloaded_latency_; }
-    bool may_pass(RequestKey key, Cost cost) const;
+    std::uint64_t share_of(const WriteCost& cost) const;
+    Duration latency_target() const;
     void begin_batch(BatchNumber batch, Moment now);
-    void adapt_steps(const Proposed& done, Moment now);
-    void adapt_bytes(const Proposed& done, Moment now);
+    void measure_unloaded_latency(const Proposed& done, Duration took);
+    void adapt(const Proposed& done, Moment now);
 
     const InFlight& in_flight_;
-    const Target target_;
     ConnectionQueue<Write> waiting_;
+    bool may_release_ = false;        // Something has changed since the last release().
     std::vector<Proposed> proposed_;  // In the order of their numbers.
-    Load sum_;                        // The sum over proposed_.
-    std::uint64_t step_window_;
-    std::uint64_t byte_window_ = kFirstBytes;
-    bool awaits_bytes_ = false;    // The next waiting write has found the window of bytes full.
-    Moment byte_window_used_;      // The last time at which a load needed that window.
-    Duration unloaded_latency_{};  // The part of the latency that no smaller window removes.
-    LogIndex applied_;
-    Moment last_applied_, last_step_applied_;
+    WriteCost sum_;                   // The sum over proposed_.
+    PaceWindow bytes_{kLeastWindows.bytes, kFirstWindows.bytes};
+    PaceWindow lookups_{kLeastWindows.lookups, kFirstWindows.lookups};
+    PaceWindow walks_{kLeastWindows.walks, kFirstWindows.walks};
+    Duration unloaded_latency_{};                 // The latency that no smaller window removes.
+    Duration waiting_timeout_ = 2 * kLatencyMax;  // The timeout of the last write that had to wait.
+    std::uint64_t other_bytes_ = 0;               // All that other nodes have put into the log.
+    ServiceTime time_in_log_;
+    Moment last_applied_;
     bool commit_dominates_ = false;  // The last batch has mostly waited for its commit.
-    BacklogForecast forecast_;
-    RAFTBUS_STATE(waiting_, proposed_, sum_, step_window_, byte_window_, awaits_bytes_,
-                  byte_window_used_, unloaded_latency_, applied_, last_applied_, last_step_applied_,
-                  commit_dominates_, forecast_);
+    RAFTBUS_STATE(waiting_, may_release_, proposed_, sum_, bytes_, lookups_, walks_,
+                  unloaded_latency_, waiting_timeout_, other_bytes_, time_in_log_, last_applied_,
+                  commit_dominates_);
 };
 
 }  // namespace raftbus

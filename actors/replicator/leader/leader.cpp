@@ -116,6 +116,7 @@ void Leader::on_heartbeat_timer() {
     hashes_.ask_if_due(hashes_view());
     // A transfer begins before a tick might be appended: the successor would have to wait for it.
     transfer_.yield_if_disk_fails(transfer_view());
+    transfer_.yield_if_stalled(transfer_view());
     append_tick_if_due();
     // After what may begin a transfer: so proposals are taken for an interval before the next one.
     transfer_.give_up_if_late();
@@ -525,6 +526,7 @@ void Leader::on(const HeartbeatReply& reply, NodeId from) {
     peer.heard_at(context_.now());
     peer.priority = reply.priority;
     peer.overloaded = reply.overloaded;
+    peer.applied = reply.applied;
     peer.room = {reply.nearly_full, reply.room};
     peer.state_damaged = bool(reply.state_wanted);
     if (covers_lease(reply, options_)) peer.promised = std::max(peer.promised, reply.round);

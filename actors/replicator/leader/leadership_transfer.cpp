@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "actors/replicator/leader/leadership_transfer.hpp"
 
+#include <algorithm>
 #include <tuple>
 #include <utility>
 
@@ -105,6 +106,27 @@ void LeadershipTransfer::yield_if_disk_fails(const View& view) {
     if (!successor || (!stalled && view.peers.at(successor).match() <= log_.durable())) return;
     context_.note({stalled ? Incident::disk_hangs : Incident::disk_full, term_}, why);
     disk_backoff_.pause(context_.now());
+    begin(successor, view);
+}
+
+// A successor that has applied no more may be stalled at the same entry, and would hand back.
+void LeadershipTransfer::yield_if_stalled(const View& view) {
+    if (!log_.state_stalled()) stall_backoff_ = {};
+    if (!log_.state_stalled() || transfer_ || stall_backoff_.pausing(context_.now())) return;
+    NodeId successor;
+    LogIndex most = log_.applied();
+    for (const auto& [node, peer] : view.peers) {
+        const bool fit = std::ranges::contains(view.voters, node) && !peer.state_damaged &&
+                         !view.digests.differs(node) &&
+                         peer.responsive(context_.now(), options_.election_timeout_min);
+        if (!fit || peer.applied <= most) continue;
+        successor = node;
+        most = peer.applied;
+    }
+    if (!successor) return;
+    context_.note({Incident::apply_stalled, term_, successor},
+                  "this node is stalled, and " + to_text(successor) + " has applied more");
+    stall_backoff_.pause(context_.now());
     begin(successor, view);
 }
 

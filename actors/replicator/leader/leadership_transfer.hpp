@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 // leadership_transfer: how a leader hands leadership over (Diss. §3.10), and when it does so
-// unasked: its disk hangs or is full, a preferred node is healthy, or it should no longer lead.
+// unasked: its disk hangs or is full, its state machine is stalled, a preferred node is healthy, or
+// it should no longer lead.
 //
 // Owns: the transfer under way; how long a preferred node has been healthy; whether this leader
 // resigns, and whether it has given up its lease. Must not know: how entries get to the successor.
@@ -54,6 +55,7 @@ public:
 
     void yield_to_preferred(const View& view);
     void yield_if_disk_fails(const View& view);
+    void yield_if_stalled(const View& view);
     void give_up_if_late();
     void step_down_if_resigning();
 
@@ -74,10 +76,12 @@ private:
     std::optional<Transfer> transfer_;
     LeaderPreference preference_;
     Backoff disk_backoff_;      // between the transfers because of this node's disk
+    Backoff stall_backoff_;     // between the transfers because of a stall
     bool disk_logged_ = false;  // that it hangs or is full, since it last worked
     bool lease_given_up_ = false;
     bool resigning_ = false;  // it is no longer a voter, or not fit to lead
-    RAFTBUS_STATE(transfer_, preference_, disk_backoff_, disk_logged_, lease_given_up_, resigning_);
+    RAFTBUS_STATE(transfer_, preference_, disk_backoff_, stall_backoff_, disk_logged_,
+                  lease_given_up_, resigning_);
 };
 
 }  // namespace raftbus

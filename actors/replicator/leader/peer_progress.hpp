@@ -110,6 +110,7 @@ public:
     bool state_damaged = false;            // as it said last
     bool overloaded = false;               // likewise
     LogRoom room;                          // likewise
+    LogIndex applied;                      // likewise
     std::optional<Moment> advanced;        // when its match last rose
     std::optional<LogIndex> snapshot_at;   // its match when it last installed a snapshot
     std::optional<BodyTransfer> body;      // the huge one that it is being sent
@@ -141,7 +142,7 @@ private:
     RAFTBUS_STATE(connected, disk, priority, promised, state_damaged, overloaded, advanced, body,
                   huge_batch, reading, commit_told, commit_wanted, match_, next_, probing_, probe_,
                   in_flight_, heard_, round_acked_, round_watched_, sent_before_it_, room,
-                  snapshot_at, pace);
+                  snapshot_at, pace, applied);
 };
 
 }  // namespace raftbus

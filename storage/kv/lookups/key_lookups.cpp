@@ -38,12 +38,13 @@ std::size_t LookupJob::finish() {
     return count;
 }
 
-KeyLookups::Pass::Pass(KeyLookups& lookups, OnMiss on_miss, const KeySet* loaded)
+KeyLookups::Pass::Pass(KeyLookups& lookups, OnMiss on_miss, const KeySet* loaded, ScanStops* stops)
     : lookups_(lookups) {
     CHECK(!lookups.in_pass_, "passes are not nested");
     lookups.in_pass_ = true;
     lookups.on_miss_ = on_miss;
     lookups.loaded_ = loaded;
+    lookups.scan_stops_ = stops;
     lookups.probing_ = Work(kProbingWork);
     lookups.credit_ = kFirstCredit;
 }
@@ -53,6 +54,7 @@ KeyLookups::Pass::~Pass() {
     lookups_.missed_ = false;
     lookups_.on_miss_ = OnMiss::block;
     lookups_.loaded_ = nullptr;
+    lookups_.scan_stops_ = nullptr;
     lookups_.collected_.reset();
 }
 

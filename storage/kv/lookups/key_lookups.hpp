@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "storage/kv/lookups/key_set.hpp"
+#include "storage/kv/scan_stops.hpp"
 #include "storage/kv/work.hpp"
 
 namespace raftbus {
@@ -47,9 +48,11 @@ public:
         prepare,  // As `collect`, but the set also keeps the records from the base's cache.
     };
     // While a pass exists, look-ups consult `loaded` unless it is null. Without a pass they block.
+    // With `stops`, a scan stops instead of waiting for the disk, and records that there.
     class Pass {
     public:
-        Pass(KeyLookups& lookups, OnMiss on_miss, const KeySet* loaded = nullptr);
+        Pass(KeyLookups& lookups, OnMiss on_miss, const KeySet* loaded = nullptr,
+             ScanStops* stops = nullptr);
         Pass(Pass&&) = delete;
         ~Pass();
         // Returns the keys that the pass has collected, or null.
@@ -61,8 +64,8 @@ public:
 
     explicit KeyLookups(std::shared_ptr<KvBase> base) : base_(std::move(base)) {}
 
-    // Returns true if a pass exists. Its owner can run jobs, so scans need not wait for the disk.
-    bool in_pass() const { return in_pass_; }
+    // Returns the record of the current pass, or null if scans wait for the disk.
+    ScanStops* scan_stops() const { return scan_stops_; }
     // Looks up a key that no table has. The view is valid until the next call.
     std::optional<KvFound> find(std::string_view key, Work& work);
     std::shared_ptr<LookupJob> begin_job(std::shared_ptr<KeySet> set, std::size_t keys_max) const {
@@ -96,6 +99,7 @@ private:
     bool missed_ = false;  // See take_miss().
     OnMiss on_miss_ = OnMiss::block;
     const KeySet* loaded_ = nullptr;
+    ScanStops* scan_stops_ = nullptr;
     std::shared_ptr<KeySet> collected_;
     Work probing_;             // The budget for look-ups in the base's cache.
     std::int64_t credit_ = 0;  // Hits in that cache raise this number, and misses lower it.

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MPL-2.0
-"""A leader whose disk does not answer reads keeps serving everything that needs no such read."""
+"""A leader whose disk does not answer reads keeps serving everything that needs no such read, and reports a stall."""
 
 import contextlib
 import pathlib
@@ -8,7 +8,8 @@ import subprocess
 import unittest
 import urllib.request
 
-from harness.cluster import Cluster, eventually
+from etcd_api.etcd_members import fetch
+from harness.cluster import PROGRAM, Cluster, eventually
 
 KEYS = 3_000
 COLD = 1_050  # RocksDB 9 caches the first and the last block of a new table, so this key is in neither.
@@ -24,7 +25,9 @@ def value(number):
     return b"%05d" % number * 40
 
 
-class SlowReads(unittest.TestCase):
+class HeldDisk(unittest.TestCase):
+    with_etcd = False
+
     def setUp(self):
         self.cluster = cluster = Cluster(options=["--election-timeout", "1s-2s"])
         self.addCleanup(cluster.close)
@@ -33,7 +36,7 @@ class SlowReads(unittest.TestCase):
                         pathlib.Path(__file__).parents[1] / "disks" / "held_reads.c"], check=True)
         for node in cluster.nodes.values():
             node.environment = {"LD_PRELOAD": str(library), "HELD_READS": str(node.data) + "-gate"}
-            node.options = ["--http", node.http]
+            node.options = ["--http", node.http, *(["--etcd", node.etcd] if self.with_etcd else [])]
         cluster.start()
         self.leader = cluster.wait_until_ready()
         self.gate = pathlib.Path(cluster.node(self.leader).environment["HELD_READS"])
@@ -72,6 +75,8 @@ class SlowReads(unittest.TestCase):
             found = re.search(rf"^raftbus_{name}\S* (\d+)$", page.read().decode(), re.MULTILINE)
         return int(found[1]) if found else 0
 
+
+class SlowReads(HeldDisk):
     def test_writes_and_heartbeats_do_not_wait_for_reads(self):
         with self.held("GET", key=key(COLD)):
             for n in range(100, KEYS, 100):  # These reads occupy every reader thread.
@@ -110,3 +115,29 @@ class SlowReads(unittest.TestCase):
                               [value(n) for n in range(1, KEYS, 2)])
         eventually(lambda: self.counter("state_background_lookups_total") > 0, "the look-ups are counted")
         self.assertEqual(self.counter("state_blocking_lookups_total"), 0)
+
+
+class Stall(HeldDisk):
+    with_etcd = True
+
+    def test_a_stalled_leader_reports_its_entry_and_hands_over(self):
+        node = self.cluster.node(self.leader)
+        probes = [f"{node.http}/readyz", f"{node.etcd}/readyz", f"{node.etcd}/health"]
+
+        def output_of(*words):
+            return subprocess.run([PROGRAM, *words, "-e", node.client], capture_output=True, text=True, check=False).stdout
+
+        self.client.done("CONFIG", name="key-versions", value=1)
+        eventually(lambda: all(fetch(f"http://{probe}")[0] == 200 for probe in probes), "the node is ready")
+        with self.held("SET", key=key(COLD), value=b"changed", if_value=value(COLD)):
+            self.assertRegex(node.wait_for_line("this node is stalled: "), r"entry \d+ waits for its keys")
+            eventually(lambda: self.cluster.wait_until_ready() != self.leader, "another node leads")
+            for probe in probes:
+                self.assertEqual(fetch(f"http://{probe}")[0], 503, probe)
+            for probe in f"{node.http}/livez", f"{node.etcd}/livez", f"{node.etcd}/health?serializable=true":
+                self.assertEqual(fetch(f"http://{probe}")[0], 200, probe)
+            self.assertIn("stalled: entry", output_of("status"))
+            self.assertIn("had stopped applying", output_of("trace", "why", "leader"))
+        self.assertTrue(self.waiting.receive()["ok"])
+        node.wait_for_line("no longer stalled")
+        eventually(lambda: all(fetch(f"http://{probe}")[0] == 200 for probe in probes), "the node is ready again")
