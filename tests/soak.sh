@@ -12,6 +12,7 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
        tests/soak.sh power-cuts [ROUNDS]
        tests/soak.sh pauses [N]
        tests/soak.sh stalls [SECONDS]
+       tests/soak.sh storm [SEEDS]
        tests/soak.sh memory
        tests/soak.sh large [KEYS]
        tests/soak.sh bench
@@ -47,6 +48,8 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
               SECONDS (default 2). Tests about timing are spared
   robustness  checks every reply and event of three members of `raftbus etcd` against a model, under
               random faults, for SEEDS runs of 30 seconds (default 100)
+  storm       sends random requests of all kinds to real nodes with tiny flushes, few open files and
+              restarts, for each of SEEDS (default 1..50). Every node must apply everything
   memory      fills every limit of real nodes that have 1 GiB of memory each
   large       runs each load of `bench/compare.sh --large` on real nodes with KEYS keys, and fails
               if a request does (default 100000000, which needs about 70 GB of disk)
@@ -148,6 +151,11 @@ fi
 
 if [[ ${1:-} == stalls ]]; then
     RAFTBUS_STALL_PERIOD=${2:-2} exec "$top/tests/run.sh" system interop
+fi
+
+if [[ ${1:-} == storm ]]; then
+    cd "$top"
+    RAFTBUS_STORM_SEEDS=${2:-1..50} exec "$python" tests/system/run.py storm_test
 fi
 
 if [[ ${1:-} == memory ]]; then
