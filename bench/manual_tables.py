@@ -18,7 +18,8 @@ TASKS = {"fill": "Fill the store", "list": "List all keys", "stream": "Send a sn
          "restart": "Kill and restart the leader", "replace": "Replace a member", "delete": "Delete all keys",
          "backup": "`raftbus backup`", "restore": "`raftbus restore`"}
 # The scenarios and clients of overload/run.py.
-OVERLOADS = {("disk", "go"): "Writes, raftbus", ("lists", "go"): "Lists, raftbus", ("lists", "etcd"): "Lists, etcd"}
+OVERLOADS = {("mixed", "go"): "Writes, raftbus", ("mixed", "etcd"): "Writes, etcd",
+             ("lists", "go"): "Lists, raftbus", ("lists", "etcd"): "Lists, etcd"}
 
 
 def find(pattern: str, text: str) -> re.Match[str]:
@@ -131,7 +132,8 @@ def overload(output: str) -> str:
             raise ValueError(f"the output has {len(curve)} of {len(loads)} loads for {title!r}")
         rows += [[title, "Useful work", *(f"{100 * float(record['Useful work']):.0f} %" for record in curve)],
                  ["", "Calls that fail without effect", *(record["Not executed"] for record in curve)],
-                 ["", "Calls with an unknown outcome", *(record["Unknown"] for record in curve)]]
+                 ["", "Calls with an unknown outcome", *(record["Unknown"] for record in curve)],
+                 ["", "Writes of the polite client that succeed", *(record["Polite client"] for record in curve)]]
     return markdown(rows)
 
 

@@ -39,7 +39,7 @@ BENCHMARKS = (
               tables.native),
     Benchmark("control-plane", ("bench/compare.sh --control-plane --seconds 10",)),
     Benchmark("workloads", ("bench/compare.sh --workloads --seconds 10 --rounds 1",), tables.workloads),
-    Benchmark("overload", ("bench/overload/run.py --scenarios disk lists --clients go etcd --loads 0.5 1 3 10",),
+    Benchmark("overload", ("bench/overload/run.py --scenarios mixed lists --clients go etcd --loads 0.5 1 3 10",),
               tables.overload),
 )
 

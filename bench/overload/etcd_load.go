@@ -14,6 +14,9 @@ import (
 	"go.etcd.io/etcd/clientv3"
 )
 
+// The values of the operation MIXED have these sizes in turn. Their mean is 32 KiB.
+var mixedSizes = []int{100, 100, 100, 4000, 100, 100, 100, 64000, 100, 100, 100, 4000, 100, 100, 100, 451088}
+
 func call(client *clientv3.Client, op, value string, timeout time.Duration) string {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
@@ -53,10 +56,14 @@ func main() {
 	for number := 0; number < calls; number++ {
 		due := time.Duration(float64(number) / rate * float64(time.Second))
 		time.Sleep(due - time.Since(began))
+		value := os.Args[3]
+		if os.Args[2] == "MIXED" {
+			value = strings.Repeat(value, mixedSizes[number%len(mixedSizes)])
+		}
 		pending.Add(1)
 		go func() {
 			defer pending.Done()
-			outcome := call(client, os.Args[2], os.Args[3], time.Duration(timeoutMs)*time.Millisecond)
+			outcome := call(client, os.Args[2], value, time.Duration(timeoutMs)*time.Millisecond)
 			fmt.Println(outcome, due.Seconds(), time.Since(began).Seconds())
 		}()
 	}

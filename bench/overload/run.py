@@ -2,16 +2,20 @@
 # SPDX-License-Identifier: MPL-2.0
 """Offers a cluster a multiple of its capacity at fixed arrival times, and prints what becomes of the calls.
 
-The scenarios are a machine that sleeps in its commands or in its queries, a disk with a low bandwidth, and a storm of
-large lists. Each row has a new cluster. The client `go` is etcd's, and `etcd` is the same client against the etcd in
-PATH, which takes part only in the lists, because a Go program ignores the library that slows the disk. The load `inf`
-is one burst, whose work takes three quarters of the timeout. One node serves the queries.
+The scenarios are a machine that sleeps in its commands or in its queries, a disk with a low bandwidth, a storm of large
+lists, and links between the nodes with a low bandwidth and a round trip of 200 ms. The values on those links have one
+size in `link`, and from 100 bytes to 440 KiB in `mixed`. Each row has a new cluster. The load `inf` is one burst, whose
+work takes three quarters of the timeout. One node serves the queries.
+
+The client `go` is etcd's, and `etcd` is the same client against the etcd in PATH. A Go program ignores the library that
+slows the disk, so etcd takes no part in that scenario. Beside these two clients, a polite one makes small writes.
 
 A load generator takes OP VALUE RATE CALLS TIMEOUT_MS. For each call it prints `ok`, `no` (not executed) or `unknown`,
 and the seconds at which the call was due and has ended.
 """
 
 import argparse
+import concurrent.futures
 import contextlib
 import dataclasses
 import itertools
@@ -29,21 +33,26 @@ sys.path.append(str(pathlib.Path(__file__).resolve().parents[1]))
 import optimized  # noqa: E402
 from harness.cluster import Cluster, eventually  # type: ignore  # noqa: E402
 from harness.go_build import build_go  # type: ignore  # noqa: E402
+from harness.slow_link import SlowLink  # type: ignore  # noqa: E402
 from user_machine.machines import with_machine  # type: ignore  # noqa: E402
 
 HERE = pathlib.Path(__file__).resolve().parent
-CAPACITY = 50  # The machine and the disk take this many calls per second.
+CAPACITY = 50  # The machine, the disk and the links take this many calls per second.
 CAPACITY_SECONDS = 4  # The duration of each measurement of the capacity for lists.
 # Decoding a list costs more than serving it. So that the cluster is the bottleneck, and not the load generator, its
 # nodes share one CPU with a busy process of higher priority.
 ON_ONE_CPU = ["taskset", "--cpu-list", str(min(os.sched_getaffinity(0)))]
 VALUE_BYTES = 32 << 10
 REQUESTS = {"machine": ("APPLY", f"sleep {1000 // CAPACITY}"), "disk": ("SET", "~" * VALUE_BYTES),
-            "lists": ("SCAN", "list/"), "queries": ("QUERY", f"sleep {1000 // CAPACITY}")}
+            "lists": ("SCAN", "list/"), "queries": ("QUERY", f"sleep {1000 // CAPACITY}"),
+            "link": ("SET", "~" * VALUE_BYTES), "mixed": ("MIXED", "~")}
+POLITE_REQUEST, POLITE_RATE = ("SET", "polite"), 10
+ON_SLOW_LINKS = ("link", "mixed")
 CLIENTS = {"machine": ("embedded", "cpp", "python", "js"), "disk": ("cpp", "python", "js", "go"),
-           "lists": ("cpp", "python", "js", "go", "etcd"), "queries": ("embedded", "cpp", "python", "js")}
-HEADER = ("| Scenario | Client | Load | Useful work | Not executed | Unknown | Median refusal, ms | Slowest probe, ms "
-          "| Probe after 2 s, ms | Lease | Elections | Memory, MiB |\n" + "| --- " * 12 + "|")
+           "lists": ("cpp", "python", "js", "go", "etcd"), "queries": ("embedded", "cpp", "python", "js"),
+           "link": ("go", "etcd"), "mixed": ("go", "etcd")}
+HEADER = ("| Scenario | Client | Load | Useful work | Not executed | Unknown | Median refusal, ms | Polite client "
+          "| Slowest probe, ms | Probe after a timeout, ms | Lease | Elections | Memory, MiB |\n" + "| --- " * 13 + "|")
 
 
 @dataclasses.dataclass
@@ -78,25 +87,35 @@ class Probe(threading.Thread):
         if self._elections:
             print(self._cluster.log_tails(), file=sys.stderr)  # The logs show whether a node has stalled.
 
-    def finish(self, load_end: float) -> list[str]:
-        """Returns the probe's four cells."""
-        self._until = load_end + 2
-        self.join(timeout=5)
+    def finish(self, until: float) -> list[str]:
+        """Probes until that time, and returns the probe's four cells."""
+        self._until = until
+        self.join(timeout=max(until - time.monotonic(), 0) + 5)
         if self.is_alive():
-            return ["over 5000", "over 2000", "no reply", "-"]
+            return ["over 5000", "over 5000", "no reply", "-"]
         later = next(took for began, took in self._times if began + took >= self._until)
         return [f"{1000 * max(took for _, took in self._times):.0f}", f"{1000 * later:.0f}",
                 "lost" if self._lease_lost else "kept", str(self._elections)]
 
 
-def start_etcd(cluster: Cluster) -> None:
+def port_of(endpoint: str) -> int:
+    return int(endpoint.rpartition(":")[2])
+
+
+def behind_link(endpoint: str) -> str:
+    """Returns where a node listens whose peer address belongs to a slow link."""
+    return f"{endpoint.rpartition(':')[0]}:{port_of(endpoint) + 5}"
+
+
+def start_etcd(cluster: Cluster, on_slow_links: bool) -> None:
     """Runs etcd in the places of the cluster's nodes."""
     peers = {number: node.peer.replace("tcp", "http") for number, node in cluster.nodes.items()}
     for number, node in cluster.nodes.items():
+        listens = behind_link(peers[number]) if on_slow_links else peers[number]
         node.process = subprocess.Popen(
             [*node.prefix, "etcd", f"--name=n{number}", f"--data-dir={node.data}",
              f"--listen-client-urls=http://{node.etcd}", f"--advertise-client-urls=http://{node.etcd}",
-             f"--listen-peer-urls={peers[number]}", f"--initial-advertise-peer-urls={peers[number]}",
+             f"--listen-peer-urls={listens}", f"--initial-advertise-peer-urls={peers[number]}",
              "--initial-cluster=" + ",".join(f"n{other}={url}" for other, url in peers.items())],
             stderr=subprocess.DEVNULL)
 
@@ -125,8 +144,12 @@ def cluster_for(scenario: str, client: str, programs: pathlib.Path) -> Iterator[
             if scenario == "disk":
                 node.environment = {"LD_PRELOAD": str(programs / "liboverload_disk.so"),
                                     "SLOW_DISK_BYTES": str(CAPACITY * VALUE_BYTES)}
+            if scenario in ON_SLOW_LINKS:
+                node.options += ["--peer-bind", behind_link(node.peer), "--election-timeout", "1s-2s"]
+                stack.enter_context(SlowLink(port_of(node.peer), port_of(behind_link(node.peer)), delay=0.1,
+                                             bytes_per_second=CAPACITY * VALUE_BYTES))
         if client == "etcd":
-            start_etcd(cluster)
+            start_etcd(cluster, scenario in ON_SLOW_LINKS)
         elif client != "embedded":
             cluster.start()
             cluster.wait_until_ready()
@@ -155,13 +178,13 @@ def peak_memory(pid: int) -> int:
 
 def measure(scenario: str, client: str, load: float, options: argparse.Namespace) -> list[str]:
     with cluster_for(scenario, client, options.programs) as cluster, contextlib.ExitStack() as stack:
-        command = [*generator(client, cluster, options), *REQUESTS[scenario]]
+        command = generator(client, cluster, options)
         environment = {**os.environ, "PYTHONPATH": str(options.libraries / "python"), "RAFTBUS_KEY": "none",
                        "RAFTBUS_ENDPOINTS": ",".join(node.client for node in cluster.nodes.values())}
 
-        def offer(rate: float, count: int, timeout_ms: int) -> list[Call]:
+        def offer(rate: float, count: int, timeout_ms: int, request: tuple[str, str] = REQUESTS[scenario]) -> list[Call]:
             process = stack.enter_context(subprocess.Popen(
-                [str(word) for word in (*command, rate, count, timeout_ms)], env=environment, text=True,
+                [str(word) for word in (*command, *request, rate, count, timeout_ms)], env=environment, text=True,
                 stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL))
             stack.callback(process.kill)
             if client == "embedded":
@@ -185,8 +208,13 @@ def measure(scenario: str, client: str, load: float, options: argparse.Namespace
             probe.start()
         seconds = 0.75 * options.timeout_ms / 1000 if math.isinf(load) else options.seconds
         count = round((1 if math.isinf(load) else load) * capacity * seconds)
-        calls = offer(min(load * capacity, 1e6), count, options.timeout_ms)
-        health = ["-"] * 4 if client == "etcd" else probe.finish(time.monotonic() - calls[-1].ended + seconds)
+        with concurrent.futures.ThreadPoolExecutor() as beside:
+            polite = beside.submit(offer, POLITE_RATE, round(POLITE_RATE * seconds), options.timeout_ms,
+                                   POLITE_REQUEST) if client in ("go", "etcd") else None
+            calls = offer(min(load * capacity, 1e6), count, options.timeout_ms)
+            load_end = time.monotonic() - calls[-1].ended + seconds
+        served = f"{100 * statistics.mean(call.outcome == 'ok' for call in polite.result()):.0f} %" if polite else "-"
+        health = ["-"] * 4 if client == "etcd" else probe.finish(load_end + options.timeout_ms / 1000)
         memory = max(peak_memory(node.process.pid) for node in cluster.nodes.values())
         capacity = (capacity + measure_capacity(burst_calls)) / 2  # The speed of a shared machine drifts.
     # The first half is left out, because even a cluster that collapses serves the first calls.
@@ -196,7 +224,7 @@ def measure(scenario: str, client: str, load: float, options: argparse.Namespace
     unknown = sum(call.outcome == "unknown" for call in calls)
     return [scenario, client, "burst" if math.isinf(load) else f"{load:g}", f"{2 * useful / seconds / capacity:.2f}",
             f"{100 * len(refusals) / len(calls):.0f} %", f"{100 * unknown / len(calls):.1f} %",
-            f"{1000 * statistics.median(refusals):.0f}" if refusals else "-", *health, str(memory)]
+            f"{1000 * statistics.median(refusals):.0f}" if refusals else "-", served, *health, str(memory)]
 
 
 def main() -> None:

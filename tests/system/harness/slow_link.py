@@ -3,14 +3,19 @@
 
 import asyncio
 import contextlib
+import math
 import socket
 import threading
 
+BUFFERED_SECONDS = 0.02  # The link takes bytes this far ahead, so that it stays busy.
+
 
 class SlowLink:
-    """Leads from `port` to `target`, and delays each direction by `delay` seconds."""
+    """Leads from `port` to `target`, and delays each direction by `delay` seconds. Each direction of each
+    connection carries at most `bytes_per_second`."""
 
-    def __init__(self, port, target, delay):
+    def __init__(self, port, target, delay, bytes_per_second=math.inf):
+        self._bytes_per_second = bytes_per_second
         self._listener, self._target, self._delay = socket.create_server(("127.0.0.1", port)), target, delay
         self._closed = threading.Event()
         self._thread = threading.Thread(target=lambda: asyncio.run(self._serve()))
@@ -35,7 +40,10 @@ class SlowLink:
                 await asyncio.gather(self._carry(near_reader, far_writer), self._carry(far_reader, near_writer))
 
     async def _carry(self, reader, writer):
+        loop, sent_at = asyncio.get_running_loop(), 0
         while data := await reader.read(65536):
-            asyncio.get_running_loop().call_later(self._delay, writer.write, data)
-        await asyncio.sleep(self._delay)
+            sent_at = max(sent_at, loop.time()) + len(data) / self._bytes_per_second
+            loop.call_at(sent_at + self._delay, writer.write, data)
+            await asyncio.sleep(sent_at - loop.time() - BUFFERED_SECONDS)
+        await asyncio.sleep(BUFFERED_SECONDS + self._delay)
         writer.close()
