@@ -23,6 +23,7 @@
 #include "messages/duration.hpp"
 #include "messages/protocol/field.hpp"
 #include "messages/raft/versions.hpp"
+#include "messages/suggest.hpp"
 #include "os/memory_limit.hpp"
 #include "os/text_file.hpp"
 #include "os/this_process.hpp"
@@ -31,7 +32,6 @@
 #include "toolkit/files.hpp"
 #include "toolkit/interrupt.hpp"
 #include "toolkit/output.hpp"
-#include "toolkit/suggest.hpp"
 #include "toolkit/terminal/input.hpp"
 #include "toolkit/terminal/window_size.hpp"
 

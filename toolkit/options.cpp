@@ -9,10 +9,10 @@
 #include <climits>
 
 #include "messages/endpoint.hpp"
+#include "messages/suggest.hpp"
 #include "os/text_file.hpp"
 #include "toolkit/failure.hpp"
 #include "toolkit/parsing/config_file.hpp"
-#include "toolkit/suggest.hpp"
 
 namespace raftbus::cli {
 namespace {

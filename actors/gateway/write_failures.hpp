@@ -169,8 +169,8 @@ inline Failure not_done(const Rejected& rejected) {
         case Obstacle::key_not_found:
             return not_executed(ErrorCode::condition_failed,
                                 "the key " + subject +
-                                    " does not exist, but the SET has 'existing' or 'keep_value': "
-                                    "create the key first");
+                                    " does not exist, but the SET has 'existing', 'keep_value' or "
+                                    "'keep_ttl': create the key first");
         case Obstacle::lease_exists:
             return not_executed(
                 ErrorCode::condition_failed,

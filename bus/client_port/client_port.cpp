@@ -148,16 +148,15 @@ void ClientPort::add_message(std::vector<ClientFrame>& requests, bool whole) {
     if (const std::string_view key = gate_.heard(incoming_[0]); !key.empty()) {
         request.public_key = keys_.shared(key);
         if (!zap_.gave(view_of(incoming_[0]))) request.fault = ClientFault::routing_id;
+    } else if (!view_of(incoming_[0]).starts_with('\0')) {  // libzmq's own ids begin with a zero.
+        request.fault = ClientFault::routing_id;
     }
     const auto body = request.fault == ClientFault::none ? view_of(incoming_[next]) : "";
     const bool parcel = is_parcel(body) && open_parcel(body, opened_);
     if (is_parcel(body) && !parcel) request.fault = ClientFault::parcel;
     RouteCache::Arrival arrival = routes_.arrived(packed_, parcel);
-    // libzmq's own routing ids begin with a zero. A chosen one outlasts its connection.
-    const bool chose_id = request.public_key.empty() && packed_[sizeof(std::uint32_t)] != 0;
-    if (arrival.socket_unknown || chose_id) {
+    if (arrival.socket_unknown) {
         ClientSockets& sockets = shared_.load.native_sockets();
-        if (chose_id) sockets.forget(packed_);
         sockets.note(packed_, socket(), zmq_msg_gets(incoming_.back().handle(), "Peer-Address"));
         gate_.closed().heard(socket(), client_of(packed_), steady_now());
     }

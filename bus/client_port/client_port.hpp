@@ -31,8 +31,8 @@ public:
     SharedBytes shared(std::string_view packed);
     struct Arrival {
         SharedBytes route;
-        // It is true for a new route, and regularly afterwards, because a client that has chosen
-        // its routing id may have reconnected.
+        // It is true for a new route, and regularly afterwards, because another route may have
+        // displaced it in ClientSockets.
         bool socket_unknown;
     };
     // A message has come by this route; `parcel`: it was one.

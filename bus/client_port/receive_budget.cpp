@@ -65,6 +65,7 @@ ssize_t ReceiveBudget::read(int fd, std::span<char> buffer) {
     if (connection.reserved > 0)
         connection.deadline =
             std::min(connection.deadline + size * kTimePerByte, steady_now() + kGrace);
+    connection.identity_filter.apply(buffer.first(static_cast<std::size_t>(size)));
     const std::string_view bytes(buffer.data(), static_cast<std::size_t>(size));
     const std::size_t passed = account(fd, connection, bytes);
     if (passed < bytes.size()) connection.withheld = bytes.substr(passed);

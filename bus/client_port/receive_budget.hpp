@@ -24,6 +24,7 @@
 #include <unordered_map>
 
 #include "bus/client_port/frame_scanner.hpp"
+#include "bus/client_port/identity_filter.hpp"
 #include "bus/config.hpp"
 
 namespace raftbus {
@@ -55,6 +56,7 @@ private:
         std::uint64_t cookie = 0;  // Identifies the socket, whose descriptor may be reused.
         std::string address;
         FrameScanner scanner;
+        IdentityFilter identity_filter;
         std::uint64_t needed = 0;      // Memory for the current message, as far as it is announced.
         std::uint64_t reserved = 0;    // Zero, or at most `needed`.
         Moment deadline;               // A reservation may be revoked from this moment on.

@@ -35,10 +35,6 @@ public:
         places_[hash % kPlaces].store(entry, std::memory_order_relaxed);
         addresses_[hash % kPlaces] = std::move(address);
     }
-    // Makes note() read the address again, for a client that may have reconnected.
-    void forget(std::string_view route) {
-        places_[std::hash<std::string_view>()(route) % kPlaces].store(0, std::memory_order_relaxed);
-    }
 
     struct Client {
         bool internal;

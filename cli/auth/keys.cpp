@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "cli/auth/actions.hpp"
-#include "toolkit/suggest.hpp"
+#include "messages/suggest.hpp"
 
 namespace raftbus::cli {
 namespace {

@@ -4,9 +4,9 @@
 
 #include "cli/auth/actions.hpp"
 #include "messages/protocol/field.hpp"
+#include "messages/suggest.hpp"
 #include "os/clock.hpp"
 #include "toolkit/display.hpp"
-#include "toolkit/suggest.hpp"
 
 namespace raftbus::cli::keys {
 namespace {

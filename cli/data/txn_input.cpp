@@ -8,13 +8,13 @@
 
 #include "messages/protocol/needed_version.hpp"
 #include "messages/protocol/protocol.hpp"
+#include "messages/suggest.hpp"
 #include "toolkit/display.hpp"
 #include "toolkit/failure.hpp"
 #include "toolkit/input/file_kind.hpp"
 #include "toolkit/input/json_fields.hpp"
 #include "toolkit/input/json_reader.hpp"
 #include "toolkit/options.hpp"
-#include "toolkit/suggest.hpp"
 
 namespace raftbus::cli {
 namespace {

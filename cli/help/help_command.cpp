@@ -8,10 +8,10 @@
 #include "cli/help/help.hpp"
 #include "cli/help/message_help.hpp"
 #include "cli/shell/aliases.hpp"
+#include "messages/suggest.hpp"
 #include "toolkit/display.hpp"
 #include "toolkit/files.hpp"
 #include "toolkit/parsing/values.hpp"
-#include "toolkit/suggest.hpp"
 
 namespace raftbus::cli {
 namespace {

@@ -9,11 +9,11 @@
 #include "cli/cluster/setting_text.hpp"
 #include "cli/data/requests.hpp"
 #include "messages/protocol/field.hpp"
+#include "messages/suggest.hpp"
 #include "node/config/history.hpp"
 #include "toolkit/client/survey.hpp"
 #include "toolkit/display.hpp"
 #include "toolkit/progress.hpp"
-#include "toolkit/suggest.hpp"
 
 namespace raftbus::cli {
 namespace {

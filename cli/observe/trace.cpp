@@ -10,6 +10,7 @@
 #include "cli/observe/sink.hpp"
 #include "cli/observe/why.hpp"
 #include "messages/protocol/field.hpp"
+#include "messages/suggest.hpp"
 #include "messages/text.hpp"
 #include "observe/health/questions.hpp"
 #include "observe/trace/draw.hpp"
@@ -17,7 +18,6 @@
 #include "observe/trace/source.hpp"
 #include "toolkit/client/survey.hpp"
 #include "toolkit/interrupt.hpp"
-#include "toolkit/suggest.hpp"
 
 namespace raftbus::cli {
 namespace {

@@ -7,12 +7,12 @@
 #include <algorithm>
 #include <thread>
 
+#include "messages/suggest.hpp"
 #include "messages/text.hpp"
 #include "observe/trace/brief.hpp"
 #include "observe/why/chain.hpp"
 #include "os/clock.hpp"
 #include "toolkit/display.hpp"
-#include "toolkit/suggest.hpp"
 #include "toolkit/terminal/flow.hpp"
 
 namespace raftbus::cli {

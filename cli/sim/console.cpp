@@ -7,11 +7,11 @@
 
 #include "cli/shell/words.hpp"
 #include "cli/sim/summary.hpp"
+#include "messages/suggest.hpp"
 #include "observe/trace/draw.hpp"
 #include "toolkit/failure.hpp"
 #include "toolkit/interrupt.hpp"
 #include "toolkit/parsing/config_file.hpp"
-#include "toolkit/suggest.hpp"
 
 namespace raftbus::cli {
 namespace {

@@ -7,9 +7,9 @@
 #include <algorithm>
 #include <thread>
 
+#include "messages/suggest.hpp"
 #include "observe/trace/filter.hpp"
 #include "toolkit/failure.hpp"
-#include "toolkit/suggest.hpp"
 
 namespace raftbus::cli {
 namespace {

@@ -49,7 +49,7 @@ enum class ClientFault : std::uint8_t {
     frames,       // more than kClientFramesMax frames
     bytes,        // more than twice the limit of one frame
     route_bytes,  // more than kRouteBytesMax before the body
-    routing_id,   // it has a key, but not a routing id that the node gave it
+    routing_id,   // it has a routing id that the node did not give it
     parcel,       // its body begins like a parcel, but is malformed
     answered,     // A translator has answered the client. The body is a client::AnsweredCall.
 };

@@ -5,6 +5,7 @@
 #include <limits>
 
 #include "messages/protocol/op_kinds.hpp"
+#include "messages/protocol/operation_fields.hpp"
 #include "messages/protocol/parcel.hpp"
 #include "messages/protocol/route.hpp"
 #include "messages/protocol/txn.hpp"
@@ -49,6 +50,9 @@ public:
               Fields* request = nullptr)
         : body_(body), fields_(fields), limits_(limits), request_(request ? *request : fields) {}
 
+    // Refuses the fields that the decoded operation does not have.
+    void refuse_other_fields() { fields_.allow_only(valid_, op_); }
+
     // Decodes the alternative with this name into `result`. Returns false if there is no such name.
     template <class... T>
     bool decode(std::string_view name, std::variant<T...>& result) {
@@ -59,7 +63,7 @@ public:
     std::uint32_t version() const { return version_; }
 
     TxnParts txn_parts() {
-        return decode_txn(body_, fields_, limits_, [this](std::string_view map, Fields& fields) {
+        return decode_txn(fields_, limits_, [this](std::string_view map, Fields& fields) {
             OpDecoder inner(map, fields, limits_, &fields_);
             std::optional<TxnStep> step = Nested();
             if (!inner.decode(fields.text(Field::op).value_or(""), *step)) {
@@ -75,6 +79,7 @@ public:
                     "'min_revision' or 'max_revision' on its own");
             if (step && std::holds_alternative<DeleteRange>(*step) && fields.has(Field::limit))
                 inner.bad("in a transaction a range is deleted whole, without 'limit'");
+            inner.refuse_other_fields();
             return step;
         });
     }
@@ -132,6 +137,11 @@ private:
     template <class T, class Variant>
     void keep(T&& operation, Variant& result) {
         version_ = min_version(operation);
+        if constexpr (std::is_same_v<T, Nested>)
+            valid_ = kNestedFields;
+        else
+            valid_ =
+                fields_of_operation<T>() | (&request_ == &fields_ ? kRequestFields : kStepFields);
         result.template emplace<T>(std::forward<T>(operation));
     }
 
@@ -208,7 +218,7 @@ private:
     Append read(As<Append>) { return {key(), value(), condition()}; }
 
     Get read(As<Get>) {
-        if (fields_.has(Field::keys) && !fields_.has(Field::key)) return get_of_list();
+        if (fields_.has(Field::keys)) return get_of_list();
         const bool with_ttl = flag(Field::with_ttl);
         const Get get{.key = key(),
                       .consistency = consistency(),
@@ -228,6 +238,7 @@ private:
         const std::vector<std::string_view> keys = Fields::items_of(list);
         if (keys.empty() || std::ranges::any_of(keys, &std::string_view::empty))
             bad("field 'keys' must list at least one key, and no empty one");
+        if (fields_.has(Field::key)) bad("GET takes either 'key' or 'keys', not both");
         if (&request_ != &fields_) bad("a transaction needs one GET with 'key' for each key");
         if (flag(Field::with_ttl)) bad("GET takes either 'keys' or 'with_ttl', not both");
         return {.key = keys.empty() ? "" : keys.front(),
@@ -308,8 +319,12 @@ private:
     OpenSession read(As<OpenSession>) { return {positive(Field::ttl_ms).value_or(0)}; }
     GrantLease read(As<GrantLease>) {
         const std::uint64_t ttl_ms = needed(Field::ttl_ms);
-        if (!fields_.has(Field::left_ms))
+        if (!fields_.has(Field::left_ms)) {
+            if (fields_.has(Field::lease) || fields_.has(Field::owner))
+                bad("'lease' and 'owner' restore a lease, which needs 'left_ms': choose the id of "
+                    "a new lease with 'lease_id'");
             return {.ttl_ms = ttl_ms, .chosen = lease_id(Field::lease_id)};
+        }
         op_ = "LEASE with 'left_ms'";
         return {ttl_ms, needed_lease(), needed(Field::left_ms), positive(Field::owner).value_or(0)};
     }
@@ -326,7 +341,8 @@ private:
         ListLeases list{lease_id(Field::lease), number(Field::after),
                         std::min<std::uint64_t>(limit(kRenewedMax), kRenewedMax),
                         flag(Field::all_ids)};
-        if (list.lease && has_span()) list.span = span();
+        if (has_span() && !list.lease) missing("'lease' (uint) along with a range of keys");
+        if (has_span()) list.span = span();
         if (fields_.text(Field::consistency) == "local") list.consistency = Consistency::local;
         list.with_version = flag(Field::with_version);
         return list;
@@ -388,6 +404,8 @@ private:
         watch.range = !key && !prefix && has_span();
         if (key && prefix)
             bad("WATCH takes either 'key' or 'prefix', not both");
+        else if ((key || prefix) && (fields_.has(Field::start) || fields_.has(Field::end)))
+            bad("a WATCH of a range takes 'start' and 'end', and neither 'key' nor 'prefix'");
         else if (!key && !prefix && !watch.range)
             missing("'key' or 'prefix' (bin or str)");
         else if (key && key->empty())
@@ -669,6 +687,7 @@ private:
     Fields& request_;      // the fields of the whole request
     std::string_view op_;  // the operation's name, for error messages
     std::uint32_t version_ = 0;
+    FieldSet valid_;  // The fields of the decoded operation.
 };
 
 // W3C Trace Context §3.2. Later versions may add parts.
@@ -694,6 +713,15 @@ std::string_view traceparent_in(Fields& fields) {
     return given;
 }
 
+// A request for a newer release may have operations and fields that are no mistakes.
+Failure failure_of(Fields& fields) {
+    const std::uint64_t needed = fields.number(Field::needs_version).value_or(0);
+    if (needed <= kVersions.newest) return fields.failure().value();
+    return {ErrorCode::unsupported, "this request needs cluster version " + std::to_string(needed) +
+                                        ", but this node knows " + to_text(kVersions) +
+                                        "; upgrade all nodes"};
+}
+
 }  // namespace
 
 Decoded decode_request(std::string_view body, const Limits& limits) {
@@ -712,6 +740,7 @@ Decoded decode_request(std::string_view body, const Limits& limits) {
                                                     operation_names());
         else if (takes_session(op_of(request.operation)))
             request.session = decoder.session();
+        decoder.refuse_other_fields();
         request.timeout_ms = fields.number(Field::timeout_ms);
         if (request.timeout_ms && *request.timeout_ms == 0)
             fields.fail(ErrorCode::bad_request, "field 'timeout_ms' must be at least 1");
@@ -723,7 +752,7 @@ Decoded decode_request(std::string_view body, const Limits& limits) {
                                    fields.boolean(Field::with_last_change).value_or(false);
         if (fields.has(Field::traceparent)) request.traceparent = traceparent_in(fields);
     }
-    if (fields.failure()) decoded.outcome = *fields.failure();
+    if (fields.failure()) decoded.outcome = failure_of(fields);
     return decoded;
 }
 
@@ -744,8 +773,8 @@ auth::KeyChange read_change(const ChangeKey& change, const Limits& limits) {
 Failure not_whole(ClientFault fault) {
     if (fault == ClientFault::routing_id)
         return {ErrorCode::bad_request,
-                "this node's libzmq ignores the routing ids that the node gives out, so replies "
-                "could reach another client: run the node with libzmq 4.3"};
+                "this node cannot replace the connection's routing id, so replies could reach "
+                "another client: do not set ZMQ_ROUTING_ID, and run the node with libzmq 4.3"};
     if (fault == ClientFault::parcel)
         return {ErrorCode::bad_request,
                 "'parcel' must be an array of 1 to " + std::to_string(kParcelBodiesMax) +

@@ -11,7 +11,7 @@
 namespace raftbus {
 
 // Each enumerator is spelled like the field's name on the wire, plus an underscore if that name is
-// a keyword. The fields that client::Fields finds in a request come first, up to `if_`.
+// a keyword. The fields that client::Fields finds in a request come first, up to `alarms`.
 #define RAFTBUS_PROTOCOL_FIELDS(...)                 \
     enum class Field : std::uint8_t { __VA_ARGS__ }; \
     inline constexpr std::string_view kFieldList = #__VA_ARGS__
@@ -26,13 +26,13 @@ RAFTBUS_PROTOCOL_FIELDS(
     new_term, schedule, epoch, peer_urls, client_urls, password_hash, access, image_bytes,
     image_info, confirm_ms, keys, time_us, pin, with_last_change, with_size,
     // The parts of a transaction.
-    if_, then, else_, present,
+    if_, then, else_, present, unchanged_since, count,
     // The fields of replies about alarms.
     alarms, backend, backend_quota,
     // The other fields that only replies have.
     account, accounts, applied, behind, bound, branch, by_majority, bytes, cancelled, cause,
-    clients, clients_refused, cluster, cluster_name, cluster_version, commit, count, crc, created,
-    damaged, deleted, digest, diverged, entries, error, etcd, event, events, executed, expected,
+    clients, clients_refused, cluster, cluster_name, cluster_version, commit, crc, created, damaged,
+    deleted, digest, diverged, entries, error, etcd, event, events, executed, expected,
     expires_at_ms, expiring, first, first_from, first_to, found, generation, highest_removed,
     history_bytes, history_cut, history_first, in_flight, in_flight_bytes, index, items, kept_out,
     kind, large_value_bytes, last, leader, leader_age_ms, log_bytes, login_required, longest_turn,
@@ -41,9 +41,9 @@ RAFTBUS_PROTOCOL_FIELDS(
     parcel_max, part, permissions, prev_lease, prev_ttl_ms, previous, previous_until_ms, progress,
     promise_ms, promote, quotas, reason, records, rejected, request, results, roles, round_trip_us,
     security, serial, settings, signers, size, snapshot_bytes, source, speaks, standing, steps,
-    storage_answers, storage_full, subject, succeeded, term, time_ms, unauthorized, unchanged_since,
-    unreachable, unread_bytes, uptime_ms, user, value_file_bytes, value_pinned_bytes, version,
-    watches, watching, what, last_change, changes, overload, stalled);
+    storage_answers, storage_full, subject, succeeded, term, time_ms, unauthorized, unreachable,
+    unread_bytes, uptime_ms, user, value_file_bytes, value_pinned_bytes, version, watches, watching,
+    what, last_change, changes, overload, stalled);
 #undef RAFTBUS_PROTOCOL_FIELDS
 
 inline constexpr auto kProtocolFieldNames = [] {

@@ -3,6 +3,8 @@
 
 #include <ranges>
 
+#include "messages/protocol/unknown_field.hpp"
+
 namespace raftbus::client {
 namespace {
 
@@ -70,6 +72,8 @@ Fields::Fields(std::string_view body) {
                  "the names of fields must be str, not " + std::string(to_string(name.kind)));
         else if (const auto field = field_named(name.bytes))
             keep(*field, value);
+        else if (!unknown_ && value.kind != MsgpackKind::nil)
+            unknown_ = name.bytes;
     }
     if (!reader.done())
         fail(ErrorCode::bad_request, std::to_string(reader.left()) +
@@ -83,6 +87,7 @@ void Fields::keep(Field field, const MsgpackValue& value) {
     else
         more_.push_back(value);
     places_[place(field)] = static_cast<std::uint8_t>(++given_);
+    if (value.kind != MsgpackKind::nil) present_[place(field)] = true;
 }
 
 [[gnu::noinline]] void Fields::fail(ErrorCode code, std::string message) {
@@ -94,6 +99,12 @@ void Fields::mistyped(Field field, std::string_view expected, const MsgpackValue
                                      std::string(to_string(value.kind)));
 }
 
+void Fields::fail_for_unknown(const FieldSet& valid, std::string_view owner) {
+    for (std::size_t at = 0; at < kFieldCount && !unknown_; ++at)
+        if (present_[at] && !valid[at]) unknown_ = kProtocolFieldNames[at];
+    fail(ErrorCode::bad_request, unknown_field_text(owner, unknown_.value(), valid));
+}
+
 std::string_view Fields::id() const {
     const MsgpackValue* value = given(Field::id);
     return value == nullptr ? std::string_view() : value->raw;
@@ -103,11 +114,6 @@ const MsgpackValue* Fields::given(Field field) const {
     const std::size_t at = places_[place(field)];
     if (at == 0) return nullptr;
     return at <= kFew ? &values_[at - 1] : &more_[at - 1 - kFew];
-}
-
-const MsgpackValue* Fields::find(Field field) const {
-    const MsgpackValue* value = given(field);
-    return value == nullptr || value->kind == MsgpackKind::nil ? nullptr : value;
 }
 
 std::optional<std::string_view> Fields::bytes(RequestField field, std::uint64_t bytes_max) {

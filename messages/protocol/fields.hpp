@@ -9,33 +9,15 @@
 #include <array>
 #include <cstdint>
 #include <optional>
-#include <stdexcept>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "messages/msgpack/reader.hpp"
+#include "messages/protocol/field_set.hpp"
 #include "messages/protocol/protocol.hpp"
 
 namespace raftbus::client {
-
-inline constexpr std::size_t kFieldCount = static_cast<std::size_t>(Field::if_);
-
-// A field that Fields can find. Invariant: the field precedes `if_` in field.hpp, which the
-// compiler checks.
-class RequestField {
-public:
-    consteval RequestField(Field field) : field_(field) {
-        if (field >= Field::if_) throw std::logic_error("this field must precede if_ in field.hpp");
-    }
-    constexpr operator Field() const { return field_; }
-    friend constexpr std::string_view to_string(RequestField field) {
-        return to_string(field.field_);
-    }
-
-private:
-    Field field_;
-};
 
 class Fields {
 public:
@@ -46,12 +28,18 @@ public:
     const std::optional<Failure>& failure() const { return failure_; }
     // Keeps the failure unless there is one already.
     void fail(ErrorCode code, std::string message);
+    // Fails if a field that is not nil is outside `valid`. `owner` is the subject of the message.
+    void allow_only(const FieldSet& valid, std::string_view owner) {
+        if (unknown_ || (present_ & ~valid).any()) fail_for_unknown(valid, owner);
+    }
 
     // The id's msgpack bytes, also if it is nil; empty if there is none.
     std::string_view id() const;
     // True if the field is there and not nil.
-    bool has(RequestField field) const {
-        return places_[static_cast<std::size_t>(Field{field})] != 0 && find(field) != nullptr;
+    bool has(RequestField field) const { return present_[static_cast<std::size_t>(Field{field})]; }
+    // Returns the value, whatever its type; null if the field is missing or nil.
+    const MsgpackValue* find(RequestField field) const {
+        return has(field) ? given(field) : nullptr;
     }
 
     // Bytes of at most `bytes_max`, given as bin or str; fails with too_large beyond it.
@@ -71,9 +59,9 @@ public:
 private:
     void walk(std::string_view body);
     const MsgpackValue* given(Field field) const;
-    const MsgpackValue* find(Field field) const;
     void keep(Field field, const MsgpackValue& value);
     void mistyped(Field field, std::string_view expected, const MsgpackValue& value);
+    void fail_for_unknown(const FieldSet& valid, std::string_view owner);
 
     static constexpr std::size_t kFew = 7;  // most requests have no more fields
 
@@ -82,6 +70,8 @@ private:
     std::array<MsgpackValue, kFew> values_;  // the first of them
     std::vector<MsgpackValue> more_;         // and the rest
     std::size_t given_ = 0;
+    FieldSet present_;                         // The fields that are not nil.
+    std::optional<std::string_view> unknown_;  // The first name that no request has.
     std::optional<Failure> failure_;
 };
 

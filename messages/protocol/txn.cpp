@@ -3,21 +3,10 @@
 
 #include <algorithm>
 
+#include "messages/protocol/operation_fields.hpp"
+
 namespace raftbus::client {
 namespace {
-
-// The field's value in the map that `body` is; `raw` is empty if that is missing or nil.
-MsgpackValue find(std::string_view body, std::string_view wanted) {
-    MsgpackReader reader(body);
-    MsgpackValue map, name, value;
-    if (!reader.enter(map) || map.kind != MsgpackKind::map) return {};
-    for (std::uint64_t i = 0; i < map.number; ++i) {
-        if (!reader.read(name) || !reader.read(value)) return {};
-        const bool found = name.kind == MsgpackKind::string && name.bytes == wanted;
-        if (found) return value.kind == MsgpackKind::nil ? MsgpackValue() : value;
-    }
-    return {};
-}
 
 bool names_a_key_twice(const std::vector<TxnStep>& earlier, const TxnStep& next) {
     const auto* set = std::get_if<Set>(&next);
@@ -32,11 +21,11 @@ public:
     TxnDecoder(Fields& fields, const Limits& limits, const ReadTxnStep& read_step)
         : fields_(fields), limits_(limits), read_step_(read_step) {}
 
-    TxnParts decode(std::string_view body) {
-        const Level top{body};
+    TxnParts decode() {
+        const Level top{fields_};
         add_conditions(top);
-        add_steps(top, "then", txn_.then);
-        add_steps(top, "else", txn_.otherwise);
+        add_steps(top, Field::then, txn_.then);
+        add_steps(top, Field::else_, txn_.otherwise);
         if (count_ > limits_.txn_parts_max)
             bad("a TXN takes at most " + std::to_string(limits_.txn_parts_max) +
                 " conditions and ops in 'if', 'then' and 'else' together, not " +
@@ -49,25 +38,25 @@ public:
 private:
     // The outermost transaction, or a nested one.
     struct Level {
-        std::string_view map;
+        const Fields& lists;
         std::string place = {};  // This prefix locates the level's lists in error messages.
         std::uint32_t group = 0;
         std::size_t depth = 0;
     };
 
     void add_conditions(const Level& level) {
-        each(level, "if", [&](const MsgpackValue& map) {
+        each(level, Field::if_, [&](const MsgpackValue& map) {
             txn_.conditions.push_back(condition(map));
             txn_.conditions.back().group = level.group;
         });
     }
     // Returns the number of steps that were added.
-    std::uint32_t add_steps(const Level& level, std::string_view list,
-                            std::vector<TxnStep>& steps) {
+    std::uint32_t add_steps(const Level& level, RequestField list, std::vector<TxnStep>& steps) {
         const std::size_t before = steps.size();
         each(level, list, [&](const MsgpackValue& map) {
-            if (add_step(steps, map) && std::holds_alternative<Nested>(steps.back()))
-                add_nested({map.raw, place_ + ".", ++groups_, level.depth + 1}, steps);
+            Fields fields(map.raw);
+            if (add_step(steps, map.raw, fields) && std::holds_alternative<Nested>(steps.back()))
+                add_nested({fields, place_ + ".", ++groups_, level.depth + 1}, steps);
         });
         return static_cast<std::uint32_t>(steps.size() - before);
     }
@@ -78,25 +67,26 @@ private:
         txn_.depth = std::max(txn_.depth, level.depth);
         const std::size_t position = steps.size() - 1;
         add_conditions(level);
-        const Nested nested{level.group, add_steps(level, "then", steps),
-                            add_steps(level, "else", steps)};
+        const Nested nested{level.group, add_steps(level, Field::then, steps),
+                            add_steps(level, Field::else_, steps)};
         steps[position] = nested;
     }
 
     // Calls `use` for each map of the list, as long as nothing is wrong and there are not too many.
     template <class Use>
-    void each(const Level& level, std::string_view list, Use use) {
-        const MsgpackValue found = find(level.map, list);
-        if (found.raw.empty()) return;
+    void each(const Level& level, RequestField list, Use use) {
+        const MsgpackValue* const found = level.lists.find(list);
+        if (found == nullptr) return;
+        const std::string name(to_string(list));
         given_ = true;
-        MsgpackReader reader(found.raw);
+        MsgpackReader reader(found->raw);
         MsgpackValue array, map;
         if (!reader.enter(array) || array.kind != MsgpackKind::array)
-            return bad("field '" + std::string(list) + "' must be an array of maps, not " +
-                       std::string(to_string(found.kind)));
+            return bad("field '" + name + "' must be an array of maps, not " +
+                       std::string(to_string(found->kind)));
         count_ += array.number;
         for (std::uint64_t i = 0; i < array.number && count_ <= limits_.txn_parts_max; ++i) {
-            place_ = level.place + std::string(list) + "[" + std::to_string(i) + "]";
+            place_ = level.place + name + "[" + std::to_string(i) + "]";
             if (fields_.failure() || !reader.read(map)) return;
             if (map.kind == MsgpackKind::map)
                 use(map);
@@ -106,10 +96,9 @@ private:
     }
 
     // Returns false if the step is not valid.
-    bool add_step(std::vector<TxnStep>& steps, const MsgpackValue& map) {
-        Fields fields(map.raw);
+    bool add_step(std::vector<TxnStep>& steps, std::string_view map, Fields& fields) {
         std::optional<TxnStep> step;
-        if (!fields.failure()) step = read_step_(map.raw, fields);
+        if (!fields.failure()) step = read_step_(map, fields);
         if (step && names_a_key_twice(steps, *step))
             fields.fail(ErrorCode::bad_request,
                         "an earlier SET with 'sequence' has the same 'key', and both would get "
@@ -147,36 +136,27 @@ private:
         const int ends = test.end.has_value() + fields.boolean(Field::no_end).value_or(false);
         if (key ? key->empty() || start || ends > 0 : !start || ends != 1)
             fail("a condition with 'compare' needs either 'key', or 'start' and 'end' or 'no_end'");
+        fields.allow_only(kComparisonFields, "a condition with 'compare'");
         pass_on(fields);
         return {.key = key.value_or(start.value_or("")), .comparison = test};
     }
 
     TxnCondition condition(const MsgpackValue& map) {
         Fields fields(map.raw);
-        return fields.has(Field::compare) ? comparison(fields) : plain_condition(map, fields);
+        return fields.has(Field::compare) ? comparison(fields) : plain_condition(fields);
     }
 
-    TxnCondition plain_condition(const MsgpackValue& map, Fields& fields) {
-        const auto test = [&](std::string_view name, MsgpackKind kind) {
-            const MsgpackValue found = find(map.raw, name);
-            if (found.raw.empty()) return std::optional<std::uint64_t>();
-            if (found.kind != kind)
-                fields.fail(ErrorCode::bad_request, "field '" + std::string(name) + "' must be " +
-                                                        std::string(to_string(kind)) + ", not " +
-                                                        std::string(to_string(found.kind)));
-            return std::optional(kind == MsgpackKind::boolean ? found.boolean : found.number);
-        };
+    TxnCondition plain_condition(Fields& fields) {
         const auto key = fields.bytes(Field::key, limits_.key_bytes_max);
         const auto prefix = fields.bytes(Field::prefix, limits_.key_bytes_max);
-        const auto present = test("present", MsgpackKind::boolean);
-        const TxnCondition condition{
-            .key = key.value_or(prefix.value_or("")),
-            .value = fields.bytes(Field::value, limits_.value_bytes_max),
-            .revision = test("revision", MsgpackKind::unsigned_integer),
-            .present = present ? std::optional(*present != 0) : std::nullopt,
-            .unchanged_since = test("unchanged_since", MsgpackKind::unsigned_integer),
-            .count = test("count", MsgpackKind::unsigned_integer),
-            .lease = fields.number(Field::lease)};
+        const TxnCondition condition{.key = key.value_or(prefix.value_or("")),
+                                     .value = fields.bytes(Field::value, limits_.value_bytes_max),
+                                     .revision = fields.number(Field::revision),
+                                     .present = fields.boolean(Field::present),
+                                     .unchanged_since = fields.number(Field::unchanged_since),
+                                     .count = fields.number(Field::count),
+                                     .lease = fields.number(Field::lease)};
+        fields.allow_only(kConditionFields, "a condition");
         if (const char* fault = fault_in(condition, key.has_value(), prefix.has_value()))
             fields.fail(ErrorCode::bad_request, fault);
         pass_on(fields);
@@ -220,9 +200,8 @@ private:
 
 }  // namespace
 
-TxnParts decode_txn(std::string_view body, Fields& fields, const Limits& limits,
-                    const ReadTxnStep& read_step) {
-    return TxnDecoder(fields, limits, read_step).decode(body);
+TxnParts decode_txn(Fields& fields, const Limits& limits, const ReadTxnStep& read_step) {
+    return TxnDecoder(fields, limits, read_step).decode();
 }
 
 void require_key_versions(Fields& fields, const Limits& limits) {

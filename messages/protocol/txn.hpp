@@ -23,9 +23,8 @@ void require_key_versions(Fields& fields, const Limits& limits);
 // Reads one step from its map and the fields found in it; their failure() says what is wrong.
 using ReadTxnStep = std::function<std::optional<TxnStep>(std::string_view map, Fields& fields)>;
 
-// `body` is the request's map. What is wrong becomes the failure of `fields`, with its place:
-// "then[2]: field 'key' must not be empty". The result points into `body`.
-TxnParts decode_txn(std::string_view body, Fields& fields, const Limits& limits,
-                    const ReadTxnStep& read_step);
+// `fields` are those of the request. What is wrong becomes their failure, with its place:
+// "then[2]: field 'key' must not be empty". The result points into the request's body.
+TxnParts decode_txn(Fields& fields, const Limits& limits, const ReadTxnStep& read_step);
 
 }  // namespace raftbus::client

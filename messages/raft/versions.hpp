@@ -26,7 +26,7 @@ struct Versions {
 };
 
 // Known by this release.
-inline constexpr Versions kVersions{1, 14};
+inline constexpr Versions kVersions{1, 15};
 // From this version on, the addresses of a member can change.
 inline constexpr std::uint32_t kKnowsUpdate = 2;
 // From this version on, nodes know each other by their data directories
@@ -111,6 +111,8 @@ inline constexpr std::uint32_t kKnowsLastChange = 14;
 // From this version on, the digest does not wait for the end of a long deletion
 // (storage/kv/deletion/deleted_counts.hpp).
 inline constexpr std::uint32_t kKnowsCappedDeletions = 14;
+// From this version on, a SET with keep_ttl fails on an absent key.
+inline constexpr std::uint32_t kKnowsStrictKeepTtl = 15;
 
 // "1", or "1..2".
 inline std::string to_text(const Versions& versions) {

@@ -8,10 +8,10 @@
 #include <cmath>
 #include <cstdlib>
 
+#include "messages/suggest.hpp"
 #include "node/drop_in/yaml_file.hpp"
 #include "toolkit/display.hpp"
 #include "toolkit/failure.hpp"
-#include "toolkit/suggest.hpp"
 
 namespace raftbus::cli::drop_in {
 namespace {

@@ -10,10 +10,10 @@
 #include "messages/protocol/errors.hpp"
 #include "messages/protocol/protocol.hpp"
 #include "messages/protocol/traced_keys.hpp"
+#include "messages/suggest.hpp"
 #include "messages/text.hpp"
 #include "observe/health/questions.hpp"
 #include "toolkit/display.hpp"
-#include "toolkit/suggest.hpp"
 
 namespace raftbus::cli {
 namespace {

@@ -7,9 +7,9 @@
 #include <cctype>
 
 #include "messages/protocol/protocol.hpp"
+#include "messages/suggest.hpp"
 #include "messages/text.hpp"
 #include "toolkit/options.hpp"
-#include "toolkit/suggest.hpp"
 
 namespace raftbus::cli {
 namespace {

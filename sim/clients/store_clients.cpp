@@ -317,25 +317,30 @@ Value StoreClients::draw_nested(const Area& area) {
 
 Value::Map StoreClients::draw_read(const Area& area, bool overlaps) {
     const std::size_t kind = random_.below(6);
+    const std::string_view op = std::array{"GET", "GET", "SCAN", "SCAN", "COUNT", "HISTORY"}[kind];
     const bool several = kind == 0;
+    const bool ranged = op == "SCAN" || op == "COUNT";
     Value::Map request{
-        {"op", std::array{"GET", "GET", "SCAN", "SCAN", "COUNT", "HISTORY"}[kind]},
-        {several ? "keys" : "key", several ? Value(some_keys(area)) : Value(some_key(area))},
-        {"prefix", some_prefix(area)},
-        {"limit", 1 + random_.below(8)},
-        {"reverse", random_.below(2) == 0},
-        {"consistency", overlaps || random_.below(4) == 0 ? "local" : "linearizable"}};
-    if (versioned_ && area.seq % 3 == 0)
+        {"op", op}, {"consistency", overlaps || random_.below(4) == 0 ? "local" : "linearizable"}};
+    if (several)
+        request.emplace_back("keys", some_keys(area));
+    else if (ranged)
+        request.emplace_back("prefix", some_prefix(area));
+    else
+        request.emplace_back("key", some_key(area));
+    if (op == "SCAN" || op == "HISTORY") request.emplace_back("limit", 1 + random_.below(8));
+    if (ranged) request.emplace_back("reverse", random_.below(2) == 0);
+    if (op == "SCAN" && versioned_ && area.seq % 3 == 0)
         request.insert(request.end(),
                        {{"sort", std::array{"revision", "created", "version"}[area.seq / 3 % 3]},
                         {"keys_only", true}});
     if (!area.model.newest()) return request;
     if (random_.below(6) < (overlaps ? 1 : 4))
         request.emplace_back("at", some_revision(area));
-    else if (!versioned_ && !several && random_.below(2) == 0)
+    else if (op == "GET" && !versioned_ && !several && random_.below(2) == 0)
         request.emplace_back("with_ttl", true);
     for (const char* const bound : {"min_revision", "max_revision"})
-        if (random_.below(4) == 0) request.emplace_back(bound, some_revision(area));
+        if (ranged && random_.below(4) == 0) request.emplace_back(bound, some_revision(area));
     return request;
 }
 

@@ -78,6 +78,16 @@ TEST(KeepTtl, KeepsTheExpiryTimeAndHasNoEffectInVersion8) {
     EXPECT_FALSE(replica->get("k"));
 }
 
+TEST(KeepTtl, CreatesAnAbsentKeyOnlyBeforeVersion15) {
+    const Transaction edit =
+        steps({{.kind = StepKind::set, .key = "k", .value = "new", .keep_ttl = true}});
+    for (const std::uint32_t version : {kKnowsStrictKeepTtl - 1, kKnowsStrictKeepTtl}) {
+        Replica replica({}, version);
+        replica.run(edit);
+        EXPECT_EQ(replica->get("k").has_value(), version < kKnowsStrictKeepTtl);
+    }
+}
+
 TEST(Appends, TakeMemoryForTheValueAndNotForEachStep) {
     Replica replica;
     const std::string value(100'000, 'j');

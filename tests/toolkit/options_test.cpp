@@ -6,10 +6,10 @@
 
 #include <map>
 
+#include "messages/suggest.hpp"
 #include "os/text_file.hpp"
 #include "toolkit/failure.hpp"
 #include "toolkit/parsing/config_file.hpp"
-#include "toolkit/suggest.hpp"
 
 namespace raftbus::cli {
 namespace options_test {

@@ -93,10 +93,11 @@ bool TransactionPlan::plan(const TransactionStep& step, Work& work) {
     const bool returns = step.kind == StepKind::get || step.previous;
     const bool counts = !step.reads() && !step.on_range() && quotas_.cover(step.key);
     std::optional<Held> held = Held();
-    if (returns || counts || step.existing || step.action() == StepAction::update)
+    const bool needs_key = step.existing || (step.keep_ttl && parts.version >= kKnowsStrictKeepTtl);
+    if (returns || counts || needs_key || step.action() == StepAction::update)
         held = before(step, work);
     if (!held) return false;
-    if (step.existing && !held->size && !(obstacle_ && parts.version >= kKnowsLeaseBeforeKey))
+    if (needs_key && !held->size && !(obstacle_ && parts.version >= kKnowsLeaseBeforeKey))
         obstacle_ = {.by = Obstacle::key_not_found, .subject = Obstructed::subject_of(step.key)};
     if (returns) bytes_ += held->size.value_or(0);
     written_.push_back(after(step, *held));

@@ -137,7 +137,7 @@ class Outcomes(OnTerminal):
                 socket.linger, socket.routing_id = 0, b"constant"
                 socket.connect(self.node.node(1).client.replace("//", f"//{host}:0;"))
                 socket.send(pack({"op": "SET", "key": "moved", "value": ""}))
-                return bool(socket.poll(2000))  # The node ignores the connection until the old one has closed.
+                return bool(socket.poll(2000))
         for host in "127.0.0.2", "127.0.0.3":
             eventually(lambda: write_from(host), "the node answers")
             writes = [mark for mark in self.marks() if mark["text"].startswith("Set moved")]

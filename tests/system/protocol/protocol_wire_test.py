@@ -3,6 +3,7 @@
 
 import random
 import unittest
+from socket import IPPROTO_TCP, TCP_NODELAY, create_connection
 
 import msgpack
 import zmq
@@ -14,6 +15,85 @@ from harness.scene import OnThreeNodes
 KEY_MAX = 4 << 10
 VALUE_MAX = 1 << 20
 MESSAGE_MAX = 16 << 20
+
+
+class UnknownFields(OnThreeNodes):
+    def test_a_request_with_a_field_that_it_does_not_have_changes_nothing(self):
+        client, key = self.clients[1], self.key("owner")
+        revision = client.done("SET", key=key, value=b"first")["revision"]
+        write = {"op": "SET", "key": key, "value": b"second"}
+        for request, words in [
+                ({**write, "if_absent": True}, "SET has no field 'if_absent': did you mean 'if_revision'?"),
+                ({**write, "if_revison": 1}, "did you mean 'if_revision'?"),
+                ({**write, "ttl": 30}, "did you mean 'ttl_ms'?"),
+                ({**write, "colour": "red"}, "its fields are op, id, "),
+                ({**write, "": 1}, "has no field ''"),
+                ({"op": "DELETE", "key": key, "value": b"other"}, "did you mean 'if_value'?"),
+                ({"op": "DELETE", "prefix": key, "reverse": True}, "DELETE has no field 'reverse'"),
+                ({"op": "GET", "key": key, "revision": 1}, "did you mean 'at'?"),
+                ({"op": "GET", "key": key, "keys": [key]}, "not both"),
+                ({"op": "COUNT", "prefix": key, "limit": 1}, "COUNT has no field 'limit'"),
+                ({"op": "WATCH", "key": key, "end": b"z"}, "neither 'key' nor 'prefix'"),
+                ({"op": "LEASE", "ttl_ms": 1000, "lease": 7}, "'lease_id'"),
+                ({"op": "STATUS", "node": 2}, "STATUS has no field 'node'"),
+                ({"op": "TXN", "compare": [{"key": key, "present": False}], "then": [write]}, "did you mean 'if'?"),
+                ({"op": "TXN", "if": [{"key": key, "present": True, "revison": 1}], "then": [write]},
+                 "if[0]: a condition has no field 'revison'"),
+                ({"op": "TXN", "if": [{"key": key, "compare": "revision", "to": revision, "value": b""}], "then": [write]},
+                 "has no field 'value'"),
+                ({"op": "TXN", "then": [{**write, "ttl": 30}]}, "then[0]: SET has no field 'ttl'"),
+                ({"op": "TXN", "then": [{"op": "TXN", "compare": [], "then": [write]}]}, "then[0]: TXN has no field"),
+                ({"op": "TXN", "then": [write], "else": [{"op": "TXN", "then": [{**write, "nx": 1}]}]},
+                 "else[0].then[0]: SET has no field 'nx'")]:
+            with self.subTest(words):
+                self.assert_refused(client.ask(**request), "BAD_REQUEST", naming=[words])
+        self.assertEqual(client.done("GET", key=key)["revision"], revision)
+
+    def test_a_nil_field_counts_as_absent(self):
+        self.clients[2].done("SET", key=self.key("k"), value=b"v", if_absent=None, limit=None)
+
+    def test_a_request_for_a_newer_release_is_unsupported(self):
+        for op in "SET", "TELEPORT":
+            reply = self.clients[3].ask(op, key=self.key("k"), value=b"v", colour="red", needs_version=999)
+            self.assert_refused(reply, "UNSUPPORTED", naming=[999])
+
+
+class RoutingIds(OnThreeNodes):
+    def test_clients_with_one_routing_id_each_get_their_own_replies(self):
+        sockets = [self.enterContext(zmq.Context.instance().socket(zmq.DEALER)) for _ in range(3)]
+        for number, socket in enumerate(sockets):
+            socket.routing_id, socket.rcvtimeo, socket.linger = b"worker", 20_000, 0
+            socket.connect(self.clients[1].address)
+            socket.send_multipart([b"", pack({"op": "NO-OP", "id": number})])
+        for number, socket in enumerate(sockets):
+            self.assertEqual(unpack(socket.recv_multipart()[-1])["id"], number)
+
+    def test_an_id_is_ignored_however_late_and_slowly_it_arrives(self):
+        """Over a real network, the client's READY can follow the node's. The value that is named like the property stays."""
+        def property_of(name, value):
+            return bytes([len(name)]) + name + len(value).to_bytes(4, "big") + value
+
+        greeting = b"\xff" + bytes(8) + b"\x7f\x03\x00" + b"NULL".ljust(52, b"\0")
+        ready = b"\x05READY" + property_of(b"Socket-Type", b"DEALER") + property_of(b"Identity", b"worker")
+        host, _, port = self.clients[1].address.removeprefix("tcp://").partition(":")
+        for number in range(2):
+            connection = self.enterContext(create_connection((host, int(port)), timeout=20))
+            connection.setsockopt(IPPROTO_TCP, TCP_NODELAY, 1)
+            connection.sendall(greeting)
+            self.receive_until(connection, b"READY")
+            for byte in b"\x04" + bytes([len(ready)]) + ready[:-1]:
+                connection.sendall(bytes([byte]))
+            request = pack({"op": "SET", "key": f"late/{number}", "value": b"\x08Identity"})
+            connection.sendall(ready[-1:] + b"\x01\x00\x00" + bytes([len(request)]) + request)
+            self.receive_until(connection, b"revision")
+            self.assertEqual(self.clients[2].done("GET", key=f"late/{number}")["value"], b"\x08Identity")
+
+    def receive_until(self, connection, wanted):
+        received = b""
+        while wanted not in received:
+            piece = connection.recv(4096)
+            self.assertTrue(piece, received)
+            received += piece
 
 
 class Frames(OnThreeNodes):

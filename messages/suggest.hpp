@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-namespace raftbus::cli {
+namespace raftbus {
 
 // The number of insertions, deletions, replacements and swaps of neighbours that turn one word into
 // the other.
@@ -20,4 +20,4 @@ std::string nearest(std::string_view word, const std::vector<std::string>& candi
 std::string did_you_mean(std::string_view word, const std::vector<std::string>& candidates,
                          const std::string& fallback = {});
 
-}  // namespace raftbus::cli
+}  // namespace raftbus

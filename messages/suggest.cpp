@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MPL-2.0
-#include "toolkit/suggest.hpp"
+#include "messages/suggest.hpp"
 
 #include <algorithm>
 #include <utility>
 
-namespace raftbus::cli {
+namespace raftbus {
 
 std::size_t edit_distance(std::string_view a, std::string_view b) {
     std::vector<std::size_t> before_last, last(b.size() + 1), row(b.size() + 1);
@@ -47,4 +47,4 @@ std::string did_you_mean(std::string_view word, const std::vector<std::string>& 
     return meant.empty() ? fallback : "did you mean " + meant + "?";
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus
