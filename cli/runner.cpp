@@ -119,11 +119,14 @@ std::optional<std::string_view> advice_on_redis_option(const Verb& verb,
 
 void check_words(const Verb& verb, const Options& options) {
     const std::size_t count = options.words.size();
-    if (count >= verb.words_min && count <= verb.words_max) return;
+    const std::size_t with_file = count + (options.given("file") ? 1 : 0);  // It is the last word.
+    if (with_file >= verb.words_min && with_file <= verb.words_max) return;
     const std::string wanted(verb.synopsis.empty() ? "no arguments" : verb.synopsis);
     std::string next = fmt::format("see raftbus {} --help", verb.name);
     if (const auto advice = advice_on_redis_option(verb, options.words))
         next = *advice;
+    else if (options.given("file"))
+        next = "--file takes the place of the last argument";
     else if (count > verb.words_max && verb.words_max > 0)
         next += "; put quotes around an argument that contains spaces";
     throw Failure(

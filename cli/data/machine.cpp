@@ -12,8 +12,10 @@ namespace {
 
 std::string machine_input(const Options& options) {
     const std::vector<std::string>& words = options.words;
-    return words.size() == 1 ? value_from(options, words[0])
-                             : fmt::to_string(fmt::join(words, " "));
+    if (options.given("file") && !words.empty())
+        throw Failure(Exit::refused, "--file replaces the arguments", "give only one of them");
+    return options.given("file") || words.size() == 1 ? last_value_from(options)
+                                                      : fmt::to_string(fmt::join(words, " "));
 }
 
 Exit print_machine_reply(const Session& session, const Value& reply) {
@@ -57,13 +59,13 @@ Verb apply_verb() {
             .details =
                 "The nodes must run a program with a state machine "
                 "(docs/start/tutorials/machine.md). Several words are joined with spaces. A single "
-                "word is interpreted as in raftbus set: - reads stdin and @FILE reads a file. "
+                "word that is - or begins with @ needs --literal. "
                 "Retries use a session, so the command is applied at most once.\n"
                 "Exit codes: 1 the machine rejected the command, 4 not executed (safe to retry), 5 "
                 "timed out (the command may or may not have been applied).",
-            .options = {kNoRetry},
+            .options = {kFile, kLiteral, kNoRetry},
             .examples = {{{"raftbus apply transfer ada bob 5", "print the machine's reply"},
-                          {"raftbus apply @command.bin -o raw", "send and receive any bytes"},
+                          {"raftbus apply --file command.bin -o raw", "send and receive any bytes"},
                           {"raftbus apply open ada 100 --trace", "show the command's path"}}},
             .words_min = 1,
             .words_max = SIZE_MAX,
@@ -80,7 +82,7 @@ Verb query_verb() {
                 "QUESTION is interpreted as in raftbus apply. The answer reflects every "
                 "command that was applied before the query began.\n"
                 "Exit code 1: the machine rejected the question.",
-            .options = {kConsistency},
+            .options = {kFile, kLiteral, kConsistency},
             .examples = {{{"raftbus query balance ada", "print the machine's answer"},
                           {"raftbus query balance ada -o json", "also print the log index"},
                           {"raftbus query balance ada --consistency local",

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "cli/data/requests.hpp"
 
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include <iostream>
@@ -8,6 +9,7 @@
 #include "messages/protocol/field.hpp"
 #include "messages/protocol/protocol.hpp"
 #include "toolkit/client/cluster_facts.hpp"
+#include "toolkit/display.hpp"
 #include "toolkit/files.hpp"
 
 namespace raftbus::cli {
@@ -25,7 +27,10 @@ const OptionSpec kStart{
 const OptionSpec kEnd{.name = "end", .value = "KEY", .help = "end of the key range (exclusive)"};
 const OptionSpec kNoRetry{.name = "no-retry",
                           .help = "send the request once, without a session, and do not retry"};
-const OptionSpec kLiteral{.name = "literal", .help = "treat - and a leading @ in a value as text"};
+const OptionSpec kLiteral{.name = "literal", .help = "accept a value that is - or begins with @"};
+const OptionSpec kFile{.name = "file",
+                       .value = "FILE",
+                       .help = "read the value from this file instead, or from stdin with -"};
 
 client::Consistency consistency_from(const Options& options) {
     return choice_named<client::Consistency>(options.text("consistency"), client::kConsistencyNames)
@@ -51,20 +56,31 @@ Value write(Session& session, NativeRequest request) {
     return session.client->ask(std::move(request), effect);
 }
 
-std::string value_from(const Options& options, const std::string& word) {
-    if (options.on("literal")) return word;
-    if (word == "-") {
-        std::string value = read_all(std::cin, kMessageBytesMax);
-        // Ctrl-D at an empty prompt cancels, as it does in the menu.
-        if (value.empty() && isatty(STDIN_FILENO) != 0)
-            throw Failure(Exit::refused, "nothing was typed, so nothing was sent",
-                          "for an empty value, pass \"\" instead of -");
-        return value;
-    }
-    if (!word.starts_with('@')) return word;
-    if (word.starts_with("@@")) return word.substr(1);
-    return read_file(word.substr(1), "the value", kMessageBytesMax,
-                     "a value that begins with @ is a file name; use @@ for a literal @");
+std::string value_from(const Options& options, const std::string& word,
+                       std::string_view file_option) {
+    if (options.on("literal") || (word != "-" && !word.starts_with('@'))) return word;
+    constexpr std::size_t kQuotedBytesMax = 60;
+    throw Failure(
+        Exit::refused,
+        fmt::format("the value {} may mean a file or text, so nothing was sent",
+                    in_quotes(word.substr(0, kQuotedBytesMax))),
+        fmt::format("to read {}, write {} {}; for the text itself, add --literal",
+                    word == "-" ? "stdin" : "a file", file_option, word == "-" ? "-" : "FILE"));
+}
+
+std::string value_in_file(const std::string& path) {
+    if (path != "-") return read_file(path, "the value", kMessageBytesMax);
+    std::string value = read_all(std::cin, kMessageBytesMax);
+    // Ctrl-D at an empty prompt cancels, as it does in the menu.
+    if (value.empty() && isatty(STDIN_FILENO) != 0)
+        throw Failure(Exit::refused, "nothing was typed, so nothing was sent",
+                      "for an empty value, pass \"\" instead of --file -");
+    return value;
+}
+
+std::string last_value_from(const Options& options) {
+    return options.given("file") ? value_in_file(options.text("file"))
+                                 : value_from(options, options.words.back());
 }
 
 std::uint64_t ttl_from(const Setting& setting) {

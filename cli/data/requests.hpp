@@ -7,7 +7,7 @@
 
 namespace raftbus::cli {
 
-extern const OptionSpec kConsistency, kAt, kStart, kEnd, kNoRetry, kLiteral;
+extern const OptionSpec kConsistency, kAt, kStart, kEnd, kNoRetry, kLiteral, kFile;
 
 client::Consistency consistency_from(const Options& options);
 // Returns a GET with what --consistency and --at say.
@@ -16,9 +16,14 @@ client::Get get_from(const Options& options, std::string_view key);
 std::uint64_t positive_option(const Options& options, std::string_view name);
 // Sends a write, and retries it unless --no-retry is given. Throws Failure unless it succeeds.
 Value write(Session& session, NativeRequest request);
-// "-" reads stdin, "@file" reads a file, and "@@text" is the value "@text", unless --literal is
-// given.
-std::string value_from(const Options& options, const std::string& word);
+// Returns a value from the command line. Without --literal, throws Failure for "-" and "@…", which
+// scripts for release 1.x use for files. `file_option` is the option that reads a file instead.
+std::string value_from(const Options& options, const std::string& word,
+                       std::string_view file_option = "--file");
+// Returns the content of a file, or of stdin for "-". Throws Failure.
+std::string value_in_file(const std::string& path);
+// Returns the content of --file if that is given, and otherwise the last argument.
+std::string last_value_from(const Options& options);
 
 // In milliseconds, rounded up; a plain number is seconds. Throws Failure.
 std::uint64_t ttl_from(const Setting& setting);

@@ -20,6 +20,9 @@ const OptionSpec kIfRevision{
     .help = "write only if the key is at this revision; 0 means that the key must not exist"};
 const OptionSpec kIfValue{
     .name = "if-value", .value = "VALUE", .help = "write only if the key has this value"};
+const OptionSpec kIfValueFile{.name = "if-value-file",
+                              .value = "FILE",
+                              .help = "write only if the key's value equals this file"};
 const OptionSpec kPrevious{.name = "prev", .help = "also print the key's previous value"};
 
 // Owns the value that a client::Condition points to.
@@ -37,8 +40,16 @@ GivenCondition condition_from(const Options& options) {
                       "--if-absent means --if-revision 0");
     }
     GivenCondition condition{options.on("if-absent") ? 0 : revision};
+    if (options.given("if-value") && options.given("if-value-file"))
+        throw Failure(Exit::refused, "--if-value and --if-value-file cannot be used together",
+                      "give only one of them");
+    if (options.text("if-value-file") == "-" && options.text("file") == "-")
+        throw Failure(Exit::refused, "--file and --if-value-file cannot both read stdin",
+                      "name a file for one of them");
     if (const Setting* value = options.find("if-value"))
-        condition.value = value_from(options, value->value);
+        condition.value = value_from(options, value->value, "--if-value-file");
+    if (const Setting* file = options.find("if-value-file"))
+        condition.value = value_in_file(file->value);
     return condition;
 }
 
@@ -62,7 +73,7 @@ Exit run_set(Session& session) {
         throw Failure(Exit::refused, "--keep-ttl cannot be used with --ttl, --lease or --sequence",
                       "--keep-ttl keeps the time to live or lease that an existing key has");
     const GivenCondition condition = condition_from(options);
-    const std::string value = value_from(options, options.words[1]);
+    const std::string value = last_value_from(options);
     client::Set set{.key = options.words[0],
                     .value = value,
                     .condition = condition.view(),
@@ -145,7 +156,7 @@ Exit run_increment(Session& session) {
 
 Exit run_append(Session& session) {
     const GivenCondition condition = condition_from(session.options);
-    const std::string value = value_from(session.options, session.options.words[1]);
+    const std::string value = last_value_from(session.options);
     const Value reply =
         write(session, client::Append{session.options.words[0], value, condition.view()});
     print_written(session, reply, fmt::format(" size {}", reply[Field::size].number()));
@@ -166,8 +177,8 @@ Verb set_verb() {
         .synopsis = "KEY VALUE",
         .summary = "set the value of a key",
         .details =
-            "VALUE is used literally, except that - reads the value from stdin and @FILE reads it "
-            "from a file (write @@ for a leading @). A write that receives no reply is retried "
+            "Give either VALUE or --file. A VALUE that is - or begins with @ needs --literal. "
+            "A write that receives no reply is retried "
             "until the timeout. Retries use a session, so the write is applied at most once.\n"
             "Exit codes: 1 a condition failed, 4 not executed (safe to retry), 5 timed out (the "
             "write may or may not have been applied).",
@@ -192,7 +203,7 @@ Verb set_verb() {
         .examples = {{{"raftbus set colour red", "write one key"},
                       {"raftbus set lock me --if-absent --ttl 10s",
                        "create a key that expires in 10 seconds; exit with 1 if it exists"},
-                      {"raftbus set photo @cat.jpg --trace",
+                      {"raftbus set photo --file cat.jpg --trace",
                        "store a file's contents and show the request's path"}}},
         .words_min = 2,
         .words_max = 2,
@@ -212,6 +223,8 @@ Verb delete_verb() {
                 "Exit code 1: the key was not found, or a condition failed.",
             .options = {kIfRevision,
                         kIfValue,
+                        kIfValueFile,
+                        kLiteral,
                         kPrevious,
                         {.name = "prefix",
                          .value = "PREFIX",
@@ -240,7 +253,7 @@ Verb increment_verb() {
             .details =
                 "The value must be a decimal 64-bit integer; a missing key counts as 0. BY "
                 "defaults to 1 and may be negative. The key keeps its time to live or lease.",
-            .options = {kIfRevision, kIfValue, kNoRetry},
+            .options = {kIfRevision, kIfValue, kIfValueFile, kLiteral, kNoRetry},
             .examples = {{{"raftbus increment visits", "add 1"},
                           {"raftbus increment stock -3", "subtract 3"},
                           {"raftbus increment ticket -o json",
@@ -257,12 +270,12 @@ Verb append_verb() {
             .synopsis = "KEY VALUE",
             .summary = "append bytes to a value",
             .details =
-                "VALUE is interpreted as in raftbus set: - reads stdin and @FILE reads a file. A "
+                "Give either VALUE or --file, as for raftbus set. A "
                 "missing key counts as empty. The key keeps its time to live or lease.",
-            .options = {kIfRevision, kIfValue, kLiteral, kNoRetry},
+            .options = {kIfRevision, kIfValue, kIfValueFile, kFile, kLiteral, kNoRetry},
             .examples = {{{"raftbus append guests ,ada", "append to a list"},
-                          {"date | raftbus append visits -", "append a line from stdin"},
-                          {"raftbus append notes @more.txt --if-revision 1043",
+                          {"date | raftbus append visits --file -", "append a line from stdin"},
+                          {"raftbus append notes --file more.txt --if-revision 1043",
                            "append only if the key is still at this revision"}}},
             .words_min = 2,
             .words_max = 2,

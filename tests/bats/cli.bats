@@ -44,8 +44,8 @@ field() { python3 -c 'import json, sys; print(eval(sys.argv[1], {"d": json.load(
     local file=$BATS_TEST_TMPDIR/bytes
     head -c 100000 /dev/urandom >"$file"
     printf '\0\n\r\xff' >>"$file"
-    raftbus set from-stdin - <"$file"
-    raftbus set from-file "@$file"
+    raftbus set from-stdin --file - <"$file"
+    raftbus set from-file --file "$file"
     raftbus get from-stdin | cmp - "$file"
     raftbus get from-file | cmp - "$file"
 }
@@ -53,11 +53,11 @@ field() { python3 -c 'import json, sys; print(eval(sys.argv[1], {"d": json.load(
 @test "values that look like options, files or stdin" {
     run -0 raftbus set negative -5
     [ "$(raftbus get negative)" = -5 ]
-    run -0 raftbus set at @@home
+    run -0 raftbus set at --literal @home
     [ "$(raftbus get at)" = @home ]
     run -0 raftbus set dashes -- --dashes
     [ "$(raftbus get dashes)" = --dashes ]
-    run -2 raftbus set missing @/no/such/file
+    run -2 raftbus set missing --file /no/such/file
     says "/no/such/file"
 }
 
@@ -66,7 +66,7 @@ field() { python3 -c 'import json, sys; print(eval(sys.argv[1], {"d": json.load(
     run -0 raftbus get wort -o json
     [ "$(field 'd["value"]' <<<"$output")" = grün ]
     [ "$(field 'd["revision"] > 0' <<<"$output")" = True ]
-    printf '\xff\x00' | raftbus set bytes -
+    printf '\xff\x00' | raftbus set bytes --file -
     run -0 raftbus get bytes -o json
     [ "$(field 'd["value"]["base64"]' <<<"$output")" = /wA= ]
     run -1 --separate-stderr raftbus get no-such-key -o json
@@ -76,7 +76,7 @@ field() { python3 -c 'import json, sys; print(eval(sys.argv[1], {"d": json.load(
 }
 
 @test "text escapes unprintable bytes" {
-    printf 'a\x01\n' | raftbus set control -
+    printf 'a\x01\n' | raftbus set control --file -
     run -0 raftbus get control -o text
     [ "$output" = 'a\x01\x0A' ] || [ "$output" = 'a\x01\x0a' ]
 }

@@ -94,7 +94,7 @@ END
     run -2 bash -c '"$RAFTBUS_BIN" set k - -t 5s </dev/zero'
     says "16 MiB at most"
     # shellcheck disable=SC2016
-    run -2 bash -c 'head -c 2000000 /dev/zero | "$RAFTBUS_BIN" set k -'
+    run -2 bash -c 'head -c 2000000 /dev/zero | "$RAFTBUS_BIN" set k --file -'
     says "TOO_LARGE" "1048576"
 }
 
@@ -103,8 +103,16 @@ END
     mkdir "$BATS_TEST_TMPDIR/folder"
     export FOLDER=$BATS_TEST_TMPDIR/folder
     refused_alike <<'END'
-2;/no/such/file|@@;set k @/no/such/file
-2;folder|Is a directory;set k @$FOLDER
+2;/no/such/file|No such file;set k --file /no/such/file
+2;--file FILE|--literal;set k @/etc/hostname
+2;--file -|--literal;set k -
+2;--file FILE|--literal;put -- k @@x
+2;--file FILE|--literal;append k @x
+2;--file FILE|--literal;apply @x
+2;--file -|--literal;query -
+2;--if-value-file FILE|--literal;delete k --if-value @x
+2;--file takes the place;set k v --file /etc/hostname
+2;folder|Is a directory;set k --file $FOLDER
 2;/no/such/file|No such file;txn /no/such/file
 2;not JSON;txn
 2;/no/such/file|No such file;import /no/such/file

@@ -59,7 +59,7 @@ InputBuffer::int_type InputBuffer::underflow() {
     constexpr const char* kInterrupted = "interrupted while reading the input";
     if (g_script_readers > 0 && this != &script_buffer() && consumes_standard_input(fd_))
         throw Failure(Exit::refused, "cannot read from stdin, because stdin holds this script",
-                      "put the data on the line or in a file; set --literal KEY - stores a hyphen");
+                      "put the data on the line, or name a file");
     if (const std::string prompt = std::exchange(prompt_, {}); !prompt.empty() && is_terminal_)
         std::cerr << prompt << std::endl;
     for (;;) {

@@ -47,7 +47,7 @@ class Input(OnTerminal):
 
     def test_a_signal_ends_the_wait_for_a_pipe_and_discards_the_partial_value(self) -> None:
         cluster = self.cluster()
-        for words in ["set", "k", "-"], ["set", "k", "@/dev/stdin"], ["shell"]:
+        for words in ["set", "k", "--file", "-"], ["set", "k", "--file", "/dev/stdin"], ["shell"]:
             with self.subTest(words), subprocess.Popen(self.command(cluster, *words), stdin=subprocess.PIPE,
                                                        stderr=subprocess.PIPE) as reader:
                 self.addCleanup(reader.kill)

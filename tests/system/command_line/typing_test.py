@@ -212,7 +212,7 @@ class TypedBytes(WithOneNode):
 class Scripts(WithOneNode):
     def test_no_command_consumes_the_remaining_lines(self):
         self.store("city", "Paris")
-        readers = ["set city -", "append city -", "set city @/dev/stdin", "delete city --if-value -", "txn -",
+        readers = ["set city --file -", "append city --file -", "set city --file /dev/stdin", "delete city --if-value-file -", "txn -",
                    "txn /dev/stdin", "apply -"]
         done = self.script("shell", "".join(f"{reader}\nincrement lines\n" for reader in readers).encode())
         self.assertEqual(done.returncode, 2)
@@ -221,7 +221,7 @@ class Scripts(WithOneNode):
 
     def test_a_script_can_store_a_hyphen_and_a_file(self):
         self.file.write_text("from a file")
-        lines = f"set --literal a -\nappend --literal a @b\nset b @{self.file}\nmenu -t 30s\n2 c\n-\n5\nset d 1\n"
+        lines = f"set --literal a -\nappend --literal a @b\nset b --file {self.file}\nmenu -t 30s\n2 c\n-\n5\nset d 1\n"
         self.assertEqual(self.script("shell", lines.encode()).returncode, 0)
         self.assertEqual(self.contents(self.node), {b"a": b"-@b", b"b": b"from a file", b"c": b"-", b"d": b"1"})
 

@@ -26,7 +26,7 @@ class Surroundings(WithClusters):
             self.stop(cluster)
             cluster.start()
             self.assertEqual(self.done(cluster, "GET", key="k")["value"], b"v")
-            from_stdin = subprocess.run([*CLOSED, *self.command(cluster, "set", "k", "-")], check=False)
+            from_stdin = subprocess.run([*CLOSED, *self.command(cluster, "set", "k", "--file", "-")], check=False)
             self.assertEqual(from_stdin.returncode, 2, "a closed stdin is not an empty value")
 
     def test_a_log_that_nobody_reads_costs_only_lines(self):
