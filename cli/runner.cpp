@@ -319,8 +319,6 @@ void Runner::resolve_common(Options& options) const {
         throw Failure(Exit::refused, fmt::format("cannot read {}: {}", path, text.error().message),
                       "correct or remove the file");
     add_file(options, common_options(), path, *text);
-    for (const Ambiguity& ambiguity : options.ambiguities)
-        err_ << "raftbus: warning: " << ambiguity.warning() << '\n';
 }
 
 Output Runner::output_for(const Options& options) const {

@@ -409,8 +409,6 @@ void Inspector::reload() try {
     const NodeSettings settings = node_settings(fresh);
     log_.set_level(settings.log_level);
     slow_from_ = settings.slow_request;
-    for (const Ambiguity& ambiguity : settings.ambiguities)
-        log_.logger()->warn("{}", ambiguity.warning());
     Options in_force;
     for (const OptionSpec& spec : node_option_specs()) {
         const bool reloadable = is_reloadable(spec.name);

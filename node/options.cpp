@@ -200,7 +200,6 @@ std::vector<client::CommonOption> common_options_of(NodeSettings& settings) {
 // Copies the values that several actors need, and checks the actors' own preconditions.
 void complete_actors(const Options& options, NodeSettings& settings) {
     derive_timing(options, settings);
-    settings.lease_warning = lease_unit_warning(options);
     settings.gateway.leases = settings.raft.lease.has_value();
     settings.gateway.common_options = common_options_of(settings);
     settings.gateway.history = settings.state.history;
@@ -212,7 +211,6 @@ void complete_actors(const Options& options, NodeSettings& settings) {
 
 NodeSettings read_rows(const Options& options) {
     NodeSettings settings;
-    settings.ambiguities = options.ambiguities;
     for (const node_config::Row& row : node_config::kRows)
         if (const Setting* setting = options.find(row.name)) read_row(row, *setting, settings);
     return settings;

@@ -111,8 +111,6 @@ struct NodeSettings {
     std::uint64_t record_values = 0;           // bytes of values.rbt; 0: there is no such file
     bool allow_faults = false;
     bool accept_new_replies = false;
-    std::vector<Ambiguity> ambiguities;  // of all sources and values
-    std::string lease_warning;           // Empty if there is none. It never prevents a start.
     std::vector<DerivedOption> derived;
 
     // Returns an empty string if the program has no user's machine.

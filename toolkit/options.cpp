@@ -89,16 +89,13 @@ Setting checked(const OptionSpec& spec, Setting setting) {
 void add_config_line(Options& options, const OptionSpec& spec, const ConfigLine& line,
                      const std::string& path) {
     Setting setting{line.value, fmt::format("{} in {}", line.name, path), line.verbatim};
-    if (spec.value.empty() && line.verbatim.empty()) {
-        options.ambiguities.push_back({setting.where + " has no value", "treating it as true",
-                                       fmt::format("write {0} = true or {0} = false", line.name)});
-        setting.value = "true";
-    }
+    if (spec.value.empty() && line.verbatim.empty())
+        throw Failure(Exit::refused, setting.where + " has no value",
+                      fmt::format("write {0} = true or {0} = false", line.name));
     if (spec.free_text && line.hash_touches_value)
-        options.ambiguities.push_back(
-            {setting.where + " contains a # that may or may not begin a comment",
-             "using " + excerpt_of(line.value),
-             "put quotes around the value, or a space before the comment"});
+        throw Failure(Exit::refused,
+                      setting.where + " contains a # that may or may not begin a comment",
+                      "put quotes around the value, or a space before the comment");
     options.add(line.name, checked(spec, std::move(setting)));
 }
 
@@ -111,15 +108,14 @@ std::string variable_name(std::string_view option) {
     return name;
 }
 
-void report_repeated_name(Options& options, const ConfigLine& first, const ConfigLine& again,
-                          const std::string& path) {
-    const std::string problem = fmt::format("{} is set twice in {}, on lines {} and {}", first.name,
-                                            path, first.number, again.number);
-    if (again.in_section)
-        throw Failure(Exit::refused, problem,
-                      "section headers are ignored; use a separate file for each node or cluster");
-    options.ambiguities.push_back(
-        {problem, fmt::format("using line {}", first.number), "remove one of the lines"});
+[[noreturn]] void refuse_repeated_name(const ConfigLine& first, const ConfigLine& again,
+                                       const std::string& path) {
+    throw Failure(Exit::refused,
+                  fmt::format("{} is set twice in {}, on lines {} and {}", first.name, path,
+                              first.number, again.number),
+                  again.in_section
+                      ? "section headers are ignored; use a separate file for each node or cluster"
+                      : "remove one of the lines");
 }
 
 void add_config_lines(Options& options, const std::vector<OptionSpec>& specs,
@@ -133,15 +129,15 @@ void add_config_lines(Options& options, const std::vector<OptionSpec>& specs,
                            fmt::format(" in {}, line {}", path, line.number),
                            "use --help to list the options");
         const auto [first, is_first] = first_lines.emplace(line.name, &line);
-        if (line.name == "config" && is_first)
-            options.ambiguities.push_back(
-                {fmt::format("config in {} cannot include another file", path), "ignoring the line",
-                 "copy the other file's settings into this file"});
+        if (line.name == "config")
+            throw Failure(Exit::refused,
+                          fmt::format("config in {} cannot include another file", path),
+                          "copy the other file's settings into this file");
         if (stronger.given(line.name)) continue;
         if (is_first)
             add_config_line(options, *spec, line, path);
         else if (line.value != first->second->value)
-            report_repeated_name(options, *first->second, line, path);
+            refuse_repeated_name(*first->second, line, path);
     }
 }
 

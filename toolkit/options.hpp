@@ -42,21 +42,10 @@ struct Setting {
     std::string verbatim{};
 };
 
-// A setting that older releases accepted, but that probably does not mean what its author intended.
-// The caller either refuses it, or continues with a warning so that a working setup keeps working.
-struct Ambiguity {
-    std::string problem;   // names the setting and its source
-    std::string fallback;  // the interpretation that applies if the caller continues
-    std::string next;      // how to remove the ambiguity
-
-    std::string warning() const { return problem + "; " + fallback + "; " + next; }
-};
-
 class Options {
 public:
     std::vector<std::string> words;  // the arguments that are not options, in order
     std::map<std::string, std::vector<std::string>> lists;  // of the options that repeat
-    std::vector<Ambiguity> ambiguities;                     // found in the environment and in files
 
     // Returns words[index], or `fallback` if there are fewer words.
     std::string word(std::size_t index, const char* fallback = "") const {

@@ -126,10 +126,7 @@ std::set<std::string> nonzero_settings(Session& session) {
 Value::Map settings_from(Session& session, const std::string& name,
                          const std::optional<std::string>& text) {
     if (name == "history") {
-        std::vector<Ambiguity> ambiguities;
-        const HistoryLimits limits = history_from({text.value_or("off"), name}, ambiguities);
-        if (!ambiguities.empty())
-            throw Failure(Exit::refused, ambiguities.front().problem, ambiguities.front().next);
+        const HistoryLimits limits = history_from({text.value_or("off"), name});
         const auto set_to = [&](std::uint64_t value) { return text ? Value(value) : Value(); };
         Value::Map all{{"history-time", set_to(limits.time_ms)},
                        {"history-revisions", set_to(limits.revisions)},
@@ -166,7 +163,8 @@ Value::Map settings_from(Session& session, const std::string& name,
     const auto time =
         std::chrono::ceil<std::chrono::milliseconds>(duration_of(given, std::chrono::seconds(1)));
     if (number_from(*text))
-        session.output.note(fmt::format("{} {} has no unit, so it counts as seconds", name, *text));
+        refuse(given, "has no unit",
+               fmt::format("write {0}s for seconds, or {0}h for hours", *text));
     return {{name, static_cast<std::uint64_t>(time.count())}};
 }
 

@@ -32,7 +32,6 @@ Exit run_node(Session& session) {
     }
     NodeSettings settings = node_settings(options);
     use_machine(settings, session.runner.machine());
-    refuse_on_first_start(settings.ambiguities, settings.data);
     return with_disk_advice(
         settings.data, [&] { return NodeProcess(settings).run(options, settings, read_options); });
 }

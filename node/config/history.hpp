@@ -7,8 +7,8 @@
 
 namespace raftbus::cli {
 
-// Accepts "1h", "100000" (revisions), "512MiB", a comma-separated list of these, or "off". Appends
-// to `ambiguities` if the text has another plausible meaning. Throws Failure{refused}.
-HistoryLimits history_from(const Setting& setting, std::vector<Ambiguity>& ambiguities);
+// Accepts "1h", "100000revisions", "512MiB", a comma-separated list of these, or "off". Throws
+// Failure{refused}, also if the text has more than one plausible meaning.
+HistoryLimits history_from(const Setting& setting);
 
 }  // namespace raftbus::cli

@@ -138,7 +138,7 @@ void read_plain_client(const Setting& setting, NodeSettings& settings) {
 }
 
 void read_history(const Setting& setting, NodeSettings& settings) {
-    settings.state.history = history_from(setting, settings.ambiguities);
+    settings.state.history = history_from(setting);
 }
 
 void read_election_timeout(const Setting& setting, NodeSettings& settings) {

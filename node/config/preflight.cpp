@@ -8,7 +8,6 @@
 #include <filesystem>
 
 #include "bus/peers/endpoint.hpp"
-#include "node/config/sources.hpp"
 #include "node/config/table.hpp"
 #include "toolkit/failure.hpp"
 #include "toolkit/key_files.hpp"
@@ -50,12 +49,9 @@ void check_directories(const Options& options) {
 
 std::vector<std::string> check_node_options(const Options& options) {
     const NodeSettings settings = partial_node_settings(options);
-    refuse_on_first_start(settings.ambiguities, settings.data);
     check_binds(settings);
     check_directories(options);
     std::vector<std::string> warnings;
-    for (const Ambiguity& ambiguity : settings.ambiguities) warnings.push_back(ambiguity.warning());
-    if (!settings.lease_warning.empty()) warnings.push_back(settings.lease_warning);
     if (const std::string warning = memory_warning(settings); !warning.empty())
         warnings.push_back(warning);
     if (settings.keys.empty()) return warnings;

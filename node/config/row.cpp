@@ -43,14 +43,10 @@ struct ReadValue {
     // A number without a unit counts as seconds only if it is too large to be meant as days.
     void operator()(const Retention& kind) const {
         const Duration keep = duration_of(setting, 1s);
-        if (keep == 0s || keep >= 24h || keep == duration_of(setting, 1us)) {
-            kind.at(settings) = keep;
-            return;
-        }
-        settings.ambiguities.push_back(
-            {fmt::format("{} {}: has no unit", setting.where, setting.value),
-             "deleting no files because of their age",
-             fmt::format("write {0}d for days, or {0}s for seconds", setting.value)});
+        if (keep < 24h && keep != duration_of(setting, 1us))
+            refuse(setting, "has no unit",
+                   fmt::format("write {0}d for days, or {0}s for seconds", setting.value));
+        kind.at(settings) = keep;
     }
     void operator()(const Path& kind) const { kind.at(settings) = setting.value; }
     void operator()(const Address& kind) const { kind.at(settings) = address_of(setting); }

@@ -7,7 +7,6 @@
 
 #include "clients/cpp/core/user_files.hpp"
 #include "node/config/table.hpp"
-#include "node/config/timing.hpp"
 #include "os/text_file.hpp"
 #include "toolkit/failure.hpp"
 #include "toolkit/files.hpp"
@@ -21,28 +20,17 @@ bool path_exists(const std::string& path) {
     return std::filesystem::exists(path, error);
 }
 
-// A directory that this user may not search counts as initialized, for --print-config.
-bool has_started_before(const std::string& data) {
-    std::error_code error;
-    return !data.empty() && (std::filesystem::exists(data + "/identity", error) || error);
-}
-
 void add_config_file(Options& options, const Setting& config, const Environment& environment) {
     const std::string path =
         path_exists(config.value) ? config.value : expand_home(config.value, environment);
     const std::string bytes =
         read_file(path, "the configuration", kTextFileBytesMax,
                   config.where + " must be a file with lines of the form name = value");
-    if (bytes.size() <= kTextFileBytesMax)
-        return add_file(options, node_option_specs(), path, bytes);
-    const Ambiguity too_large{fmt::format("cannot read all of {}: {}", path, kTextFileTooLarge),
-                              "using only its beginning", "shorten the file, or check the path"};
-    options.ambiguities.push_back(too_large);
-    try {
-        add_file(options, node_option_specs(), path, bytes);
-    } catch (const Failure&) {
-        throw Failure(Exit::refused, too_large.problem, too_large.next);
-    }
+    if (bytes.size() > kTextFileBytesMax)
+        throw Failure(Exit::refused,
+                      fmt::format("cannot read all of {}: {}", path, kTextFileTooLarge),
+                      "shorten the file, or check the path");
+    add_file(options, node_option_specs(), path, bytes);
 }
 
 // Returns why a path is probably not the one that its author meant; empty if it is plausible.
@@ -61,29 +49,23 @@ std::string_view doubt_about_path(const std::string& path) {
     return {};
 }
 
-// If an older release has created a file under the verbatim text, the node must keep using it:
-// otherwise the node would start without its data.
+// If an older release has created a file under the verbatim text, the node must not start without
+// that data.
 void resolve_path(Options& options, std::string_view name, const Environment& environment) {
     const Setting* found = options.find(name);
     if (found == nullptr) return;
     if (name == node_config::Name("key-file").text && found->value == "none") return;
     Setting setting = *found;
-    const std::string meant = expand_home(setting.value, environment);
-    if (meant != setting.verbatim && path_exists(setting.verbatim)) {
-        options.ambiguities.push_back(
-            {fmt::format("{} means {}, but its literal text is the existing path {}", setting.where,
-                         excerpt_of(meant),
-                         excerpt_of(std::filesystem::absolute(setting.verbatim).string())),
-             "using the literal name", "stop the node, and rename that path to the intended one"});
-        setting.value = setting.verbatim;
-    } else {
-        if (const std::string_view doubt = doubt_about_path(meant); !doubt.empty())
-            options.ambiguities.push_back(
-                {fmt::format("{} {}: {}", setting.where, excerpt_of(meant), doubt),
-                 "using the path as it is written",
-                 "write the full path, or remove the option to use its default"});
-        setting.value = meant;
-    }
+    setting.value = expand_home(setting.value, environment);
+    if (setting.value != setting.verbatim && path_exists(setting.verbatim))
+        throw Failure(Exit::refused,
+                      fmt::format("{} means {}, but its literal text is the existing path {}",
+                                  setting.where, excerpt_of(setting.value),
+                                  excerpt_of(std::filesystem::absolute(setting.verbatim).string())),
+                      "stop the node, and rename that path to the intended one");
+    if (const std::string_view doubt = doubt_about_path(setting.value); !doubt.empty())
+        refuse(setting, std::string(doubt),
+               "write the full path, or remove the option to use its default");
     options.replace(name, std::move(setting));
 }
 
@@ -97,12 +79,16 @@ void resolve_cluster_name(Options& options, const std::string& data) {
         options.replace(name, {found->verbatim, found->where, found->verbatim});
 }
 
-// In a file, LEASE_DURATION = 5 means five seconds. A number that works as milliseconds keeps that
-// meaning.
+// In a file, LEASE_DURATION = 5 means five seconds. In release 1.x, 30 and more were milliseconds.
 void resolve_lease_unit(Options& options) {
-    if (!lease_is_too_short_for_milliseconds(options)) return;
     const std::string_view name = node_config::Name("lease-duration").text;
-    Setting setting = *options.find(name);
+    const Setting* found = options.find(name);
+    if (found == nullptr || found->value.find_first_not_of("0123456789.") != std::string::npos)
+        return;
+    Setting setting = *found;
+    if (duration_of(setting, 1s) >= 30s)
+        refuse(setting, "has no unit",
+               fmt::format("write {0}ms for milliseconds, or {0}s for seconds", setting.value));
     setting.value += 's';
     setting.where += " (read as seconds)";
     options.replace(name, std::move(setting));
@@ -125,15 +111,8 @@ Options read_node_options(Options flags, const Environment& environment) {
             resolve_path(options, row.name, environment);
     const std::string data = options.text(node_config::Name("data").text);
     resolve_cluster_name(options, data);
-    // An ambiguity may be the cause of other errors, such as a missing option, so it comes first.
-    refuse_on_first_start(options.ambiguities, data);
     if (file_may_set_lease) resolve_lease_unit(options);
     return options;
-}
-
-void refuse_on_first_start(const std::vector<Ambiguity>& ambiguities, const std::string& data) {
-    if (!ambiguities.empty() && !has_started_before(data))
-        throw Failure(Exit::refused, ambiguities.front().problem, ambiguities.front().next);
 }
 
 }  // namespace raftbus::cli

@@ -194,7 +194,8 @@ inline constexpr Row kRows[] = {
      .kind = Custom{"LIMITS", read_history},
      .help =
          "how much history to keep for reads at past revisions: a time (1h), a number of revisions "
-         "(100000), a size on disk (512MiB), or a comma-separated combination (default off)",
+         "(100000revisions), a size on disk (512MiB), or a comma-separated combination (default "
+         "off)",
      .example = "off",
      .section = "history and archive"},
     {.name = "archive",

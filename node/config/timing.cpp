@@ -92,41 +92,10 @@ private:
     RaftOptions& raft_;
 };
 
-bool lacks_time_unit(std::string_view time) {
-    return time.find_first_not_of("0123456789.") == std::string_view::npos;
-}
-
 }  // namespace
 
 void derive_timing(const Options& options, NodeSettings& settings) {
     TimingDerivation(options, settings).run();
-}
-
-bool lease_is_too_short_for_milliseconds(const Options& options) {
-    using node_config::Name;
-    constexpr Duration kPlausibleLease = 30ms;
-    const std::string text = options.text(Name("lease-duration").text);
-    if (!lacks_time_unit(text)) return false;
-    const Duration lease = duration_from(text, 1ms).value_or(0s);
-    if (lease == 0s || lease >= kPlausibleLease) return false;
-
-    NodeSettings settings;
-    for (const Name name : {Name("heartbeat"), Name("election-timeout"), Name("lease-duration"),
-                            Name("clock-drift"), Name("storage-stall")}) {
-        const auto* row = std::ranges::find(node_config::kRows, name.text, &node_config::Row::name);
-        if (const Setting* setting = options.find(name.text)) read_row(*row, *setting, settings);
-    }
-    derive_timing(options, settings);
-    return lease <= settings.raft.heartbeat;
-}
-
-std::string lease_unit_warning(const Options& options) {
-    const Setting* lease = options.find(node_config::Name("lease-duration").text);
-    if (lease == nullptr || !lacks_time_unit(lease->value)) return {};
-    return fmt::format(
-        "{0} {1}: has no unit, and counts milliseconds; write {1}ms to keep that, or {1}s for "
-        "seconds",
-        lease->where, lease->value);
 }
 
 }  // namespace raftbus::cli

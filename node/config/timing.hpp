@@ -12,13 +12,4 @@ namespace raftbus::cli {
 // Adjusts `settings.raft`, and lists the changed options in `settings.derived`.
 void derive_timing(const Options& options, NodeSettings& settings);
 
-// Returns whether the option lease-duration is a number without a unit, below 30, that is not
-// longer than the heartbeat when read as milliseconds. No node can run with such a lease.
-// Throws Failure{refused} for an invalid timing option.
-bool lease_is_too_short_for_milliseconds(const Options& options);
-
-// Returns a warning if the option lease-duration has no unit and counts milliseconds, because a
-// smaller number in a file counts seconds. Otherwise returns an empty text.
-std::string lease_unit_warning(const Options& options);
-
 }  // namespace raftbus::cli

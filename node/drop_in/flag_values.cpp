@@ -16,10 +16,33 @@
 namespace raftbus::cli::drop_in {
 namespace {
 
-std::string advice_on_flag(std::string_view unknown) {
+std::vector<std::string> flag_names() {
     std::vector<std::string> names;
     for (const Flag& flag : kFlags) names.emplace_back(flag.name);
-    return did_you_mean(unknown, names, "raftbus etcd --help lists the flags");
+    return names;
+}
+
+std::string advice_on_flag(std::string_view unknown) {
+    return did_you_mean(unknown, flag_names(), "raftbus etcd --help lists the flags");
+}
+
+// Refuses an unknown key if it seems to mean a setting of the directory, the identity or TLS.
+// Without that setting, the member could serve an empty store, or serve it to anybody.
+void refuse_harmful_misspelling(const YamlEntry& entry, const std::string& where) {
+    constexpr std::string_view kHarmfulParts[] = {
+        "-dir",  "name", "initial-cluster", "peer-urls", "listen-client-urls", "cert",
+        "-file", "tls",  "cipher",          "security"};
+    std::vector<std::string> names = flag_names();
+    names.insert(names.end(), {"client-transport-security", "peer-transport-security"});
+    std::string written = entry.section.empty() ? entry.key : entry.section;
+    std::ranges::replace(written, '_', '-');
+    const std::string meant = nearest(written, names);
+    const Flag* const flag = find_flag(meant);
+    if (flag != nullptr && flag->use != Use::honoured) return;
+    if (std::ranges::any_of(kHarmfulParts, [&](auto part) { return meant.contains(part); }))
+        throw Failure(Exit::refused,
+                      where + " is unknown, and ignoring it could lose or expose data",
+                      "did you mean " + meant + "? Correct or remove the line");
 }
 
 std::string upper_snake_case(std::string name) {
@@ -200,15 +223,16 @@ void FlagValues::read_yaml(const std::string& path) {
         const Flag* const flag = find_flag(name);
         if (flag != nullptr && flag->is_typed() && entry.is_quoted && entry.value.empty())
             refuse_empty(where);
-        if (flag != nullptr && name != "help" && name != "version")
+        if (flag != nullptr && name != "help" && name != "version") {
             set(*flag, flag_value_of(*flag, entry), where);
-        else if (entry.value.empty())
             continue;
-        else if (name.ends_with("-transport-security") || entry.section.ends_with("-security"))
+        }
+        if (entry.value.empty()) continue;
+        if (name.ends_with("-transport-security") || entry.section.ends_with("-security"))
             throw Failure(Exit::refused, where + " is not a supported setting of TLS",
                           "correct or remove the line");
-        else
-            warnings_.push_back(where + " is unknown and has no effect; " + advice_on_flag(name));
+        refuse_harmful_misspelling(entry, where);
+        warnings_.push_back(where + " is unknown and has no effect; " + advice_on_flag(name));
     }
 }
 

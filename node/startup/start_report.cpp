@@ -9,8 +9,6 @@
 namespace raftbus::cli {
 
 void log_settings(const NodeSettings& settings, spdlog::logger& log) {
-    for (const Ambiguity& ambiguity : settings.ambiguities) log.warn("{}", ambiguity.warning());
-    if (!settings.lease_warning.empty()) log.warn("{}", settings.lease_warning);
     for (const DerivedOption& option : settings.derived)
         log.info("{} is {}, which follows from {}", option.name, option.value, option.cause);
     if (const std::string warning = memory_warning(settings); !warning.empty())

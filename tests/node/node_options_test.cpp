@@ -253,26 +253,22 @@ TEST(NodeOptions, EveryValueOfTheExampleFileIsValidForItsRow) {
         if (row.name == "cpus") continue;  // The valid values depend on the machine.
         NodeSettings settings;
         EXPECT_NO_THROW(read_row(row, {value, std::string(row.name)}, settings)) << row.name;
-        EXPECT_TRUE(settings.ambiguities.empty()) << row.name;
     }
 }
 
-TEST(NodeOptions, HistoryLimitsAreUnderstoodOrAmbiguous) {
+TEST(NodeOptions, HistoryLimitsAreUnderstoodOrRefused) {
     const HistoryLimits all{.time_ms = 5'400'000, .revisions = 100'000, .bytes = 512 << 20};
-    for (const char* text : {"1h30m,100000,512M", "100,000, 1.5 h, 0.5GiB", "90m,100,000,512MiB"}) {
-        const NodeSettings settings = settings_with({"--history", text});
-        EXPECT_EQ(settings.state.history, all) << text;
-        EXPECT_TRUE(settings.ambiguities.empty()) << text;
-    }
-    for (const char* text : {"1h,2h", "1,5h", "1,500MiB", "16,000MiB", "100.000", "100K", ","})
-        EXPECT_EQ(settings_with({"--history", text}).ambiguities.size(), 1U) << text;
+    for (const char* text : {"1h30m,100000revisions,512M", "100,000 revisions, 1.5 h, 0.5GiB",
+                             "90m,100,000Revisions,512MiB"})
+        EXPECT_EQ(settings_with({"--history", text}).state.history, all) << text;
+    for (const char* text : {"24", "100,000", "1h,100000", "1h,2h", "1,5h", "1,500MiB", "16,000MiB",
+                             "100.000", "100K", ",", "revisions"})
+        EXPECT_THROW(settings_with({"--history", text}), Failure) << text;
 }
 
-TEST(NodeOptions, ARetentionWithoutAUnitDeletesNothingUnlessItCanOnlyBeSeconds) {
-    const NodeSettings bare = settings_with({"--audit-keep", "90", "--archive-keep", "30"});
-    EXPECT_EQ(bare.audit.keep, 0s);
-    EXPECT_EQ(bare.archive.keep, 0s);
-    EXPECT_EQ(bare.ambiguities.size(), 2U);
+TEST(NodeOptions, ARetentionWithoutAUnitIsRefusedUnlessItCanOnlyBeSeconds) {
+    for (const char* option : {"--audit-keep", "--archive-keep"})
+        EXPECT_THROW(settings_with({option, "90"}), Failure);
     EXPECT_EQ(settings_with({"--audit-keep", "90s"}).audit.keep, 90s);
     EXPECT_EQ(settings_with({"--audit-keep", "604800"}).audit.keep, 7 * 24h);
 }

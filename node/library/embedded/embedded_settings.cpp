@@ -104,7 +104,6 @@ NodeSettings embedded_settings(const Options& options, const MachineType& machin
     if (!has_client_port) settings.client = settings.client_bind = "";
     settings.threads.scheduling = Scheduling::normal;
     use_machine(settings, &machine);
-    refuse_on_first_start(settings.ambiguities, settings.data);
     return settings;
 }
 

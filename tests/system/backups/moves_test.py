@@ -50,7 +50,7 @@ class Moves(WithClusters):
         self.assertTrue(5_000 < self.token(first) < self.token(second) < 10**14)
 
     def test_skipped_revisions_do_not_count_against_the_history(self) -> None:
-        cluster = self.cluster("--history", 50)
+        cluster = self.cluster("--history", "50revisions")
         old = self.done(cluster, "SET", key="k", value="old")["revision"]
         self.done(cluster, "DELETE", key="k")
         for above in 2**41, 2**42:

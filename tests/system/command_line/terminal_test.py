@@ -14,7 +14,7 @@ from harness.commands import WithClusters
 from harness.terminal import Terminal
 
 CTRL_C, CTRL_D, PROMPT = "\x03", "\x04", "Ctrl-C to cancel"
-READERS = (["import"], ["txn"], ["txn", "-"], ["set", "k", "-"], ["append", "k", "-"],
+READERS = (["import"], ["txn"], ["txn", "-"], ["set", "k", "--file", "-"], ["append", "k", "--file", "-"],
            ["delete", "k", "--if-value", "-"])
 
 

@@ -111,7 +111,7 @@ class Interruption(WithOneNode):
         self.store("city", "Paris")
         for words, typed, shown in ((["menu"], "2 city\rLis", "value> Lis"),
                                     (["shell"], "set city Lis", "> set city Lis"),
-                                    (["set", "city", "-"], "Lis\r", READER_PROMPT)):
+                                    (["set", "city", "--file", "-"], "Lis\r", READER_PROMPT)):
             command = ["sh", "-c", 'trap "" HUP; exec "$@"', "sh", *self.command(self.node, *words)]
             with self.subTest(words), Terminal(command) as terminal:
                 terminal.type(typed)
@@ -133,12 +133,12 @@ class Interruption(WithOneNode):
     def test_neither_an_empty_input_nor_a_line_that_the_terminal_has_cut_is_stored(self):
         self.store("city", "Paris")
         for keys, message in (CTRL_D, "nothing was typed"), (b"x" * 4_100 + ENTER, "cuts lines"):
-            terminal = self.terminal("set", "city", "-", locale="C")
+            terminal = self.terminal("set", "city", "--file", "-", locale="C")
             terminal.read_until(READER_PROMPT)
             terminal.type(keys)
             terminal.read_until(message)
             self.assertEqual((terminal.finish()[0], self.stored("city")), (2, b"Paris"))
-        terminal = self.terminal("set", "city", "-", locale="C")
+        terminal = self.terminal("set", "city", "--file", "-", locale="C")
         terminal.type(b"x" * 4_094 + ENTER + CTRL_D)
         self.assertEqual((terminal.finish()[0], self.stored("city")), (0, b"x" * 4_094 + b"\n"))
 

@@ -122,7 +122,7 @@ def read_past(client, revisions):
 
 def write_old_data(home):
     """Lets the release write a data directory and a backup with a history of several pages."""
-    cluster = Cluster(1, [*OPTIONS, "--history", "100000"])
+    cluster = Cluster(1, [*OPTIONS, "--history", "100000revisions"])
     cluster.node(1).program = OLD
     with cluster, cluster.client(1) as client:
         cluster.wait_for_version()
@@ -146,7 +146,7 @@ class OfVersion8(unittest.TestCase):
         self.past = json.loads((self.home / "past.json").read_text())
 
     def test_a_data_directory_keeps_its_history_through_the_conversion(self):
-        cluster = Cluster(1, [*OPTIONS, "--history", "100000"])
+        cluster = Cluster(1, [*OPTIONS, "--history", "100000revisions"])
         shutil.copytree(self.home / "data", cluster.node(1).data)
         with cluster:
             for step in "NO-OP", "SNAPSHOT", "NO-OP":

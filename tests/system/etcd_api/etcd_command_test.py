@@ -121,6 +121,12 @@ class Sources(WithMembers):
                               ("client-transport-security:\n  auto-tls: true\n", "no client URL has TLS"),
                               ("client-transport-security:\n  client-cert-auth: ''\n", "has an empty value"),
                               ("Data-Dir: other\n", "has capital letters"), ("<<: &a {<<: *a}\n", "too many merges"),
+                              ("data_dir: /srv/etcd\n", "did you mean data-dir?"),
+                              ("dataDir: /srv/etcd\n", "did you mean data-dir?"),
+                              ("nmae: m1\n", "did you mean name?"),
+                              ("initial_cluster_state: existing\n", "did you mean initial-cluster-state?"),
+                              ("tls_min_version: TLS1.3\n", "did you mean tls-min-version?"),
+                              ("client_transport_security: {client-cert-auth: true}\n", "did you mean client-transport-security?"),
                               ("force-new-cluster: perhaps\n", "is neither true nor false")):
             self.assertIn(refusal, self.with_file(text).refusal())
 

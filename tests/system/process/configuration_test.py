@@ -19,16 +19,17 @@ ENCODINGS = {
     "CR": lambda text: text.replace("\n", "\r").encode(),
     "no final line end": lambda text: text.rstrip().encode(),
 }
-# The lines, the problem that a first start reports, and the warning of a node that has data.
+# The lines, and the problem that a node reports.
 AMBIGUOUS = [
-    ("heartbeat = 40ms\nheartbeat = 45ms", "set twice", "using line"),
-    ("allow-faults =", "has no value", "treating it as true"),
-    ("audit-keep = 90", "has no unit", "deleting no files"),
-    ("history = 1,5h", "may be part of a number", "1 revisions"),
-    ("audit = disk#1", "may not begin a comment", "using disk"),
-    ("archive = off", "not a switch", "as it is written"),
-    ("config = other.conf", "cannot include", "ignoring the line"),
-    ("#" * (1 << 20), "limit of 1 MiB", "only its beginning"),
+    ("heartbeat = 40ms\nheartbeat = 45ms", "set twice"),
+    ("insecure-bind =", "has no value"),
+    ("audit-keep = 90", "has no unit"),
+    ("history = 24", "24h for hours, or 24revisions"),
+    ("history = 1,5h", "without a unit"),
+    ("audit = disk#1", "may not begin a comment"),
+    ("archive = off", "not a switch"),
+    ("config = other.conf", "cannot include"),
+    ("#" * (1 << 20), "limit of 1 MiB"),
 ]
 
 
@@ -134,30 +135,36 @@ class WithNode(InDirectory):
         for path in "disk#1/a b/identity", "home/audit", "changes":
             self.assertTrue((self.directory / path).exists(), path)
 
-    def test_an_ambiguous_setting_stops_only_a_first_start(self):
-        for lines, problem, _ in AMBIGUOUS:
+    def assert_ambiguous_settings_are_refused(self):
+        for lines, problem in AMBIGUOUS:
             with self.subTest(problem):
                 self.write("node.conf", f"data = data\n{lines}\n")
                 self.assertIn(problem, self.raftbus(*self.command, exits=2))
+
+    def test_an_ambiguous_setting_stops_a_node_with_or_without_data(self):
+        self.assert_ambiguous_settings_are_refused()
         self.assertEqual([path.name for path in self.directory.iterdir()], ["node.conf"])
         self.start("data = data\n")
-        self.start("data = data\n" + "\n".join(lines for lines, _, _ in AMBIGUOUS))
-        for _, problem, fallback in AMBIGUOUS:
-            self.assertRegex(self.node.log.read_text(), f"{problem}.*{fallback}")
+        self.node.kill()
+        self.assert_ambiguous_settings_are_refused()
 
-    def test_a_node_keeps_a_directory_and_a_cluster_name_that_contain_their_quotes(self):
+    def test_a_directory_and_a_cluster_name_that_contain_their_quotes_are_not_lost(self):
         self.start("data = data", "--cluster", '"main"')
         self.client("set", "colour", "red")
         self.node.kill()
         (self.directory / "data").rename(self.directory / '"data"')
+        self.write("node.conf", 'data = "data"\n')
+        self.assertIn("rename that path", self.raftbus(*self.command, exits=2))
+        (self.directory / '"data"').rename(self.directory / "data")
         self.start('data = "data"\ncluster = "main"\n')
         self.assertEqual(self.client("get", "colour").strip(), "red")
-        self.node.wait_for_line("using the literal name")
 
     def test_config_set_reads_the_same_values(self):
-        self.start("data = data\nhistory = 100,000\n")
+        self.start("data = data\nhistory = 100,000 revisions\n")
         self.cluster.wait_for_version()
         self.assertIn("two limits", self.client("config", "set", "history", "1h,2h", exits=2))
+        self.assertIn("24revisions", self.client("config", "set", "history", "24", exits=2))
+        self.assertIn("24h", self.client("config", "set", "history-time", "24", exits=2))
         self.client("config", "set", "value-bytes-max", "1.5 MiB")
         self.client("config", "set", "history-time", "1m30s")
         expected = {"history-revisions": 100_000, "value-bytes-max": 3 << 19, "history-time": 90_000}
@@ -169,9 +176,11 @@ class WithNode(InDirectory):
         self.start("data = data\n")
         (self.directory / "raftbus").mkdir()
         self.environment.pop("RAFTBUS_ENDPOINTS", None)
-        self.write("raftbus/config", f'ENDPOINTS = "{self.node.client}"\ntimeout = 20 s\n'
-                                     "timeout = 30s\n".encode("utf-16"))
-        self.assertRegex(self.raftbus("set", "colour", "red"), r"OK revision(?s:.*)timeout is set twice")
+        settings = f'ENDPOINTS = "{self.node.client}"\ntimeout = 20 s\n'
+        self.write("raftbus/config", settings.encode("utf-16"))
+        self.assertIn("OK revision", self.raftbus("set", "colour", "red"))
+        self.write("raftbus/config", settings + "timeout = 30s\n")
+        self.assertIn("timeout is set twice", self.raftbus("set", "colour", "red", exits=2))
         self.write("raftbus/config", "\n" * ((1 << 20) + 1))
         self.assertIn("limit of 1 MiB", self.client("get", "colour", exits=2))
 

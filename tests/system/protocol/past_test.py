@@ -80,7 +80,7 @@ class History(WithCommands):
     def test_a_history_ends_at_its_limit_and_lets_a_watch_with_previous_values_begin_in_the_past(self):
         with Cluster(1) as cluster, cluster.client(1) as client:
             cluster.wait_until_ready()
-            self.cli(cluster, "config", "set", "history", "50")
+            self.cli(cluster, "config", "set", "history", "50revisions")
             revisions = [client.done("SET", key="k", value=b"%d" % i)["revision"] for i in range(100)]
             gone = client.ask("GET", key="k", at=revisions[48])
             self.assertEqual((gone["error"], gone["first"]), ("COMPACTED", revisions[49]))

@@ -16,32 +16,21 @@ class Unit(InDirectory):
     def test_a_small_number_counts_seconds(self):
         for content, lease in [("[DEFAULT]\nLEASE_DURATION = 5\n", "5s"), ("[DEFAULT]\nLEASE_DURATION: 5\n", "5s"),
                                ("lease_duration:1 ; a=b", "1s"), ('LEASE_DURATION : "2.5"', "2.5s"),
-                               ("LEASE_DURATION = 29", "29s"), ("LEASE_DURATION = 5\nheartbeat = 5", "5s"),
+                               ("LEASE_DURATION = 29", "29s"), ("LEASE_DURATION = 5\nheartbeat = 4", "5s"),
                                ("LEASE_DURATION = 5\nelection-timeout = 6s-7s", "5s")]:
             with self.subTest(content):
                 self.assertEqual(self.lease(content), lease)
         self.assertIn("election-timeout = 5110ms-5620ms", self.printed("LEASE_DURATION = 5"))
 
-    def test_a_number_that_works_as_milliseconds_keeps_that_meaning(self):
-        for content, lease in [("LEASE_DURATION = 30", "30"), ("LEASE_DURATION: 250", "250"),
-                               ("LEASE_DURATION = 5\nheartbeat = 4ms", "5"),
-                               ("LEASE_DURATION = 20\nelection-timeout = 60-120", "20")]:
-            with self.subTest(content):
-                self.assertEqual(self.lease(content), lease)
-
-    def test_milliseconds_without_a_unit_get_a_warning_with_both_spellings(self):
-        for content, number in [("LEASE_DURATION = 30", 30), ("LEASE_DURATION: 250", 250),
-                                ("LEASE_DURATION = 5\nheartbeat = 4ms", 5)]:
-            self.assertRegex(self.printed(content), f"raftbus: warning: .* {number}ms .* {number}s ")
-        for lease in "29", "30s", "30ms":
-            self.assertNotIn("raftbus: warning", self.printed(f"LEASE_DURATION = {lease}"))
-        with Cluster(1, ["--lease-duration", "250"]) as cluster:
-            cluster.wait_until_ready()
-            eventually(lambda: "or 250s for seconds" in cluster.node(1).log.read_text(), "the node logs the warning")
+    def test_a_large_number_is_refused_with_both_spellings(self):
+        for content, number in ("LEASE_DURATION = 30", 30), ("LEASE_DURATION: 250", 250):
+            self.assertRegex(self.printed(content, exits=2), f"{number}ms .* {number}s ")
+        for lease in "30s", "30ms":
+            self.assertEqual(self.lease(f"LEASE_DURATION = {lease}"), lease)
 
     def test_nothing_else_is_guessed(self):
         for content, message in [("LEASE_DURATION = 5ms", "longer than the heartbeat"),
-                                 ("LEASE_DURATION = 30\nheartbeat = 50", "longer than the heartbeat"),
+                                 ("LEASE_DURATION = 30ms\nheartbeat = 50", "longer than the heartbeat"),
                                  ("LEASE_DURATION = 0", "not a lease"), ("HEARTBEAT: 5", "name = value"),
                                  ("LEASE_DURATION = 5\nelection-timeout = 300-600", "read as seconds")]:
             with self.subTest(content):
