@@ -63,6 +63,9 @@ struct RaftOptions {
     // The id of this node's data directory. 0: it has none, and identities are not checked.
     std::uint64_t disk = 0;
 
+    // A node with an empty log may found a cluster although some initial peers have not answered.
+    bool found_with_quorum = false;
+
     // This node's data was lost, and its peers are restoring it: it neither votes nor campaigns
     // before its log reaches this index. 0: nothing was lost.
     LogIndex rejoin_at;
@@ -103,7 +106,7 @@ struct RaftOptions {
                   storage_stall, append_bytes_max, in_flight_bytes_max, catch_up_bytes_max,
                   snapshot_piece_bytes, snapshot_in_flight_max, snapshot_bytes_per_second,
                   tail_bytes_max, tail_batches_max, uncommitted_bytes_max, apply_bytes_max,
-                  incarnation_gap, pieces, throttle, assumed_version, pacing);
+                  incarnation_gap, pieces, throttle, assumed_version, pacing, found_with_quorum);
 };
 // Returns the longest lease that ends before a promise of that length does, if the leader's clock
 // is slow and the follower's is fast by `drift_percent` (Diss. §6.4.1).

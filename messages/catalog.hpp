@@ -67,7 +67,7 @@ using LocalMessages =
              StateJudged, RepliesTaken, ClientsConnected, PeerSpeaks, LongestTurn, PeersUnreachable,
              KeptOut, ClusterChanged, Sideload, Sideloaded, KeyringChanged, KeysInForce, ReadAudit,
              AuditRead, GatewayReport, SettingsChanged, LogRoom, DropRead, SavePromise,
-             PromiseSaved, MachineHashed, SaveDivergence, DivergenceLoaded>;
+             PromiseSaved, MachineHashed, SaveDivergence, DivergenceLoaded, FoundersAwaited>;
 
 using AllMessages = decltype(PeerMessages() + LocalMessages());
 inline constexpr MessageType kPeerMessageCount = PeerMessages::kCount;

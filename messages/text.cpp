@@ -285,6 +285,15 @@ std::string_view to_string(Refusal refusal) {
     return "unknown";
 }
 
+std::string founding_text(const std::vector<NodeId>& awaited) {
+    std::string names;
+    for (const NodeId node : awaited) names += (names.empty() ? "" : ", ") + to_text(node);
+    return "this node's data directory is empty, and it founds no cluster until " + names +
+           (awaited.size() == 1 ? " answers" : " answer") +
+           ". Start all nodes of --peers; if no node has ever held data, you can instead pass "
+           "--found-with-quorum";
+}
+
 std::string hex(std::uint64_t number) {
     constexpr std::size_t kDigits = 16;
     std::string text(kDigits, '0');

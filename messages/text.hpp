@@ -29,6 +29,8 @@ std::string_view to_string(Refusal refusal);
 // "[n1, n2, n3]"; joint "[n1, n2]>[n1, n2, n3]"; with learners "[n1] learners=[n2]"
 [[gnu::cold]] std::string to_text(const Configuration& configuration);
 std::string_view to_string(BatchKind kind);
+// Explains to operators and clients that a new cluster waits for these peers.
+[[gnu::cold]] std::string founding_text(const std::vector<NodeId>& awaited);
 // A digest: 16 digits, "00000000c0ffee00".
 [[gnu::cold]] std::string hex(std::uint64_t number);
 

@@ -46,8 +46,10 @@ struct Timing {
 };
 
 struct NodeOptions {
-    RaftOptions raft;         // `disk` and, with `identified`, `rejoin_at` come from the directory
-    bool identified = false;  // data directories have ids, in their files `identity`
+    // `disk` and, with `identified`, `rejoin_at` come from the directory. Faults begin at the first
+    // start, and a quorum must make progress in spite of them.
+    RaftOptions raft{.found_with_quorum = true};
+    bool identified = false;      // data directories have ids, in their files `identity`
     std::vector<Timing> timings;  // If there are any, each start draws one of them.
     GatewayOptions gateway;
     std::uint64_t segment_bytes = 64 << 10;

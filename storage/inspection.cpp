@@ -33,6 +33,12 @@ public:
                 judge_together(*found_.log, found_.state->applied, found_.installed);
             if (!together) add_damage(damage_from(together.error()));
         }
+        if (found_.identity && found_.log && found_.damages.empty()) {
+            const LogIndex applied = found_.state ? found_.state->applied.index : LogIndex();
+            const Status whole = check_applied_mark(disk_, *found_.identity,
+                                                    std::max(found_.log->last.index, applied));
+            if (!whole) add_error(whole.error());
+        }
         for (const std::string& name : disk_.list())
             if (name.starts_with("unfinished-recycled-"))
                 found_.harmless.push_back({name, 0, "a dropped segment, kept to be reused"});

@@ -58,6 +58,15 @@ Status check_log_exists(Disk& disk, const Identity& identity) {
         "the node has run before, but its log files (seg-*) are missing or erased");
 }
 
+// The mark survives a repair, after which the node does not vote before it has reached rejoin_at.
+Status check_applied_mark(Disk& disk, const Identity& identity, LogIndex reached) {
+    const LogIndex applied = load_applied_mark(disk, identity_hash(identity)).index;
+    if (applied <= std::max(reached, identity.rejoin_at)) return Done{};
+    return missing_files_error("the node had applied entries up to " + number(applied) +
+                               " at its last stop, but the log ends at " + number(reached) +
+                               ": log files are missing, or are older copies");
+}
+
 bool never_took_part(Disk& disk, const Identity& identity) {
     const bool joined = std::ranges::any_of(identity.members, std::not_fn(&Member::voter));
     if (identity.joining || identity.rejoin_at || joined || segments_of(disk).size() > 1)

@@ -17,6 +17,10 @@ Result<std::unique_ptr<Log>> open_log(Disk& disk, const Identity& identity, LogO
 // open_log(), which would begin an empty log.
 Status check_log_exists(Disk& disk, const Identity& identity);
 
+// Returns an error if the last orderly stop had applied entries beyond `reached`, the end of the
+// log and the state. Those entries were acknowledged, so the log is an older copy.
+Status check_applied_mark(Disk& disk, const Identity& identity, LogIndex reached);
+
 // True if the node has entered no term since its first start on this disk: it promised nothing,
 // holds nothing, and no other node counts on it. Also false if finding out would take long.
 bool never_took_part(Disk& disk, const Identity& identity);

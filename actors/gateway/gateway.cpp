@@ -550,7 +550,9 @@ void Gateway::expire(const std::vector<RequestKey>& keys) {
     for (const RequestKey key : keys) {
         const InFlightRequest* request = in_flight_.find(key);
         CHECK(request != nullptr);
-        const Failure failure = expired(key, *request);
+        Failure failure = expired(key, *request);
+        if (failure.code == ErrorCode::no_leader && !status_.founding().empty())
+            failure.message = status_.founding();
         replies_.give(key, failure);
     }
     version_wait_.free_removed();

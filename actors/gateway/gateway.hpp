@@ -9,11 +9,11 @@
 // Takes: ClientRequests, RepliesTaken, StreamsTaken, ClientsConnected, LongestTurn, PeerUp,
 //   PeerLost, PeerSpeaks, PeersUnreachable, AskReport, Stop (bus);
 //   LeaderChanged, ElectionReport (election);
-//   CampaignReply (elections of all nodes); ReplicatorReport, StateFlushed, ClusterChanged
-//   (replicator); ProposeRefused, BodyPieceReply, ReadIndexReply, ReadRefused, MembersChanged,
-//   ChangeRefused (the leader's replicator); StateRead, OutcomesReady, StateReport, StateJudged,
-//   BackupRead, AuditRead, KeyringChanged, SettingsChanged, Watching, WatchEvents, WatchEnded
-//   (state machine); LogRead (storage); Introduction, NodeKeys (peers' gateways).
+//   CampaignReply (elections of all nodes); ReplicatorReport, StateFlushed, ClusterChanged,
+//   FoundersAwaited (replicator); ProposeRefused, BodyPieceReply, ReadIndexReply, ReadRefused,
+//   MembersChanged, ChangeRefused (the leader's replicator); StateRead, OutcomesReady, StateReport,
+//   StateJudged, BackupRead, AuditRead, KeyringChanged, SettingsChanged, Watching, WatchEvents,
+//   WatchEnded (state machine); LogRead (storage); Introduction, NodeKeys (peers' gateways).
 // Sends: ClientReplies, StreamReplies, KeysInForce, GatewayReport, Stopped (bus);
 //   Campaign (elections of all nodes);
 //   Propose, BodyPiece, ReadIndex, ChangeMembers (the leader's replicator); AskReport
@@ -50,13 +50,13 @@
 namespace raftbus {
 
 using GatewayInbox =
-    Messages<ClientRequests, LeaderChanged, ProposeRefused, OutcomesReady, ReadIndexReply,
-             ReadRefused, StateRead, LogRead, ElectionReport, ReplicatorReport, StateReport,
-             CampaignReply, Introduction, PeerUp, PeerLost, Stop, StateFlushed, MembersChanged,
-             ChangeRefused, BackupRead, StateJudged, RepliesTaken, ClientsConnected, LongestTurn,
-             PeersUnreachable, ClusterChanged, PeerSpeaks, Watching, WatchEvents, WatchEnded,
-             StreamsTaken, BodyPieceReply, KeyringChanged, NodeKeys, AuditRead, AskReport,
-             SettingsChanged>;
+    Messages<ClientRequests, LeaderChanged, FoundersAwaited, ProposeRefused, OutcomesReady,
+             ReadIndexReply, ReadRefused, StateRead, LogRead, ElectionReport, ReplicatorReport,
+             StateReport, CampaignReply, Introduction, PeerUp, PeerLost, Stop, StateFlushed,
+             MembersChanged, ChangeRefused, BackupRead, StateJudged, RepliesTaken, ClientsConnected,
+             LongestTurn, PeersUnreachable, ClusterChanged, PeerSpeaks, Watching, WatchEvents,
+             WatchEnded, StreamsTaken, BodyPieceReply, KeyringChanged, NodeKeys, AuditRead,
+             AskReport, SettingsChanged>;
 
 class Gateway : public ActorOf<Gateway, GatewayInbox> {
 public:
@@ -74,6 +74,7 @@ public:
 
     void on(const ClientRequests& requests, const Envelope& envelope);
     void on(const LeaderChanged& leader, const Envelope& envelope);
+    void on(const FoundersAwaited& awaited, const Envelope&) { status_.on_founders(awaited); }
     void on(const OutcomesReady& ready, const Envelope& envelope);
     void on(const ReadIndexReply& reply, const Envelope& envelope);
     void on(const ReplicatorReport& report, const Envelope& envelope);

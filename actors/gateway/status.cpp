@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "messages/check.hpp"
+#include "messages/text.hpp"
 
 namespace raftbus {
 namespace {
@@ -76,6 +77,10 @@ void GatewayStatus::send_waiting() {
     for (const ActorName actor :
          {ActorName::election, ActorName::replicator, ActorName::state_machine})
         context_.send({context_.self().node, actor}, AskReport{ask});
+}
+
+void GatewayStatus::on_founders(const FoundersAwaited& awaited) {
+    founding_ = awaited.nodes.empty() ? "" : founding_text(awaited.nodes);
 }
 
 void GatewayStatus::on_report(const ElectionReport& report) {
@@ -161,6 +166,7 @@ void GatewayStatus::answer(const Asked& asked) {
         .backend_quota = asked.state->backend_quota,
         .overload = to_string(overload_()),
         .stalled = asked.state->stalled,
+        .founding = founding_,
     };
     if (asked.for_bus) tell_bus(asked, status);
     for (const RequestKey key : asked.keys) {

@@ -47,6 +47,9 @@ public:
     void on_settings(std::vector<SettingValue> in_force) { settings_ = std::move(in_force); }
     void on_turn(const LongestTurn& turn) { turn_ = turn; }
     void on_unreachable(const PeersUnreachable& unreachable) { unreachable_ = unreachable; }
+    void on_founders(const FoundersAwaited& awaited);
+    // Returns why the node founds no cluster yet; empty unless it waits for an initial peer.
+    const std::string& founding() const { return founding_; }
     // The members, with the endpoints and versions that are known here.
     std::vector<client::MemberInfo> described(const std::vector<Member>& members) const;
 
@@ -85,13 +88,14 @@ private:
     LongestTurn turn_;
     std::vector<SettingValue> settings_;
     PeersUnreachable unreachable_;
+    std::string founding_;
     std::vector<RequestKey> waiting_;
     std::optional<GatewayReport> for_bus_;
     std::size_t prune_at_ = InFlight::kPruneFrom;
     std::map<std::uint64_t, Asked> asked_;  // by AskReport::ask
     std::uint64_t last_ask_ = 0;
     RAFTBUS_STATE(started_, introductions_, introduced_, connected_, turn_, settings_, unreachable_,
-                  waiting_, for_bus_, prune_at_, asked_, last_ask_);
+                  waiting_, for_bus_, prune_at_, asked_, last_ask_, founding_);
 };
 
 }  // namespace raftbus

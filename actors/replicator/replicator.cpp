@@ -25,8 +25,7 @@ Replicator::Replicator(Context& context, const RaftOptions& options, const BodyP
       fence_(recovered.hard_state.term),
       role_(std::in_place_type<Follower>, context, log_, recovered.hard_state.term, options.disk),
       promise_(context, options, recovered),
-      newcomer_(options.members.empty() ? 0 : options.members.size() - 1,
-                context.now() + Newcomer::kPatience * options.election_timeout_max),
+      newcomer_(options, context.self().node, context.now()),
       news_(context, log_),
       heartbeat_timer_(timers_, 1, [this] { on_heartbeat_timer(); }) {
     CHECK(fence_ >= recovered.last.term, "the stored term is never below the log's last");
@@ -366,6 +365,16 @@ bool Replicator::fit_to_vote() const {
            configuration.counts(self_, options_.disk);
 }
 
+void Replicator::report_awaited_founders() {
+    FoundersAwaited awaited;
+    if (unformed() && !rebuilding() && log_.configuration().voter(self_))
+        awaited.nodes = newcomer_.awaited();
+    if (awaited == founders_told_) return;
+    founders_told_ = awaited;
+    if (!awaited.nodes.empty()) context_.log(LogLevel::info, founding_text(awaited.nodes));
+    context_.tell(ActorName::gateway, std::move(awaited));
+}
+
 // Only a new directory can be in doubt: a log that is not empty says to which cluster it belongs.
 void Replicator::on(const KeptOut& told, const Envelope&) {
     if (!unformed() || rebuilding() || newcomer_.is_kept_out()) return;
@@ -481,6 +490,7 @@ void Replicator::on_heartbeat_timer() {
     log_.retry_after_refusal();
     bodies_.forget_old();
     promise_.save_if_due();
+    report_awaited_founders();
     if (Leader* leading = this->leading()) leading->on_heartbeat_timer();
 }
 

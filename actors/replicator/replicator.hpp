@@ -14,8 +14,9 @@
 //   Propose, ReadIndex, ChangeMembers (gateways of all nodes); AskReport (gateway); PeerUp,
 //   PeerLost, PeerSpeaks, RemovalTold, KeptOut (bus).
 // Sends: Fenced, TermSeen, LeaderHeard (election); NewerTerm (peers); ProposeRefused, ReadRefused,
-//   ChangeRefused (gateways of all nodes); ReplicatorReport, StateFlushed (gateway); LogCompacted
-//   (state machine); and what Follower, Leader, RaftLog, VotePromise and ConfigurationNews send.
+//   ChangeRefused (gateways of all nodes); ReplicatorReport, StateFlushed, FoundersAwaited
+//   (gateway); LogCompacted (state machine); and what Follower, Leader, RaftLog, VotePromise and
+//   ConfigurationNews send.
 // Implements: the fence of docs/internals/architecture.md, rules 1 to 8. There are two terms:
 // `fence`, below
 //   which nothing is done, and `saved`, the newest that election has saved. Work is done only in a
@@ -127,6 +128,7 @@ private:
     bool unformed() const;
     bool rebuilding() const;
     bool fit_to_vote() const;
+    void report_awaited_founders();
     std::optional<Refusal> answer_to(const Propose& propose, const Envelope& envelope);
     void follow(const AppendEntries& append, const Envelope& envelope);
     void release_early();
@@ -161,6 +163,7 @@ private:
     Moment leader_told_;                  // when election was last told of it
     VotePromise promise_;
     Newcomer newcomer_;
+    FoundersAwaited founders_told_;  // What the gateway knows.
     // Proposals that wait until the cluster is formed.
     std::deque<std::pair<Propose, Envelope>> before_formation_;
     std::map<NodeId, ProposalDedup> proposals_;  // by the node whose gateway made them
@@ -173,8 +176,9 @@ private:
     ConfigurationNews news_;
     Timer heartbeat_timer_;
     RAFTBUS_STATE(started_in_, log_, fence_, saved_term_, term_told_, leader_heard_, leader_told_,
-                  promise_, newcomer_, before_formation_, proposals_, held_, removed_,
-                  leader_commit_, diverged_, speaks_, bodies_, news_, heartbeat_timer_, role_);
+                  promise_, newcomer_, founders_told_, before_formation_, proposals_, held_,
+                  removed_, leader_commit_, diverged_, speaks_, bodies_, news_, heartbeat_timer_,
+                  role_);
 };
 
 }  // namespace raftbus

@@ -29,6 +29,12 @@ struct LeaderChanged {
     NodeId leader;  // The leader, or 0 if the node knows no leader.
     RAFTBUS_FIELDS(LeaderChanged, term, leader);
 };
+// replicator -> gateway: Reports that a node with an empty log founds no cluster until these
+// initial peers have answered.
+struct FoundersAwaited {
+    std::vector<NodeId> nodes;  // The silent peers. The list is empty when the wait has ended.
+    RAFTBUS_FIELDS(FoundersAwaited, nodes);
+};
 // replicator -> gateway: Reports a committed change of the cluster itself. It also reports that
 // other members consider this node removed.
 struct ClusterChanged {

@@ -148,6 +148,7 @@ struct StatusReply {
     std::optional<Quota> backend_quota = {};
     std::string_view overload = {};  // The reason of recent refusals for overload, if any.
     std::string_view stalled = {};   // During a stall, the entry and what it waits for.
+    std::string_view founding = {};  // Names the initial peers that a new cluster waits for.
 };
 
 // A watch has begun: every change after the revision will be reported.

@@ -43,7 +43,7 @@ RAFTBUS_PROTOCOL_FIELDS(
     security, serial, settings, signers, size, snapshot_bytes, source, speaks, standing, steps,
     storage_answers, storage_full, subject, succeeded, term, time_ms, unauthorized, unreachable,
     unread_bytes, uptime_ms, user, value_file_bytes, value_pinned_bytes, version, watches, watching,
-    what, last_change, changes, overload, stalled);
+    what, last_change, changes, overload, stalled, founding);
 #undef RAFTBUS_PROTOCOL_FIELDS
 
 inline constexpr auto kProtocolFieldNames = [] {

@@ -108,6 +108,7 @@ void append_reply(std::string& out, const ReplyHead& head, const StatusReply& re
     if (reply.backend_quota) map.field("backend_quota", *reply.backend_quota);
     if (!reply.overload.empty()) map.field("overload", reply.overload);
     if (!reply.stalled.empty()) map.field("stalled", reply.stalled);
+    if (!reply.founding.empty()) map.field("founding", reply.founding);
     if (reply.diverged) map.field("diverged", *reply.diverged);
     if (!reply.damaged.empty()) map.field("damaged", reply.damaged);
 }

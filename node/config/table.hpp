@@ -56,6 +56,11 @@ inline constexpr Row kRows[] = {
     {.name = "expect-existing",
      .kind = Switch{RAFTBUS_AT(expect_existing)},
      .help = "refuse to start if the data directory is empty; set this after the first start"},
+    {.name = "found-with-quorum",
+     .kind = Switch{RAFTBUS_AT(raft.found_with_quorum)},
+     .help = "found a new cluster even if only a majority of --peers answers",
+     .note = "Use it for the first start only: nodes that have lost their data would found an "
+             "empty cluster."},
     {.name = "accept-new-replies",
      .kind = Switch{RAFTBUS_AT(accept_new_replies)},
      .help = "with your own state machine: start even if a stored command now gets another reply",

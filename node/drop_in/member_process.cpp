@@ -15,6 +15,7 @@
 #include "node/drop_in/automatic_certificate.hpp"
 #include "node/drop_in/damaged_member.hpp"
 #include "node/drop_in/first_start.hpp"
+#include "node/drop_in/live_quorum.hpp"
 #include "node/drop_in/rehearsal_of_listeners.hpp"
 #include "node/drop_in/rehearsal_of_tls.hpp"
 #include "node/drop_in/switch_from_etcd.hpp"
@@ -186,7 +187,11 @@ NodeId EtcdMemberProcess::prepare_identity(const NodeSettings& settings) const {
     const std::optional<Identity> known = or_refuse(load_identity(*disk));
     const bool unused = known && never_took_part(*disk, *known);
     if (known && !unused) {
-        if (member_->recover) refuse_recovery_without_data(*disk, *known);
+        if (member_->recover) {
+            refuse_recovery_without_data(*disk, *known);
+            refuse_recovery_beside_quorum(inspect(*disk, settings.data, [](auto, auto, auto) {}),
+                                          peer_access(settings), log_);
+        }
         disk.reset();
         if (member_->recover) member_->recover(settings.data);
         return known->node;

@@ -141,6 +141,7 @@ public:
         settings.ports.etcd.member = std::make_shared<EtcdMemberSettings>(std::move(member_));
         // No release before that version has this command, so a member need not be heard first.
         settings.raft.assumed_version = kKnowsMemberLabels;
+        settings.raft.found_with_quorum = true;  // Installers of etcd rely on that.
         return {std::move(options_), std::move(settings)};
     }
 

@@ -134,6 +134,9 @@ NodeData open_node_data(const NodeSettings& settings, Inspector& inspector, cons
     data.state = with_faults(std::move(data.state), log);
     if (const Status together = bring_together(*data.log, *data.state); !together)
         throw Failure(Exit::refused, settings.data + ": " + together.error().message);
+    const LogIndex last = data.log->recovered().last.index;
+    if (const Status whole = check_applied_mark(*data.disk, data.identity, last); !whole)
+        throw Failure(Exit::refused, settings.data + ": " + whole.error().message);
     data.address = own_address(data, settings, log);
     if (data.keys) update_keys(*data.keys, data.state->keyring());
     data.audit = open_trail(settings.audit, data, log);

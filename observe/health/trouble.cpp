@@ -51,6 +51,7 @@ std::vector<HealthCheck> health_checks(const Value& status) {
             {"", health.lease_wait.count() > 0
                      ? "waits " + in_words(health.lease_wait) + " for a leader lease to end"
                      : ""},
+            {"", escaped(status[Field::founding].text())},
             {"", unreachable},
             {"", security == "transition" ? "still accepts unauthenticated connections" : ""},
             {"", security == "insecure" ? "no authentication (--insecure-bind)" : ""},

@@ -191,10 +191,22 @@ TEST_F(Forming, ANewNodeAsksBeforeItVotes) {
     EXPECT_TRUE(votes());
 }
 
-TEST_F(Forming, ANewNodeWaitsOnlyForAWhile) {
+TEST_F(Forming, ANewNodeWaitsForEveryPeerAndNamesTheSilentOnes) {
+    speaks(2);
+    context_.pass(1min);
     EXPECT_FALSE(votes());
-    context_.pass(Newcomer::kPatience * options_.election_timeout_max);
+    EXPECT_EQ(context_.take<FoundersAwaited>().back().nodes, std::vector{NodeId(3)});
+    speaks(3);
+    context_.pass(1s);
     EXPECT_TRUE(votes());
+    EXPECT_TRUE(context_.take<FoundersAwaited>().back().nodes.empty());
+}
+
+TEST(Newcomer, WithFoundWithQuorumItWaitsOnlyForAWhile) {
+    const RaftOptions options{.members = {{NodeId(1)}, {NodeId(2)}}, .found_with_quorum = true};
+    const Newcomer newcomer(options, NodeId(1), Moment());
+    EXPECT_FALSE(newcomer.may_form(Moment()));
+    EXPECT_TRUE(newcomer.may_form(Moment() + Newcomer::kPatience * options.election_timeout_max));
 }
 
 TEST_F(Forming, ANewNodeThatMeetsAClusterDoesNotFormAnother) {

@@ -69,6 +69,14 @@ TEST_F(FirstStart, ACrashBeforeTheFirstSegmentLosesNothing) {
     EXPECT_TRUE(check_log_exists(disk_, identity_).ok());
 }
 
+TEST_F(FirstStart, ALogMustReachTheAppliedMarkUnlessTheNodeIsBeingRebuilt) {
+    save_applied_mark(disk_, identity_hash(identity_), {LogIndex(5), Term(1)});
+    EXPECT_TRUE(check_applied_mark(disk_, identity_, LogIndex(5)).ok());
+    EXPECT_FALSE(check_applied_mark(disk_, identity_, LogIndex(4)).ok());
+    identity_.rejoin_at = LogIndex(7);
+    EXPECT_TRUE(check_applied_mark(disk_, identity_, LogIndex(0)).ok());
+}
+
 TEST_F(FirstStart, ARepairCancelsBothMarks) {
     save_applied_mark(disk_, identity_hash(identity_), {LogIndex(5), Term(1)});
     disk_.remove(segment_name(1));

@@ -15,7 +15,7 @@ from harness.terminal import Terminal
 
 CTRL_C, CTRL_D, PROMPT = "\x03", "\x04", "Ctrl-C to cancel"
 READERS = (["import"], ["txn"], ["txn", "-"], ["set", "k", "--file", "-"], ["append", "k", "--file", "-"],
-           ["delete", "k", "--if-value", "-"])
+           ["delete", "k", "--if-value-file", "-"])
 
 
 def widest(text: str) -> int:

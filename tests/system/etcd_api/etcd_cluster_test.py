@@ -154,6 +154,17 @@ class Members(WithMembers):
             first.stop()
         self.assertNotRegex(first.log.read_text(), "--peers|--join|raftbus keys")
 
+    def test_a_forgotten_force_new_cluster_removes_no_quorum(self):
+        members = first, second, _ = self.start(self.member(), self.member(), self.member())
+        first.ctl("put", "k", "old")
+        first.stop()
+        second.wait().ctl("put", "k", "new")
+        first.start(cluster_of(*members), ["--force-new-cluster"])
+        self.assertRegex(first.refusal(), "(?s)form a quorum.*remove the flag")
+        first.start(cluster_of(*members))
+        self.assertEqual(first.wait().value("k"), "new")
+        self.assertEqual(len(first.members()), 3)
+
     def test_the_flags_of_a_first_start_that_has_found_no_peer_can_be_corrected(self):
         member = self.member()
         member.start(cluster_of(member, self.member()))

@@ -86,6 +86,18 @@ class EmptiedDisks(unittest.TestCase):
             shutil.rmtree(cluster.node(1).data)
             shutil.rmtree(cluster.node(2).data)
             cluster.start(1, 2)
+            for number in 1, 2:
+                self.assertIn("--found-with-quorum", cluster.node(number).wait_for_line("until n3 answers"))
+                eventually(lambda: "until n3 answers" in cluster.ask(number, "STATUS").get("founding", ""), "STATUS names n3")
+            for op in "GET", "DELETE":
+                refusal = cluster.ask(1, op, key=b"old/000", timeout_ms=2000)
+                self.assertEqual(refusal["error"], "NO_LEADER")
+                self.assertIn("until n3 answers", refusal["message"])
+            self.assertEqual(cluster.ask(1, "ELECT", timeout_ms=1000)["error"], "NO_LEADER")
+
+            cluster.kill_all()
+            cluster.options.append("--found-with-quorum")
+            cluster.start(1, 2)
             cluster.wait_for_leader([1, 2])
             new = formed(cluster, [1, 2])
             self.assertNotEqual(old, new)
@@ -130,6 +142,28 @@ class EmptiedDisks(unittest.TestCase):
             eventually(lambda: says(cluster, 2, "refuses this node") and says(cluster, 3, "refuses this node"),
                        "both are kept out")
             self.assertIsNone(cluster.leader(), "nothing is served, nothing is lost")
+
+
+class OlderLogs(unittest.TestCase):
+    def test_a_log_that_ends_before_the_last_clean_stop_is_refused(self):
+        with Cluster(1) as cluster:
+            node, logs = cluster.node(1), []
+            for prefix in "old/", "new/":
+                cluster.start()
+                write(cluster, 1, 5, prefix)
+                node.terminate()
+                self.assertEqual(node.process.wait(60), 0)
+                logs.append({path: path.read_bytes() for path in node.data.glob("seg-*")})
+            for path, content in logs[0].items():
+                path.write_bytes(content)
+            cluster.start()
+            self.assertEqual(node.process.wait(60), 2)
+            self.assertRegex(node.log.read_text(), "log files are missing")
+            self.assertEqual(subprocess.run([PROGRAM, "check", node.data], capture_output=True, check=False).returncode, 1)
+            for path, content in logs[1].items():
+                path.write_bytes(content)
+            cluster.start()
+            self.assertEqual(count(cluster, 1, b"new/"), 5)
 
 
 class Copies(unittest.TestCase):
