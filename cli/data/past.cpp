@@ -13,7 +13,8 @@ namespace {
 // Adds the key's newest changes to `records`, and returns the last reply. A reply can end early
 // because of its size.
 Value read_changes(Session& session, const std::string& key, Records& records) {
-    const std::uint64_t limit = session.options.number("limit").value_or(100);
+    const std::uint64_t limit =
+        session.options.number("limit").value_or(session.output.out_terminal ? 100 : UINT64_MAX);
     for (;;) {
         client::History request{.get = get_from(session.options, key),
                                 .limit = limit - records.rows.size()};
@@ -57,26 +58,29 @@ Exit run_diff(Session& session) {
 }  // namespace
 
 Verb history_verb() {
-    return {.name = "history",
-            .group = "Data",
-            .synopsis = "KEY",
-            .summary = "list the changes to a key, newest first",
-            .details =
-                "The list covers the history that the nodes retain (see raftbus config set "
-                "history, or the node option --history). If history is disabled, the list contains "
-                "only the current value.\nExit code 1: no change to the key was found.",
-            .options =
-                {{.name = "limit", .value = "N", .help = "maximum number of changes (default 100)"},
-                 {.name = "at", .value = "REVISION", .help = "omit changes after this revision"},
-                 kConsistency},
-            .examples = {{{"raftbus history colour", "list the values that the key has held"},
-                          {"raftbus history colour --limit 2", "list the last two changes"},
-                          {"raftbus history colour -o json | jq '.[].revision'",
-                           "print only the revisions"}}},
-            .words_min = 1,
-            .words_max = 1,
-            .words = Words::keys,
-            .run = run_history};
+    return {
+        .name = "history",
+        .group = "Data",
+        .synopsis = "KEY",
+        .summary = "list the changes to a key, newest first",
+        .details =
+            "The list covers the history that the nodes retain (see raftbus config set "
+            "history, or the node option --history). If history is disabled, the list contains "
+            "only the current value.\nExit code 1: no change to the key was found.",
+        .options = {{.name = "limit",
+                     .value = "N",
+                     .help =
+                         "maximum number of changes (default: 100 on a terminal, otherwise all)"},
+                    {.name = "at", .value = "REVISION", .help = "omit changes after this revision"},
+                    kConsistency},
+        .examples = {{{"raftbus history colour", "list the values that the key has held"},
+                      {"raftbus history colour --limit 2", "list the last two changes"},
+                      {"raftbus history colour -o json | jq '.[].revision'",
+                       "print only the revisions"}}},
+        .words_min = 1,
+        .words_max = 1,
+        .words = Words::keys,
+        .run = run_history};
 }
 
 Verb diff_verb() {

@@ -13,7 +13,7 @@
 namespace raftbus::cli {
 namespace {
 
-constexpr std::uint64_t kScanLimit = 1000;
+constexpr std::uint64_t kTerminalScanLimit = 1000;
 
 const OptionSpec kMinRevision{.name = "min-revision",
                               .value = "N",
@@ -149,6 +149,12 @@ Exit run_sorted_scan(Session& session, client::Scan scan, std::uint64_t limit) {
     NativeRequest request = scan;
     request.add(Field::needs_version, kKnowsKeyVersions);
     const Value page = session.client->ask(std::move(request));
+    if (page[Field::more].is_true() && !session.output.out_terminal &&
+        page[Field::items].list().size() < limit)
+        throw Failure(Exit::refused,
+                      fmt::format("--sort can order only the first {} keys, but there are more",
+                                  page[Field::items].list().size()),
+                      "ask for that many with --limit, or choose a smaller range");
     print_items(session.output, page[Field::items].list(), true);
     if (page[Field::more].is_true())
         session.output.note(fmt::format("these are the first {} keys; more follow",
@@ -158,16 +164,23 @@ Exit run_sorted_scan(Session& session, client::Scan scan, std::uint64_t limit) {
 
 Exit run_scan(Session& session) {
     const Options& options = session.options;
-    const std::uint64_t limit = options.number("limit").value_or(kScanLimit);
+    const std::uint64_t limit = options.number("limit").value_or(
+        session.output.out_terminal ? kTerminalScanLimit : UINT64_MAX);
     client::Scan request = scan_from(options);
     request.keys_only = options.on("keys-only");
     request.reverse = options.on("reverse");
     if (options.given("sort")) return run_sorted_scan(session, request, limit);
     ScanItems scan(*session.client, range_in(options), request, limit);
+    if (!scan.item()) hint_if_pattern(session);
+    // A table and a JSON array need all keys. Lines need only a page of memory.
+    const Format format = session.output.list_format();
+    const bool has_lines = format == Format::text || format == Format::raw;
     Value::List items;
-    for (; scan.item(); scan.next()) items.push_back(*scan.item());
-    print_items(session.output, items, options.on("keys-only"));
-    if (items.empty()) hint_if_pattern(session);
+    for (; scan.item() && session.output.out; scan.next()) {
+        items.push_back(*scan.item());
+        if (has_lines) print_items(session.output, std::exchange(items, {}), request.keys_only);
+    }
+    print_items(session.output, items, request.keys_only);
     if (scan.more()) {
         session.output.note(
             fmt::format("there are more than {} keys; raise --limit to see them", limit));
@@ -243,37 +256,38 @@ Verb ttl_verb() {
 }
 
 Verb scan_verb() {
-    return {.name = "scan",
-            .group = "Data",
-            .synopsis = "[PREFIX]",
-            .summary = "list keys in order",
-            .details =
-                "Without PREFIX or a range, lists all keys. Text output has one line per key, with "
-                "a tab between the key and the value. All keys are read at the same revision, "
-                "even if the scan needs several requests.",
-            .options = {kStart,
-                        kEnd,
-                        {.name = "limit",
-                         .value = "N",
-                         .help = "maximum number of keys (default 1000)"},
-                        {.name = "keys-only", .help = "print the keys without their values"},
-                        {.name = "reverse", .help = "list the keys in descending order"},
-                        {.name = "sort",
-                         .value = "BY",
-                         .help = "order up to 1000 keys by their last write (revision), creation "
-                                 "(created) or number of writes (version); prints no values",
-                         .choices = "revision|created|version"},
-                        kMinRevision,
-                        kMaxRevision,
-                        kAt,
-                        kConsistency},
-            .examples = {{{"raftbus scan user/", "list all keys with the prefix user/"},
-                          {"raftbus scan --start a --end n --limit 10",
-                           "list the first ten keys of a range"},
-                          {"raftbus scan -o json | jq '.[].key'", "extract the keys in a script"}}},
-            .words_max = 1,
-            .words = Words::keys,
-            .run = run_scan};
+    return {
+        .name = "scan",
+        .group = "Data",
+        .synopsis = "[PREFIX]",
+        .summary = "list keys in order",
+        .details =
+            "Without PREFIX or a range, lists all keys. Text output has one line per key, with "
+            "a tab between the key and the value. All keys are read at the same revision, "
+            "even if the scan needs several requests.",
+        .options = {kStart,
+                    kEnd,
+                    {.name = "limit",
+                     .value = "N",
+                     .help = "maximum number of keys (default: 1000 on a terminal, otherwise all)"},
+                    {.name = "keys-only", .help = "print the keys without their values"},
+                    {.name = "reverse", .help = "list the keys in descending order"},
+                    {.name = "sort",
+                     .value = "BY",
+                     .help = "order up to 1000 keys by their last write (revision), creation "
+                             "(created) or number of writes (version); prints no values",
+                     .choices = "revision|created|version"},
+                    kMinRevision,
+                    kMaxRevision,
+                    kAt,
+                    kConsistency},
+        .examples = {{{"raftbus scan user/", "list all keys with the prefix user/"},
+                      {"raftbus scan --start a --end n --limit 10",
+                       "list the first ten keys of a range"},
+                      {"raftbus scan -o json | jq '.[].key'", "extract the keys in a script"}}},
+        .words_max = 1,
+        .words = Words::keys,
+        .run = run_scan};
 }
 
 Verb count_verb() {

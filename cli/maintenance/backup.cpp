@@ -2,8 +2,6 @@
 // backup: writes the state of a cluster to one file, and verifies such a file.
 #include <fmt/format.h>
 
-#include <filesystem>
-
 #include "cli/maintenance/backup_fetch.hpp"
 #include "cli/maintenance/machine_restore.hpp"
 #include "cli/maintenance/state_copy.hpp"
@@ -58,10 +56,7 @@ Exit run_backup(Session& session) {
     if (path == "-" && session.output.out_terminal)
         throw Failure(Exit::refused, "a backup is binary, so it is not written to a terminal",
                       "name a file, or redirect the output");
-    std::error_code error;
-    if (path != "-" && std::filesystem::exists(path, error) && !session.options.on("force"))
-        throw Failure(Exit::refused, path + " already exists",
-                      "name another file, or replace this one with --force");
+    if (path != "-") refuse_replacing(path, session.options.on("force"));
     BackupWriter writer(path, session.output.out);
     BackupHead kept;
     if (const auto at =
@@ -94,8 +89,8 @@ Verb backup_verb() {
             .details =
                 "The backup contains every write that was acknowledged before the command began, "
                 "with leases, quotas, settings and the history, if there is one. The cluster keeps "
-                "serving. Without a quorum, the command prints a warning and backs up the node "
-                "that has applied the most entries.\n"
+                "serving. Without a quorum, the command fails, unless --consistency local accepts "
+                "the state of the node that has applied the most entries.\n"
                 "FILE appears once it is complete and on disk, and only you can read it; - means "
                 "stdout. --verify checks every byte, block and record of an existing backup.",
             .options = {{.name = "verify", .help = "check an existing FILE and write nothing"},

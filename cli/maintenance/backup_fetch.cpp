@@ -12,19 +12,19 @@ namespace raftbus::cli {
 namespace {
 
 // A node that has just answered a linearizable read has applied every acknowledged write. Nullopt:
-// there is no quorum, and the user accepts a local backup.
+// the user accepts a local backup.
 std::optional<std::string> current_node(Session& session) {
-    const std::string level = session.options.text("consistency");
-    if (level == "local") return std::nullopt;
+    if (session.options.text("consistency") == "local") return std::nullopt;
     try {
         return succeeded(
                    session.client->call(client::Scan{.keys = client::Range{"", ""}}, Effect::reads))
             .endpoint;
     } catch (const Failure& failure) {
-        if (!level.empty() || (failure.exit != Exit::not_executed && failure.exit != Exit::unknown))
-            throw;
-        session.output.note(fmt::format("no quorum has confirmed a read: {}", failure.what()));
-        return std::nullopt;
+        if (failure.exit != Exit::not_executed && failure.exit != Exit::unknown) throw;
+        throw Failure(Exit::not_executed,
+                      fmt::format("no quorum has confirmed a read: {}", failure.what()),
+                      "nothing was written; --consistency local copies one node's state, which may "
+                      "lack acknowledged writes");
     }
 }
 
@@ -73,8 +73,8 @@ const OptionSpec kBackupConsistency{
     .name = "consistency",
     .value = "LEVEL",
     .help =
-        "linearizable: fail without a quorum; local: read one node's state, which may be stale "
-        "(default: linearizable, or local with a warning if there is no quorum)",
+        "linearizable (default): fail without a quorum; local: read one node's state, which may "
+        "be stale",
     .choices = "linearizable|local"};
 
 void fetch_backup(Session& session, const std::function<void(const BackupHead&)>& begin,

@@ -24,7 +24,7 @@ void read_etcd_dump(Input dump, Intake& intake);
 void read_etcd(const std::string& path, Intake& intake, const Output& output);
 // launch/zookeeper_dump.py.
 void read_zookeeper(Input dump, Intake& intake);
-// An RDB file. Takes the strings of one database.
-void read_redis(Input dump, std::uint64_t database, Intake& intake);
+// An RDB file. Takes the strings of one database, by default the first.
+void read_redis(Input dump, std::optional<std::uint64_t> database, Intake& intake);
 
 }  // namespace raftbus::cli::moving

@@ -48,7 +48,7 @@ void check_wal_beside(const EtcdDatabase& database, const std::string& path, Int
     const std::string wal =
         full.substr(0, full.size() - kEtcdDatabasePath.size()) + std::string(kEtcdWalPath);
     if (std::filesystem::exists(wal, unknown)) return database.require_complete(wal);
-    intake.warn(fmt::format("{} is missing, so {} may lack etcd's last writes", wal, path));
+    intake.doubt(fmt::format("{} is missing, so {} may lack etcd's last writes", wal, path));
 }
 
 void take_database(EtcdDatabase& database, Intake& intake, Progress& progress) {

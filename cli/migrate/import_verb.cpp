@@ -40,7 +40,7 @@ std::uint64_t read_input(const Session& session, Intake& intake) {
     else if (from == "zookeeper")
         read_zookeeper(Input::of_file(path), intake);
     else
-        read_redis(Input::of_file(path), options.number("database").value_or(0), intake);
+        read_redis(Input::of_file(path), options.number("database"), intake);
     intake.close();
     return from == "raftbus" ? lines : intake.keys();
 }
@@ -122,6 +122,23 @@ std::string loss_line(const Loss& loss) {
                        loss.count > loss.examples.size() ? ", …" : "");
 }
 
+// A dry run only reports the loss.
+void check_losses(const Session& session, const Intake& intake) {
+    if (session.options.on("accept-loss") || session.options.on("dry-run")) {
+        for (const std::string& doubt : intake.doubts()) session.output.note("warning: " + doubt);
+        return;
+    }
+    if (!intake.doubts().empty())
+        throw Failure(Exit::refused, *intake.doubts().begin(),
+                      "nothing was written; to import this input as it is, add --accept-loss");
+    if (intake.skipped() == 0) return;
+    std::string text = fmt::format("the import would skip {} key{}:", intake.skipped(),
+                                   intake.skipped() == 1 ? "" : "s");
+    for (const Loss& loss : intake.losses()) text += loss_line(loss);
+    throw Failure(Exit::refused, text,
+                  "nothing was written; to import the other keys, add --accept-loss");
+}
+
 void print_imported(const Session& session, const Imported& imported, const Intake& intake,
                     std::uint64_t lines) {
     std::string text = fmt::format(
@@ -192,7 +209,7 @@ Exit run_import(Session& session) {
     const std::uint64_t window = session.options.number("window").value_or(1'024);
     Intake intake(with_limits(session));
     const std::uint64_t lines = read_input(session, intake);
-    for (const std::string& warning : intake.warnings()) session.output.note("warning: " + warning);
+    check_losses(session, intake);
     raise_revisions(session, intake);
     const Imported imported = session.options.on("dry-run") ? count_only(session, intake)
                               : session.options.on("if-absent")
@@ -212,6 +229,8 @@ std::vector<OptionSpec> import_options() {
          .choices = "raftbus|etcd|zookeeper|redis"},
         {.name = "prefix", .value = "PREFIX", .help = "import only keys with this prefix"},
         {.name = "if-absent", .help = "do not overwrite existing keys"},
+        {.name = "accept-loss",
+         .help = "import although keys are skipped, or the input seems to be incomplete"},
         {.name = "dry-run", .help = "only check the input; needs no cluster"},
         {.name = "report",
          .value = "FILE",
@@ -219,7 +238,7 @@ std::vector<OptionSpec> import_options() {
         {.name = "ephemeral-ttl",
          .value = "TIME",
          .help = "import keys with a lease, and ephemeral znodes, with this time to live "
-                 "(default: leave them out)"},
+                 "(default: skip them)"},
         {.name = "database", .value = "N", .help = "number of the Redis database (default 0)"},
         {.name = "notes",
          .value = "PREFIX",
@@ -259,9 +278,10 @@ Verb import_verb() {
             "reads a snapshot or data directory of etcd, "
             "the output of `etcdctl get '' --prefix -w json`, "
             "the output of zookeeper_dump.py, or an RDB file, and lists what it cannot carry over. "
-            "The whole input is checked before the first key is written. Without FILE, or with -, "
+            "The whole input is checked before the first key is written. An import that would skip "
+            "keys needs --accept-loss. Without FILE, or with -, "
             "the input is stdin.\n\n"
-            "Keys get new revisions. If the input has revisions or is empty, the command first "
+            "Keys get new revisions. If the input has revisions, the command first "
             "raises the cluster's revisions above those of the source, so that fencing tokens and "
             "sequence keys keep increasing. "
             "This step requires an admin credential.\n\n"

@@ -74,7 +74,7 @@ void Intake::take(const Pair& pair) {
     throw_if_interrupted("interrupted: nothing was written");
     if (!pair.key.starts_with(prefix_)) return;
     if (const std::string why = obstacle(pair); !why.empty())
-        return lose(pair.key, "left out: " + why);
+        return skip(pair.key, "left out: " + why);
     // An expired key is kept all the same: the name of the input must not depend on the time.
     if (!ttl_now_ms(pair)) lose(pair.key, "left out: the key has expired");
     if (looks_like_sequence_key(pair.key)) note_revision(kIncarnationGap);
@@ -88,7 +88,7 @@ void Intake::take(const Pair& pair) {
 
 void Intake::take_ephemeral(Pair pair, std::string_view kind) {
     if (ephemeral_ttl_ms_ == 0)
-        return lose(pair.key, fmt::format("left out: {} (--ephemeral-ttl keeps it)", kind));
+        return skip(pair.key, fmt::format("left out: {} (--ephemeral-ttl keeps it)", kind));
     if (obstacle(pair).empty()) lose(pair.key, fmt::format("given a time to live: {}", kind));
     pair.ttl_ms = ephemeral_ttl_ms_;
     take(pair);
@@ -96,6 +96,11 @@ void Intake::take_ephemeral(Pair pair, std::string_view kind) {
 
 void Intake::lose(std::string_view key, std::string_view reason) {
     if (key.starts_with(prefix_)) lose_other(key, reason);
+}
+
+void Intake::skip(std::string_view key, std::string_view reason) {
+    skipped_ += key.starts_with(prefix_);
+    lose(key, reason);
 }
 
 void Intake::lose_other(std::string_view name, std::string_view reason) {

@@ -53,11 +53,13 @@ public:
     void take_ephemeral(Pair pair, std::string_view kind);
     // Notes what is not carried over of `key`, if that has the prefix.
     void lose(std::string_view key, std::string_view reason);
+    // Like lose(), for a key that the user has not excluded, and may miss.
+    void skip(std::string_view key, std::string_view reason);
     // Notes something that is not a key.
     void lose_other(std::string_view name, std::string_view reason);
 
-    // Notes a doubt about the whole input.
-    void warn(std::string text) { warnings_.insert(std::move(text)); }
+    // Notes that the input as a whole seems to lack data.
+    void doubt(std::string text) { doubts_.insert(std::move(text)); }
 
     // Notes that the old store has reached this revision.
     void note_revision(std::uint64_t revision) { revision_ = std::max(revision_, revision); }
@@ -76,7 +78,8 @@ public:
     // Equal for equal pairs in the same order.
     std::string name() const;
     const std::vector<Loss>& losses() const { return losses_; }
-    const std::set<std::string>& warnings() const { return warnings_; }
+    const std::set<std::string>& doubts() const { return doubts_; }
+    std::uint64_t skipped() const { return skipped_; }
 
 private:
     struct Close {
@@ -99,7 +102,8 @@ private:
     std::uint64_t read_back_ = 0;  // keys
     std::uint32_t checksum_ = 0;
     std::vector<Loss> losses_;
-    std::set<std::string> warnings_;
+    std::set<std::string> doubts_;
+    std::uint64_t skipped_ = 0;  // The number of keys that skip() has noted.
 };
 
 }  // namespace raftbus::cli::moving

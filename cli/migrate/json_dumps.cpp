@@ -104,8 +104,9 @@ std::optional<Pair> usual_pair(std::string_view& line) {
     return pair;
 }
 
-Pair exported_pair(const Value& record, const JsonReader& reader) {
-    constexpr std::string_view kNames[] = {"key", "value", "ttl_ms", "revision"};
+// `unfinished` counts the exports whose first line was read, but not their last line.
+Pair exported_pair(const Value& record, const JsonReader& reader, std::int64_t& unfinished) {
+    constexpr std::string_view kNames[] = {"key", "value", "ttl_ms", "revision", "first", "last"};
     Value::Map given;
     for (const auto& [spelling, field] : fields_of_record(record, reader)) {
         const std::string_view* name = std::ranges::find_if(
@@ -134,6 +135,7 @@ Pair exported_pair(const Value& record, const JsonReader& reader) {
     // A revision in an unknown notation may be as high as any that is known.
     if (!line["revision"].empty())
         pair.revision = json_unsigned(line["revision"]).value_or(kIncarnationGap);
+    unfinished += line["first"].is_true() - line["last"].is_true();
     return pair;
 }
 
@@ -183,7 +185,7 @@ void read_etcd_reply(JsonReader& reader, Intake& intake) {
     if (json_boolean(reply["more"]) == true)
         reader.fail("the dump has only some of the keys: it was made with --limit");
     if (entries > 0 && values == 0)
-        intake.warn("all values in the dump are empty; was it made with --keys-only?");
+        intake.doubt("all values in the dump are empty; was it made with --keys-only?");
 }
 
 // ---- ZooKeeper
@@ -207,7 +209,7 @@ void take_znode(const Value& znode, const JsonReader& reader, Intake& intake) {
     if (znode["chroot"].empty() && (path == "/zookeeper" || path.starts_with("/zookeeper/")))
         return intake.lose(path, "left out: ZooKeeper's own configuration and quotas");
     if (znode_flag(znode, "unreadable", reader))
-        return intake.lose(path, "left out with all below it: the dump was not allowed to read it");
+        return intake.skip(path, "left out with all below it: the dump was not allowed to read it");
     auto data = from_base64(znode["data"].text());
     if (!data || !std::holds_alternative<std::string>(znode["data"].data))
         reader.fail("the field 'data' is missing, or is not base64");
@@ -223,7 +225,9 @@ void take_znode(const Value& znode, const JsonReader& reader, Intake& intake) {
 }  // namespace
 
 std::uint64_t read_export(Input dump, Intake& intake) {
+    const std::string name = dump.name();
     std::uint64_t records = 0;
+    std::int64_t unfinished = 0;
     each_json_value(std::move(dump), kExportFormat, intake, [&](JsonReader& reader, Input& text) {
         const auto take = [&](const Pair& pair) {
             if (const std::string why = intake.obstacle(pair); !why.empty()) reader.fail(why);
@@ -235,14 +239,18 @@ std::uint64_t read_export(Input dump, Intake& intake) {
         std::string_view rest = ahead;
         const std::optional<Pair> usual = usual_pair(rest);
         if (!usual)
-            return read_records(reader,
-                                [&](const Value& record) { take(exported_pair(record, reader)); });
+            return read_records(reader, [&](const Value& record) {
+                take(exported_pair(record, reader, unfinished));
+            });
         take(*usual);
         reader.skip(ahead.size() - rest.size());
     });
-    // A cluster without keys has handed out fencing tokens all the same.
-    if (records == 0) intake.note_revision(kIncarnationGap);
-    if (records == 0) intake.warn("the input has no keys");
+    if (records == 0)
+        throw Failure(Exit::refused, name + " has no keys",
+                      "nothing was written; check that the export has succeeded");
+    if (unfinished > 0)
+        intake.doubt(name +
+                     " is an export that was cut short or filtered: its last line is missing");
     return records;
 }
 

@@ -4,11 +4,13 @@
 #include <fmt/format.h>
 
 #include <map>
+#include <ranges>
 #include <utility>
 
 #include "clients/cpp/core/endpoints.hpp"
 #include "messages/crc32c.hpp"
 #include "messages/protocol/field.hpp"
+#include "toolkit/client/bulk.hpp"
 #include "toolkit/client/cluster_facts.hpp"
 #include "toolkit/display.hpp"
 #include "toolkit/ids.hpp"
@@ -107,6 +109,11 @@ void Mirror::save() {
     if (feed_ && place_.from != noted_from_) write({}, place_);
 }
 
+void Mirror::finish() {
+    save();
+    rewrite_expiring_keys(Ttls::given);
+}
+
 std::optional<std::uint64_t> Mirror::revision() const {
     if (place_.copy_from || changes_gone_ || place_.from == 0) return std::nullopt;
     return place_.from - 1;
@@ -134,9 +141,11 @@ void Mirror::begin() {
     const bool same = place && place->continues_in(source);
     if (place && !same && !changes_gone_)
         tell_("comparing all keys again: the source was restored or recovered");
-    write({}, same && !changes_gone_ ? *place
-                                     : Place{source.cluster, source.incarnation,
-                                             source.revision + 1, 0, settings_.prefix});
+    write({}, same && !changes_gone_
+                  ? *place
+                  : Place{source.cluster, source.incarnation, source.revision + 1, 0,
+                          settings_.prefix, place && place->has_ttls});
+    if (place_.has_ttls && !place_.copy_from) rewrite_expiring_keys(Ttls::removed);
     if (!std::exchange(started_, true) && settings_.replace) replaces_up_to_ = source.revision;
     changes_gone_ = false;
     waiting_.clear();
@@ -229,6 +238,7 @@ std::optional<Mirror::Place> Mirror::place_in(std::string_view text) {
     Place place{std::string((*note)[Field::cluster].text()), (*note)[Field::incarnation].number(),
                 (*note)[Field::from].number(), (*note)[Field::from_part].number()};
     if (!(*note)["copy_from"].empty()) place.copy_from = (*note)["copy_from"].text();
+    place.has_ttls = (*note)["has_ttls"].is_true();
     return place;
 }
 
@@ -316,25 +326,62 @@ void Mirror::copy_page() {
     after.copy_from = present.rest ? present.rest : wanted.rest;
     if (present.rest)
         wanted.pairs.erase(wanted.pairs.lower_bound(*present.rest), wanted.pairs.end());
+    after.has_ttls = place_.has_ttls && after.copy_from;
     KeyWrites steps;
-    std::size_t bytes = 0;
-    const auto add = [&](KeyWrite step) {
-        bytes += step.bytes();
-        if (steps.size() == steps_max_ || (bytes > kMirrorBytesMax && !steps.empty())) {
-            write(std::exchange(steps, {}), place_);
-            bytes = step.bytes();
-        }
-        steps.push_back(std::move(step));
-    };
     for (const auto& [key, value] : present.pairs)
-        if (mirrored(key) && !wanted.pairs.contains(key)) add({.key = key, .value = std::nullopt});
+        if (mirrored(key) && !wanted.pairs.contains(key)) steps.push_back({.key = key});
     for (auto& [key, value] : wanted.pairs) {
         if (!mirrored(key)) continue;
         const auto there = present.pairs.find(key);
-        if (there == present.pairs.end() || there->second != value) add({key, std::move(value)});
+        if (there == present.pairs.end() || there->second != value || place_.has_ttls)
+            steps.push_back({key, std::move(value)});
         ++copied_;
     }
-    write(std::move(steps), after);
+    write_in_parts(std::move(steps), after);
+}
+
+// A scan does not show which keys expire, so each key is read. The keys that get a TTL are listed
+// at the target, because some have just expired at the source. Those that lose it are listed at the
+// source, because some have expired only at the target.
+void Mirror::rewrite_expiring_keys(Ttls ttls) {
+    constexpr std::uint64_t kReadsInFlight = 256;
+    const bool gives = ttls == Ttls::given;
+    BulkWriter reader(source_, kReadsInFlight);
+    for (KeyPage page{.rest = settings_.prefix}; page.rest;) {
+        page = page_of(gives ? target_ : source_, gives ? target_keys_ : source_keys_, *page.rest);
+        KeyWrites steps;
+        for (const std::string& key : std::views::keys(page.pairs)) {
+            if (!mirrored(key)) continue;
+            reader.read(client::Get{.key = key, .with_ttl = true}, [&](const Value& reply) {
+                if (!reply[Field::found].is_true())
+                    steps.push_back({.key = key});
+                else if (const std::uint64_t ttl_ms = reply[Field::ttl_ms].number())
+                    steps.push_back(
+                        {key, std::string(reply[Field::value].text()), gives ? ttl_ms : 0});
+            });
+        }
+        reader.finish();
+        if (steps.empty()) continue;
+        place_.has_ttls = true;
+        write_in_parts(std::move(steps), place_);
+    }
+    if (gives) return;
+    place_.has_ttls = false;
+    write({}, place_);
+}
+
+void Mirror::write_in_parts(KeyWrites steps, const Place& after) {
+    KeyWrites part;
+    std::size_t bytes = 0;
+    for (KeyWrite& step : steps) {
+        bytes += step.bytes();
+        if (part.size() == steps_max_ || (bytes > kMirrorBytesMax && !part.empty())) {
+            write(std::exchange(part, {}), place_);
+            bytes = step.bytes();
+        }
+        part.push_back(std::move(step));
+    }
+    write(std::move(part), after);
 }
 
 void Mirror::write(KeyWrites steps, const Place& place, const ChangeRoute& route) {
@@ -344,6 +391,7 @@ void Mirror::write(KeyWrites steps, const Place& place, const ChangeRoute& route
                     {"from", place.from},
                     {"from_part", place.from_part}};
     if (place.copy_from) note.emplace_back("copy_from", Blob{*place.copy_from});
+    if (place.has_ttls) note.emplace_back("has_ttls", true);
     steps.push_back({notes_.key(kPlaceNote), to_json(note)});
     NativeRequest request = notes_.guarded(steps);
     request.add(Field::traceparent, route.traceparent());

@@ -57,6 +57,10 @@ public:
     // Notes a place that has advanced without changes.
     void save();
 
+    // Ends the mirror. No expiry reaches the target afterwards, so each key that expires at the
+    // source gets its remaining time. Throws Failure.
+    void finish();
+
     // The target has all changes up to this revision of the source. nullopt while keys are copied.
     std::optional<std::uint64_t> revision() const;
     std::uint64_t incarnation() const { return place_.incarnation; }
@@ -70,6 +74,7 @@ private:
         std::uint64_t from = 0;  // the next change, as in WATCH
         std::uint64_t from_part = 0;
         std::optional<std::string> copy_from;  // the first key that is not copied yet
+        bool has_ttls = false;  // After finish(), keys of the target may expire by themselves.
 
         bool belongs_to(const SourceState& source) const {
             return cluster == source.cluster && incarnation == source.incarnation;
@@ -91,6 +96,10 @@ private:
     bool batch_full() const;
     std::size_t batch_size() const;
     void copy_page();
+    enum class Ttls : std::uint8_t { given, removed };
+    void rewrite_expiring_keys(Ttls ttls);
+    // Writes any number of steps. Only the last transaction notes `after`.
+    void write_in_parts(KeyWrites steps, const Place& after);
     void write(KeyWrites steps, const Place& place, const ChangeRoute& route);
     void write(KeyWrites steps, const Place& place) { write(std::move(steps), place, own_route()); }
     ChangeRoute own_route() const { return ChangeRoute(source_stop_); }

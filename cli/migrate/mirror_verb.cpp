@@ -119,7 +119,7 @@ public:
             print_lag(session_.output, mirror_, lag_);
             print_at = Lag::Clock::now() + every_;
         }
-        mirror_.save();
+        mirror_.finish();
         print_lag(session_.output, mirror_, lag_);
     }
 
@@ -187,7 +187,8 @@ Verb mirror_verb() {
             "restarted on any machine without missing or repeating a change. It waits while a "
             "cluster is unavailable. If the source no longer has the changes, it compares all keys "
             "again. Keys have no time to live in the target: the mirror deletes them when they "
-            "expire at the source. Stop it with Ctrl-C.\n"
+            "expire at the source. Stop it with Ctrl-C. For a move, finish with --once, which "
+            "gives such keys their remaining time.\n"
             "The mirror keeps the target's revisions above the source's, so that fencing tokens "
             "and sequence keys keep increasing after a move. This step requires an admin "
             "credential.\n"

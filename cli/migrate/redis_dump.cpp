@@ -226,7 +226,7 @@ constexpr RdbType kRdbTypes[] = {
 
 class RdbReader {
 public:
-    RdbReader(Input& dump, std::uint64_t wanted, Intake& intake)
+    RdbReader(Input& dump, std::optional<std::uint64_t> wanted, Intake& intake)
         : dump_(dump), in_(dump), wanted_(wanted), intake_(intake) {}
 
     void read() {
@@ -292,9 +292,9 @@ private:
                 refuse_aof("the base of an append-only file (AOF): later writes are in " + name);
         }
         if (!found)
-            intake_.warn(dump_.name() +
-                         " is the base of an append-only file (AOF), and lacks all writes after "
-                         "its last rewrite; redis-cli --rdb FILE makes a current dump");
+            intake_.doubt(dump_.name() +
+                          " is the base of an append-only file (AOF), and lacks all writes after "
+                          "its last rewrite; redis-cli --rdb FILE makes a current dump");
     }
 
     [[noreturn]] void refuse_aof(const std::string& what) const {
@@ -335,17 +335,24 @@ private:
                   .expires_at_ms = std::exchange(expires_at_ms_, 0)};
         if (type == 0) pair.value = in_.string(intake_.value_bytes_max());
         const std::string_view kind = type == 0 ? "" : skip_value(type, pair.key);
-        if (database_ != wanted_)
-            intake_.lose(pair.key, fmt::format("left out: the key is in database {0} "
-                                               "(--database {0} imports that)",
-                                               database_));
+        if (database_ != wanted_.value_or(0))
+            leave_out_of_other_database(pair.key);
         else if (type != 0)
-            intake_.lose(pair.key, fmt::format("left out: the value is a {}", kind));
+            intake_.skip(pair.key, fmt::format("left out: the value is a {}", kind));
         else
             intake_.take(pair);
     }
 
     // Returns the name of the type.
+    void leave_out_of_other_database(std::string_view key) {
+        const std::string reason = fmt::format(
+            "left out: the key is in database {0} (--database {0} imports that)", database_);
+        if (wanted_)
+            intake_.lose(key, reason);
+        else
+            intake_.skip(key, reason);
+    }
+
     std::string_view skip_value(std::uint8_t type, std::string_view key) {
         if (type == 7) {
             skip_module(in_);
@@ -374,7 +381,7 @@ private:
 
     Input& dump_;
     RdbInput in_;
-    const std::uint64_t wanted_;
+    const std::optional<std::uint64_t> wanted_;  // The database that the user has chosen.
     Intake& intake_;
     bool valkey_ = false;    // its types differ from 22 on
     bool aof_base_ = false;  // Redis wrote the file as the base of an append-only file
@@ -384,7 +391,7 @@ private:
 
 }  // namespace
 
-void read_redis(Input dump, std::uint64_t database, Intake& intake) {
+void read_redis(Input dump, std::optional<std::uint64_t> database, Intake& intake) {
     RdbReader(dump, database, intake).read();
 }
 

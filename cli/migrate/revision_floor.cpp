@@ -94,7 +94,7 @@ std::optional<RevisionFloor::Jump> RevisionFloor::keep_above_past(std::uint64_t 
 
 void RevisionFloor::compact_past_of(std::uint64_t source) {
     const ClusterFacts facts = ClusterFacts::settled(target_);
-    if (facts.version() < kKnowsKeyVersions || !target_is_empty()) return;
+    if (facts.version() < kKnowsKeyVersions || facts.has_history() || !target_is_empty()) return;
     const std::uint64_t revision =
         std::min(std::max(facts.revision(), reached_), source + kLeadOfImport);
     if (revision <= source) return;  // The revisions could not be raised.
@@ -112,7 +112,7 @@ void RevisionFloor::compact_past_of(std::uint64_t source) {
 // Unless the target is above `needed`, raises it above `wanted` and the floor of the clock.
 std::optional<RevisionFloor::Jump> RevisionFloor::raise(std::uint64_t needed, std::uint64_t wanted,
                                                         std::optional<std::uint64_t> source_epoch) {
-    if (warned_ || reached_ > needed) return std::nullopt;
+    if (reached_ > needed) return std::nullopt;
     const ClusterFacts facts = ClusterFacts::settled(target_);
     reached(facts.last_change());
     if (reached_ > needed) return std::nullopt;
@@ -130,19 +130,17 @@ std::optional<RevisionFloor::Jump> RevisionFloor::raise(std::uint64_t needed, st
             remedy = fmt::format("they cannot be raised above {}: {}", above,
                                  reply.body[Field::message].text());
         } else if (reply.error() == ErrorCode::unauthorized) {
-            remedy = "repeat the command once with an admin credential";
+            remedy = "repeat the command with an admin credential";
         } else {
             const std::uint64_t revision = succeeded(reply).body[Field::revision].number();
             reached(revision + 1);
             return Jump{facts.revision(), revision};
         }
     }
-    warned_ = true;
-    warn_(fmt::format(
-        "warning: the revisions of the target may be lower than those of the source, so fencing "
-        "tokens may fall and new sequence keys may overwrite old ones; {}",
-        remedy));
-    return std::nullopt;
+    throw Failure(Exit::refused,
+                  "the revisions of the target may be lower than those of the source, so fencing "
+                  "tokens may fall and new sequence keys may overwrite old ones",
+                  remedy + "; or accept that with --keep-revisions");
 }
 
 // The earlier epoch gives the higher revisions. An unused target has nothing to stay above.

@@ -28,8 +28,8 @@ struct RestoredData {
 // Whether the cluster's version, or the range of its revisions, makes INCARNATE impossible.
 bool cannot_incarnate(const Reply& reply);
 
-// Raises the revisions of a cluster without disturbing its clients. If the cluster or this client's
-// key does not allow that, the user is warned once. Members throw Failure.
+// Raises the revisions of a cluster without disturbing its clients. Members throw Failure, also if
+// the cluster or this client's key does not allow that.
 class RevisionFloor {
 public:
     struct Jump {
@@ -48,8 +48,9 @@ public:
     // The source was at this revision at some time, and may have continued since. Its epoch is not
     // known. Returns the jump, if there was one.
     std::optional<Jump> keep_above_past(std::uint64_t source);
-    // If the target has no keys, compacts the revisions that the source may have issued up to now.
-    // They would otherwise read as a past in which the store was empty. Call it after raising them.
+    // If the target has neither keys nor a history, compacts the revisions that the source may have
+    // issued up to now. They would otherwise read as a past in which the store was empty. Call it
+    // after raising them.
     void compact_past_of(std::uint64_t source);
     // The target has reached this revision.
     void reached(std::uint64_t revision) { reached_ = std::max(reached_, revision); }
@@ -63,7 +64,6 @@ private:
     Client& target_;
     const std::function<void(std::string_view)> warn_;
     std::uint64_t reached_ = 0;
-    bool warned_ = false;
 };
 
 }  // namespace raftbus::cli::moving

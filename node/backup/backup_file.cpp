@@ -173,20 +173,8 @@ std::string local_warning(const BackupHead& head) {
 
 // ---- writing
 
-BackupWriter::~BackupWriter() {
-    if (!begun_ || to_stdout()) return;
-    std::error_code ignored;
-    fs::remove(path_ + ".part", ignored);
-}
-
 void BackupWriter::begin(const BackupHead& head) {
-    if (!to_stdout()) {
-        ::unlink((path_ + ".part").c_str());  // another user may have a leftover open
-        file_ = posix::Fd(
-            ::open((path_ + ".part").c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
-        if (!file_) throw Failure(Exit::refused, with_reason("cannot write " + path_ + ".part"));
-    }
-    begun_ = true;
+    if (!to_stdout()) file_.emplace(path_);
     left_ = head.size;
     write(encode(head));
 }
@@ -202,26 +190,16 @@ void BackupWriter::write(std::string_view bytes) {
         if (out_.write(bytes.data(), static_cast<std::streamsize>(bytes.size()))) return;
         throw Failure(Exit::refused, with_reason("cannot write the output"));
     }
-    if (const int error = posix::write_steadily(file_.get(), file_bytes_, bytes))
-        throw Failure(Exit::refused, "cannot write " + path_ + ": " + posix::error_text(error));
-    file_bytes_ += bytes.size();
+    file_.value().add(bytes);
 }
 
 void BackupWriter::finish() {
     CHECK(left_ == 0, "a backup is complete before it is finished");
     write(le32(crc_) + std::string(kEndMagic));
-    if (to_stdout()) {
+    if (to_stdout())
         out_.flush();
-        return;
-    }
-    const std::string part = path_ + ".part";
-    if (::fsync(file_.get()) != 0)
-        throw Failure(Exit::refused, with_reason("cannot write " + part));
-    file_ = posix::Fd();
-    move_directory(part, path_);
-    begun_ = false;
-    const fs::path parent = fs::absolute(path_).parent_path();
-    sync_directory(parent.string());
+    else
+        file_.value().finish();
 }
 
 // ---- reading

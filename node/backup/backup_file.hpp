@@ -18,6 +18,7 @@
 #include "storage/disk/posix_calls.hpp"
 #include "storage/kv/rocksdb/archive.hpp"
 #include "storage/kv/rocksdb/snapshot_files.hpp"
+#include "toolkit/whole_file.hpp"
 
 namespace raftbus::cli {
 
@@ -59,9 +60,6 @@ class BackupWriter {
 public:
     // `out` is where "-" writes to.
     BackupWriter(std::string path, std::ostream& out) : path_(std::move(path)), out_(out) {}
-    ~BackupWriter();
-    BackupWriter(const BackupWriter&) = delete;
-    BackupWriter& operator=(const BackupWriter&) = delete;
 
     void begin(const BackupHead& head);
     void add(std::string_view bytes);
@@ -73,9 +71,7 @@ private:
 
     const std::string path_;
     std::ostream& out_;
-    posix::Fd file_;
-    std::uint64_t file_bytes_ = 0;
-    bool begun_ = false;
+    std::optional<WholeFile> file_;
     std::uint64_t left_ = 0;  // of the state
     std::uint32_t crc_ = 0;
 };

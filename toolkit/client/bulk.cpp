@@ -45,15 +45,23 @@ struct BulkWriter::Write {
 BulkWriter::BulkWriter(Client& client, std::uint64_t window)
     : client_(client),
       window_(std::clamp<std::uint64_t>(window, 1, kWindowMax)),
-      session_(client.ask(client::OpenSession{})[Field::session].number()),
       core_(std::make_unique<Core>(preferred_first(client), link_rules(client))),
       progressed_at_(Clock::now()) {}
 
 BulkWriter::~BulkWriter() = default;
 
 void BulkWriter::write(NativeRequest request, OnReply on_reply) {
+    if (session_ == 0) session_ = client_.ask(client::OpenSession{})[Field::session].number();
+    request.add({{Field::session, session_}, {Field::seq, last_seq_ + 1}});
+    start(std::move(request), std::move(on_reply));
+}
+
+void BulkWriter::read(NativeRequest request, OnReply on_reply) {
+    start(std::move(request), std::move(on_reply));
+}
+
+void BulkWriter::start(NativeRequest request, OnReply on_reply) {
     const std::uint64_t seq = ++last_seq_;
-    request.add({{Field::session, session_}, {Field::seq, seq}});
     if (under_way_.empty()) progressed_at_ = Clock::now();
     under_way_[seq] = std::make_unique<Write>(core_->loop, std::move(request), std::move(on_reply));
     send(seq);

@@ -31,6 +31,8 @@ public:
     // Failure if one is refused, or none is answered for too long. Its exit code is
     // not_executed only if no write of this object can have been executed.
     void write(NativeRequest request, OnReply on_reply = {});
+    // Likewise sends a read, which needs no session.
+    void read(NativeRequest request, OnReply on_reply);
     // Waits until `done`, which replies make true.
     void wait_until(const std::function<bool()>& done);
     // Waits until all writes are answered.
@@ -44,6 +46,7 @@ private:
         Reply reply;  // without a body if no node has answered
     };
 
+    void start(NativeRequest request, OnReply on_reply);
     bool full() const;
     void send(std::uint64_t seq);
     void pump(bool wait);
@@ -52,7 +55,7 @@ private:
 
     Client& client_;
     const std::uint64_t window_;
-    const std::uint64_t session_;
+    std::uint64_t session_ = 0;  // The first write opens it.
     std::unique_ptr<Core> core_;
     std::uint64_t last_seq_ = 0;
     std::map<std::uint64_t, std::unique_ptr<Write>> under_way_;

@@ -27,6 +27,7 @@ public:
                                                    : status_[Field::last_change].number();
     }
     std::uint64_t epoch() const { return status_[Field::epoch].number(); }
+    bool has_history() const { return status_[Field::history_bytes].number() > 0; }
     // The value in force at that node; nullopt if its release does not report settings.
     std::optional<std::uint64_t> setting(std::string_view name) const {
         return setting_in(status_, name);
