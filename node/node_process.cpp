@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "node/node_process.hpp"
 
+#include <sys/stat.h>
+
 #include <cstdlib>
 
 #include "bus/open_files.hpp"
@@ -27,6 +29,7 @@ bool run_until_stopped(NodeInstance& node) {
 
 // The logger starts a thread, so the settings of the whole process come first.
 NodeLogger prepare_process(const NodeSettings& settings) {
+    ::umask(::umask(0) | S_IRWXO);  // RocksDB would create files that every user can read.
     economize_memory(settings.memory);
     survive_signals();
     if (!settings.log_file.empty()) log_to_file(settings.log_file);

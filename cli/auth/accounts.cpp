@@ -58,8 +58,11 @@ void restore_accounts(const auth::Accounts& backup, Session& session) {
     if (!backup.required) return;
     if (const Value enabled = change_account(session, {.action = enable});
         !enabled[Field::ok].is_true())
-        session.output.note(fmt::format("warning: this cluster does not require the passwords: {}",
-                                        enabled[Field::message].text()));
+        throw Failure(Exit::refused,
+                      fmt::format("the backup's keys are protected by passwords, which this "
+                                  "cluster cannot require: {}",
+                                  enabled[Field::message].text()),
+                      "no key was written; correct that, or use --without authentication");
 }
 
 }  // namespace raftbus::cli::keys

@@ -11,6 +11,7 @@
 #include "os/clock.hpp"
 #include "os/curve.hpp"
 #include "toolkit/client/survey.hpp"
+#include "toolkit/display.hpp"
 #include "toolkit/files.hpp"
 #include "toolkit/key_files.hpp"
 
@@ -74,6 +75,23 @@ KeyChange grant_from(Action action, const Options& options, const Value& now) {
     grant.bytes_per_second =
         options.bytes("bytes-per-second").value_or(now[Field::bytes_per_second].number());
     return request;
+}
+
+// Describes one permission that the user has `now`, and that `next` lacks; empty if there is none.
+std::string removed_permission(const Value& now, const auth::Grant& next) {
+    if (next.role == auth::Role::admin) return {};
+    if (next.role < auth::role_from(now[Field::role].text()))
+        return fmt::format("the role {}", now[Field::role].text());
+    const auto covers = [](const std::vector<std::string>& prefixes, const Value& held) {
+        return std::ranges::any_of(
+            prefixes, [&](const std::string& prefix) { return held.text().starts_with(prefix); });
+    };
+    for (const Value& held : now[Field::write].list())
+        if (!covers(next.write, held)) return "the permission to write " + in_quotes(held.text());
+    for (const Value& held : now[Field::read].list())
+        if (!covers(next.read, held) && !covers(next.write, held))
+            return "the permission to read " + in_quotes(held.text());
+    return {};
 }
 
 void send(Session& session, const KeyChange& request) {
@@ -176,15 +194,21 @@ void add(Session& session) {
 }
 
 void grant(Session& session) {
-    send(session, grant_from(Action::grant, session.options,
-                             entry_of(ask_keyring(session), session.options.words[1])));
-    if (!session.options.lists.empty())
-        session.output.note(
-            "these prefixes replace all of the user's previous read and write prefixes");
+    const Value now = entry_of(ask_keyring(session), session.options.words[1]);
+    const KeyChange request = grant_from(Action::grant, session.options, now);
+    const std::string removed = removed_permission(now, request.grant);
+    if (!removed.empty() && !session.options.on("replace"))
+        throw Failure(Exit::refused, fmt::format("{} would lose {}", request.name, removed),
+                      "repeat the permissions that the user keeps, or add --replace");
+    send(session, request);
 }
 
 // Only the name's own file may be replaced.
 void rotate(Session& session) {
+    if (!session.options.given("grace"))
+        throw Failure(Exit::refused, "keys rotate of a user needs --grace",
+                      "use --grace 0 to end the old credential now, or a time such as --grace 24h "
+                      "to keep it valid while you deploy the new one");
     const Value now = entry_of(ask_keyring(session), session.options.words[1]);
     const auto old = read_client_key(session.options.text("out"));
     const bool its_own = old && (old->own.public_key == now[Field::public_key].text() ||
@@ -255,8 +279,30 @@ void refresh(Session& session) {
 
 // ---- restores
 
+namespace {
+
+bool omits_authentication(const Options& options) {
+    return std::ranges::contains(split_list(options.text("without")), "authentication");
+}
+
+void require_secured_target(Session& session) {
+    const Value status = session.client->ask(client::Status{});
+    const std::string_view security = status[Field::security].text();
+    if (security == "keys" || security == "transition") return;
+    throw Failure(
+        Exit::refused,
+        "the backup comes from a cluster with authentication, but this cluster serves "
+        "anybody",
+        "nothing was written; start the nodes with --keys, or use --without authentication");
+}
+
+}  // namespace
+
 void revoke_as_in(const auth::Keyring& backup, Session& session) {
-    restore_accounts(backup.accounts(), session);
+    if (!omits_authentication(session.options)) {
+        if (backup.has_keys()) require_secured_target(session);
+        restore_accounts(backup.accounts(), session);
+    }
     if (!backup.has_keys()) return;
     session.output.note(
         "the backup's users are not restored, because some may have been revoked since the backup; "

@@ -23,7 +23,7 @@ constexpr KeysAction kKeysActions[] = {
     {"show", "NAME", "", keys::show},
     {"add", "NODE", "node-file out", keys::add_node},
     {"add", "NAME", "read write role expires rate bytes-per-second public out", keys::add},
-    {"grant", "NAME", "read write role expires rate bytes-per-second", keys::grant},
+    {"grant", "NAME", "read write role expires rate bytes-per-second replace", keys::grant},
     {"rotate", "NODE", "node-file grace out force", keys::rotate_node},
     {"rotate", "NAME", "grace expires public out", keys::rotate},
     {"revoke", "NAME", "", keys::revoke},
@@ -89,8 +89,8 @@ Verb keys_verb() {
             "add NAME: create a user and print its key file. To create a key file for a new node, "
             "use a NAME such as n4, and pass any existing node's key file as --node-file.\n"
             "grant NAME: change a user's permissions or expiry. --read and --write replace all of "
-            "the user's previous read and write prefixes.\n"
-            "rotate NAME: create a new credential; the old one remains valid for the grace period. "
+            "the user's previous read and write prefixes. To remove a permission, add --replace.\n"
+            "rotate NAME: create a new credential; the old one remains valid for --grace. "
             "For a node, use a NAME such as n2; its --node-file is rewritten.\n"
             "revoke NAME: permanently revoke a user. All nodes reject the user within one second.\n"
             "resume NAME…: reactivate users that were suspended by a restore or recovery.\n"
@@ -123,7 +123,10 @@ Verb keys_verb() {
              {"rate", "N", "maximum requests per second on each node (default 0: unlimited)"},
              {"bytes-per-second", "SIZE",
               "maximum request and reply bytes per second on each node (default 0: unlimited)"},
-             {"grace", "TIME", "rotate: how long the old credential remains valid (default 24h)"},
+             {"grace", "TIME",
+              "rotate: how long the old credential remains valid (required for a user; default 24h "
+              "for a node)"},
+             {.name = "replace", .help = "grant: accept that the user loses a permission"},
              {"out", "FILE",
               "write the new key file to FILE instead of stdout; certificate: the directory of the "
               "authority and its certificates (default tls)"},

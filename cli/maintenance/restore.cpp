@@ -59,7 +59,6 @@ Exit begin_after_volumes(Session& session) {
     return Exit::done;
 }
 
-// The data is complete without this step, so only --above makes it a condition of the restore.
 void raise_revisions_above(Session& session, const StateCopy& copy) {
     const BackupHead& head = copy.head();
     const std::optional<std::uint64_t> above = session.options.number("above");
@@ -67,12 +66,9 @@ void raise_revisions_above(Session& session, const StateCopy& copy) {
     const Status begun =
         begin_incarnation(session, {known, head.revision, head.made_ms * 1'000, head.epoch});
     if (begun) return;
-    if (above)
-        throw Failure(Exit::refused, "no key was written: " + begun.error().message,
-                      advice_on_raising(known));
-    session.output.note(
-        "warning: revisions and fencing tokens may be smaller than those of the old cluster: " +
-        begun.error().message);
+    throw Failure(Exit::refused, "no key was written: " + begun.error().message,
+                  fmt::format("{}; or accept smaller fencing tokens with --keep-revisions",
+                              advice_on_raising(known)));
 }
 
 void print_restored(const Output& output, const moving::Restored& restored,
@@ -95,10 +91,8 @@ void print_restored(const Output& output, const moving::Restored& restored,
 Exit run_restore(Session& session) {
     const Options& options = session.options;
     if (options.on("keep-revisions") && (options.given("above") || options.on("volumes")))
-        session.output.note(options.on("volumes") ? "warning: --keep-revisions is ignored, because "
-                                                    "--volumes only raises the revisions"
-                                                  : "warning: --above is ignored, because "
-                                                    "--keep-revisions leaves the revisions alone");
+        throw Failure(Exit::refused, "--keep-revisions cannot be used with --above or --volumes",
+                      "those options raise the revisions, so give only one of them");
     if (options.on("volumes")) return begin_after_volumes(session);
     if (options.words.empty())
         throw Failure(Exit::refused, "FILE is missing",
@@ -144,7 +138,8 @@ std::vector<OptionSpec> restore_options() {
          .help = "apply the archive up to this time, for example '2026-12-25 14:02:11'"},
         {.name = "without",
          .value = "PARTS",
-         .help = "leave out leases, quotas or settings (separated by commas); without leases, "
+         .help = "leave out leases, quotas, settings or authentication (separated by commas); "
+                 "without leases, "
                  "their keys get a time to live"},
         {.name = "above",
          .value = "REVISION",

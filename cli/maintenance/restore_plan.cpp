@@ -66,8 +66,8 @@ private:
                 plan_.quotas.clear();
             else if (part == "settings")
                 plan_.settings.clear();
-            else
-                refuse("--without", part, "is not leases, quotas or settings");
+            else if (part != "authentication")
+                refuse("--without", part, "is not leases, quotas, settings or authentication");
         }
         if (!plan_.with_leases) plan_.leases.clear();
     }

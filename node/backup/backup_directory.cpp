@@ -48,7 +48,7 @@ BackupDirectory::BackupDirectory(std::filesystem::path path, std::string_view cl
       prefix_(fmt::format("{}-n{}-", cluster_in_name(cluster), node.value)) {
     std::error_code unsupported;  // Some network file systems have no modes.
     if (std::filesystem::create_directories(path_))
-        std::filesystem::permissions(path_, std::filesystem::perms::others_write,
+        std::filesystem::permissions(path_, std::filesystem::perms::others_all,
                                      std::filesystem::perm_options::remove, unsupported);
     if (::access(path_.c_str(), W_OK | X_OK) != 0)
         throw std::filesystem::filesystem_error("access", path_, {errno, std::generic_category()});

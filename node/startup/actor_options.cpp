@@ -39,10 +39,6 @@ bool withholds_traces(const NodeSettings& settings, const NodeData& data) {
 
 void warn_of_open_ports(const NodeSettings& settings, const NodeData& data, spdlog::logger& log) {
     const auth::Keyring& keyring = data.state->keyring();
-    if (!data.keys && keyring.has_keys())
-        log.warn(
-            "this cluster uses authentication, but this node runs without --keys and serves its "
-            "data to any client that can reach it");
     if (has_open_ports(settings, data) && keyring.accounts().required)
         log.warn(
             "this cluster requires passwords, so ports without authentication serve neither data "

@@ -60,6 +60,21 @@ std::optional<KeyOptions> keys_for(const NodeSettings& settings) {
                       settings.peer_encryption};
 }
 
+// The keyring may still be only in the log, so a node also marks each start with keys.
+void require_keys_once_secured(NodeData& data, const std::string& path) {
+    constexpr const char* kKeysMark = "has-keys";
+    const bool marked = std::ranges::contains(data.disk->list(), kKeysMark);
+    if (data.keys) {
+        if (!marked) data.disk->replace(kKeysMark, {});  // On a full disk, the next start retries.
+    } else if (data.state->keyring().has_keys() || (marked && data.log->last().index)) {
+        throw Failure(Exit::refused,
+                      path +
+                          " belongs to a cluster with authentication, and without --keys the "
+                          "node would serve its data to anybody",
+                      "start the node with --keys and its key file");
+    }
+}
+
 // The state knows what has changed since the key file was written.
 void update_keys(KeyOptions& keys, const auth::Keyring& keyring) {
     auth::Founding& founding = keys.file.founding;
@@ -137,6 +152,7 @@ NodeData open_node_data(const NodeSettings& settings, Inspector& inspector, cons
     const LogIndex last = data.log->recovered().last.index;
     if (const Status whole = check_applied_mark(*data.disk, data.identity, last); !whole)
         throw Failure(Exit::refused, settings.data + ": " + whole.error().message);
+    require_keys_once_secured(data, settings.data);
     data.address = own_address(data, settings, log);
     if (data.keys) update_keys(*data.keys, data.state->keyring());
     data.audit = open_trail(settings.audit, data, log);

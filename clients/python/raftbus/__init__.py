@@ -14,7 +14,7 @@ from ._values import (Appended, Change, Counted, Deleted, DeletedKeys, Error, Hi
                       Item, LeaseInfo, Lifetime, MachineResult, Member, Page, Quota,
                       VersionedChange, VersionedItem, Written)
 
-__version__ = "1.0.0"
+__version__ = "2.0.0"
 
 __all__ = ["Appended", "Change", "Client", "Counted", "Deleted", "DeletedKeys", "Error", "History",
            "Incremented", "Item", "Lease", "LeaseInfo", "Lifetime", "Lock", "MachineResult",

@@ -9,6 +9,7 @@
 #include <rocksdb/table.h>
 #include <rocksdb/utilities/checkpoint.h>
 #include <rocksdb/version.h>
+#include <sys/stat.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -257,6 +258,7 @@ public:
         const std::unique_ptr<rocksdb::Checkpoint> checkpoint(raw);
         if (!find_room(directory_, 0, make_room_)) return nullptr;
         rocksdb::Status status = checkpoint->CreateCheckpoint(copy);
+        ::chmod(copy.c_str(), 0750);  // An embedded node does not choose its umask.
         if (status.ok() && !options.with_history && segment_files::exist(*db_, 0, UINT64_MAX))
             status = segment_files::remove_from_copy(options_, copy);
         if (status.IsNoSpace()) {

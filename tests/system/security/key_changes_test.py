@@ -43,7 +43,7 @@ class Rotation(unittest.TestCase):
                 for name in ("app", "admin"):
                     load.wait_for_more()
                     old = read_key(cluster.file(name))
-                    cluster.cli("keys", "rotate", name, "--out", cluster.file(name))
+                    cluster.cli("keys", "rotate", name, "--grace", "1h", "--out", cluster.file(name))
                     self.assertNotEqual(old, read_key(cluster.file(name)))
                 for i in cluster.nodes:
                     rotate_node(cluster, i)

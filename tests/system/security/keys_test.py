@@ -189,7 +189,7 @@ class Keys(unittest.TestCase):
         self.assertIn("did you mean shop", cluster.cli("keys", "show", "shpo", exits=2))
         self.assertIn("access to its trace", cluster.cli("trace", key=cluster.file("shop"), exits=6))
         self.assertIn("needs an active admin", cluster.cli("keys", "revoke", "admin", exits=2))
-        self.assertIn("exists", cluster.cli("keys", "rotate", "shop", "--out", cluster.key_file, exits=2))
+        self.assertIn("exists", cluster.cli("keys", "rotate", "shop", "--grace", "0", "--out", cluster.key_file, exits=2))
         self.assertEqual(json.loads(cluster.cli("keys", "show", "shop", "-o", "json"))["write"], ["c"])
 
     def test_a_name_is_held_to_its_rates_and_others_are_not(self):
