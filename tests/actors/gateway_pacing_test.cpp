@@ -114,9 +114,9 @@ TEST_F(Appends, AreProposedInAWindowThatFollowsTheirSpeed) {
     Propose proposal = node.sent<Propose>();
     EXPECT_EQ(proposal.count, kWindow);
     proposal = apply(proposal);
-    EXPECT_EQ(proposal.count, 8 * kWindow);
+    EXPECT_EQ(proposal.count, 4 * kWindow);
     node.context.pass(2 * WritePacer::kWorkInLog);
-    EXPECT_EQ(apply(proposal).count, 4 * kWindow);
+    EXPECT_EQ(apply(proposal).count, 2 * kWindow);
 }
 
 TEST_F(Appends, DoNotWidenTheWindowOfSlowTransactions) {

@@ -161,7 +161,7 @@ TEST(Simulation, AReadOfSeveralKeysFromTheDiskEnds) {
 
 // In these runs, some syncs are much faster than the others.
 TEST(Simulation, OneFastSyncDoesNotEndTheHandlingOfOverload) {
-    for (const std::uint64_t seed : {2U, 20U, 239U, 495U})
+    for (const std::uint64_t seed : {2U, 20U, 68U, 239U, 495U})
         EXPECT_EQ(check_progress_under_overload(seed, /*refine=*/false), std::nullopt) << seed;
 }
 

@@ -29,8 +29,8 @@ public:
     std::uint64_t size() const { return size_; }
 
     // Notes that a batch of size `own` has taken that long behind a load that includes the batch.
-    // A quick batch may have arrived when the others were nearly done, so it adds at most twice
-    // its own size.
+    // A quick batch may have arrived when the others were nearly done, so it adds at most three
+    // times its own size.
     void measured(std::uint64_t own, std::uint64_t load, Duration took, Duration target,
                   Moment now) {
         CHECK(own <= load);
@@ -40,7 +40,7 @@ public:
         const std::uint64_t fitting =
             (load * static_cast<std::uint64_t>(target.count()) + time - 1) / time;
         size_ =
-            took > target ? std::max(least_, fitting) : std::clamp(fitting, size_, size_ + 2 * own);
+            took > target ? std::max(least_, fitting) : std::clamp(fitting, size_, size_ + 3 * own);
         if (2 * fitting >= size_) needed_at_ = now;
     }
     // Later writes may have another cost, so a size that was not needed since `time` is forgotten.
