@@ -142,20 +142,20 @@ void RaftLog::on(const LogRoom& room) {
 }
 
 void RaftLog::want_room() {
-    room_wanted_until_ = context_.now() + kMakeRoomEvery;
+    room_request_.wanted_until = context_.now() + kMakeRoomEvery;
 }
 
 // The log can be compacted up to what is flushed. Asked for again from time to time, since more is
 // applied by then.
 void RaftLog::make_room() {
-    asked_for_room_ = context_.now();
+    room_request_.asked = context_.now();
     context_.tell(ActorName::state_machine, FlushState{});
 }
 
 // Waits until no request is outstanding: those that were sent before the refusal arrived will be
 // refused, too.
 void RaftLog::retry_after_refusal() {
-    if (frees_room() && context_.now() - asked_for_room_ >= kMakeRoomEvery) make_room();
+    if (frees_room() && context_.now() - room_request_.asked >= kMakeRoomEvery) make_room();
     if (out_of_space_ && on_disk_.idle()) write_what_was_refused();
 }
 

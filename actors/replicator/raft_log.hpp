@@ -50,7 +50,7 @@ public:
     // The leader refuses writes for lack of space. For a moment, a log whose room is limited frees
     // what it can, even if it is not nearly full.
     void want_room();
-    bool room_wanted() const { return context_.now() < room_wanted_until_; }
+    bool room_wanted() const { return context_.now() < room_request_.wanted_until; }
     // No storage request has been waiting for longer than `limit`.
     bool storage_answers(Duration limit) const;
 
@@ -143,6 +143,12 @@ public:
     void retry_after_refusal();
 
 private:
+    struct RoomRequest {
+        Moment asked;         // when the log last asked for room
+        Moment wanted_until;  // until when it goes on asking
+        RAFTBUS_STATE(asked, wanted_until);
+    };
+
     StorageNumber next_request() { return last_request_ = last_request_.next(); }
     void send_unsent(std::uint64_t bytes_max);
     bool frees_room() const { return short_of_space() || (room_.room && room_wanted()); }
@@ -163,8 +169,7 @@ private:
     bool out_of_space_ = false;
     std::uint64_t retry_bytes_ = 0;  // of the next request while the log is out of space
     LogRoom room_;
-    Moment asked_for_room_;
-    Moment room_wanted_until_;
+    RoomRequest room_request_;
     LogIndex commit_;
     ByteWindow uncommitted_;
     // As the state machine reported them last: its time, when something expires next, its digest.
@@ -185,10 +190,10 @@ private:
     std::optional<SnapshotName> installing_;
     std::optional<StorageNumber> reading_;  // the read of batches for the state machine
     RAFTBUS_STATE(last_request_, tail_, requests_, configurations_, on_disk_, unsent_from_,
-                  out_of_space_, asked_for_room_, commit_, uncommitted_, clock_, due_, needs_ticks_,
+                  out_of_space_, room_request_, commit_, uncommitted_, clock_, due_, needs_ticks_,
                   state_, overloaded_, newest_time_, state_wanted_, handed_, applied_,
                   state_stalled_, applying_, installing_, reading_, retry_bytes_, room_,
-                  room_wanted_until_, newest_since_, time_ran_until_, machine_hash_);
+                  newest_since_, time_ran_until_, machine_hash_);
 };
 
 }  // namespace raftbus
