@@ -13,9 +13,10 @@ static zframe_t* ask(zsock_t* socket, const char* op, const char* value, size_t 
     const char* words[] = {"op", op, "key", "recipe/c", "value"};
     msgpack_sbuffer body = {0};
     msgpack_packer packer = {&body, msgpack_sbuffer_write};
-    msgpack_pack_map(&packer, 3);
-    for (int i = 0; i < 5; ++i) msgpack_pack_str_with_body(&packer, words[i], strlen(words[i]));
-    msgpack_pack_bin_with_body(&packer, value, size);
+    msgpack_pack_map(&packer, value ? 3 : 2);
+    for (int i = 0; i < (value ? 5 : 4); ++i)
+        msgpack_pack_str_with_body(&packer, words[i], strlen(words[i]));
+    if (value) msgpack_pack_bin_with_body(&packer, value, size);
     zsock_send(socket, "b", body.data, body.size);
     msgpack_sbuffer_destroy(&body);
     zframe_t* reply = zframe_recv(socket);
@@ -42,7 +43,7 @@ int main(int count, char** arguments) {
     if (getenv("RAFTBUS_KEY")) authenticate(socket, getenv("RAFTBUS_KEY"));
     zsock_connect(socket, "%s", arguments[1]);
     ask(socket, "SET", "\0\xffred", 5);
-    zframe_t* frame = ask(socket, "GET", "", 0);
+    zframe_t* frame = ask(socket, "GET", NULL, 0);
     msgpack_unpacked reply = {0};
     msgpack_unpack_next(&reply, (char*)zframe_data(frame), zframe_size(frame), NULL);
     for (uint32_t i = 0; i < reply.data.via.map.size; ++i) {

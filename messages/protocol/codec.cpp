@@ -15,6 +15,7 @@ namespace {
 
 constexpr std::uint64_t kProgressMinMs = 100;
 constexpr std::uint64_t kKeepaliveMinMs = 1'000;
+constexpr std::string_view kEmptyBin("\xc4\x00", 2);
 
 // The oldest cluster version that can execute the operation; 0: every version can.
 template <class T>
@@ -142,6 +143,10 @@ private:
         else
             valid_ =
                 fields_of_operation<T>() | (&request_ == &fields_ ? kRequestFields : kStepFields);
+        // A client that sends a key and a value with every request leaves the value of a GET empty.
+        if constexpr (std::is_same_v<T, Get>)
+            if (fields_.has(Field::value) && fields_.find(Field::value)->raw == kEmptyBin)
+                valid_ |= field_set({Field::value});
         result.template emplace<T>(std::forward<T>(operation));
     }
 

@@ -48,6 +48,13 @@ std::string shown(const Value& value) {
                                   : std::string(value.text());
 }
 
+// Adds `with_version` if the operation has that field. `op` is the first field.
+void ask_for_versions(Value::Map& request) {
+    constexpr std::string_view kOps[] = {"GET", "SCAN", "COUNT", "SET", "DELETE", "TXN", "WATCH"};
+    if (std::ranges::contains(kOps, request.front().second.text()))
+        request.emplace_back("with_version", true);
+}
+
 }  // namespace
 
 void StoreClients::start() {
@@ -87,7 +94,7 @@ void StoreClients::ask(Area& area) {
 // Sends one local read after the other, until the write has ended. Such a read is not repeated.
 void StoreClients::read_during_write(Area& area, int reads_left) {
     Value::Map request = draw_read(area, /*overlaps=*/true);
-    if (versioned_) request.emplace_back("with_version", true);
+    if (versioned_) ask_for_versions(request);
     request.insert(request.end(), {{"id", ++last_id_}, {"timeout_ms", kStoreTimeoutMs}});
     cluster_.request(area.node, {SharedBytes::copy(area.prefix), SharedBytes::own(pack(request))});
     overlaps_.emplace(last_id_, Overlap{&area, area.seq, std::move(request), reads_left - 1});
@@ -163,7 +170,7 @@ void StoreClients::watch(const Area& area) {
     watches_.emplace(++last_id_, Watching{&area, static_cast<std::size_t>(first - events.begin())});
     Value::Map request{{"op", "WATCH"}, {"id", last_id_}, {"prefix", area.prefix},
                        {"from", from},  {"prev", true},   {"keepalive_ms", 2'000}};
-    if (versioned_) request.emplace_back("with_version", true);
+    if (versioned_) ask_for_versions(request);
     cluster_.request(area.node, {SharedBytes::own(area.prefix + std::to_string(last_id_)),
                                  SharedBytes::own(pack(request))});
 }
@@ -208,7 +215,7 @@ Value::Map StoreClients::draw_request(Area& area) {
                   : drawn < 28 ? draw_transaction(area)
                                : draw_step(area, true);
     }
-    if (versioned_) request.emplace_back("with_version", true);
+    if (versioned_) ask_for_versions(request);
     request.insert(request.end(), {{"session", area.session}, {"seq", ++area.seq}});
     return request;
 }

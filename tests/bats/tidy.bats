@@ -141,8 +141,9 @@ includes() {
     local encoders=(messages/protocol/{key_change_encoding.cpp,request_encoding.?pp})
     local pass_on_maps_of_users=(cli/data/txn_input.cpp observe/page/calls.cpp clients/cpp/src/{c_values,txn,wire}.cpp)
     local print_an_op=(cli/bench/bench.cpp cli/cluster/members.cpp)
+    local list_fields=(messages/protocol/operation_fields.hpp)
     files "${layers[@]/%//*.?pp}" ':!sim' ':!clients/cpp/tests' | xargs grep -lE '("op"|Field::op),' |
-        only "${encoders[@]}" "${pass_on_maps_of_users[@]}" "${print_an_op[@]}"
+        only "${encoders[@]}" "${list_fields[@]}" "${pass_on_maps_of_users[@]}" "${print_an_op[@]}"
 }
 
 @test "only the tables of errors spell their names" {

@@ -207,8 +207,9 @@ TEST(ClientRequest, LimitsAreNamedWithTheSize) {
     taken<Scan>(op("SCAN").field("start", "123456789").field("end", "9"));
 }
 
-TEST(ClientRequest, UnknownFieldsAreIgnoredAndDoubleOnesAreNot) {
-    taken<Get>(op("GET").field("key", "k").field("colour", std::vector<int>{1, 2}));
+TEST(ClientRequest, UnknownAndDoubleFieldsAreRefused) {
+    expect_refused(op("GET").field("key", "k").field("colour", std::vector<int>{1, 2}),
+                   "BAD_REQUEST", "has no field 'colour'");
     expect_refused(op("GET").field("key", "a").field("key", "b"), "BAD_REQUEST",
                    "'key' appears twice");
 }

@@ -61,7 +61,7 @@ TEST(MsgpackReader, AShortCutReadsWhatEnterDoesOrNothing) {
 template <Field field>
 constexpr bool kReadable =
     requires { typename std::integral_constant<Field, client::RequestField(field)>; };
-static_assert(kReadable<Field::key> && !kReadable<Field::if_> && !kReadable<Field::ok>);
+static_assert(kReadable<Field::key> && !kReadable<Field::alarms> && !kReadable<Field::ok>);
 
 template <std::size_t... positions>
 consteval auto request_fields(std::index_sequence<positions...> /*all*/) {

@@ -52,6 +52,10 @@ class UnknownFields(OnThreeNodes):
     def test_a_nil_field_counts_as_absent(self):
         self.clients[2].done("SET", key=self.key("k"), value=b"v", if_absent=None, limit=None)
 
+    def test_a_get_may_have_an_empty_value_as_the_c_example_of_release_1_sends_it(self):
+        self.clients[2].done("GET", key=self.key("k"), value=b"")
+        self.assert_refused(self.clients[2].ask("GET", key=self.key("k"), value=b"v"), "BAD_REQUEST", naming=["'value'"])
+
     def test_a_request_for_a_newer_release_is_unsupported(self):
         for op in "SET", "TELEPORT":
             reply = self.clients[3].ask(op, key=self.key("k"), value=b"v", colour="red", needs_version=999)
@@ -206,10 +210,6 @@ class Ids(OnThreeNodes):
         for client in self.on_every_node():
             client.send_body(pack({"op": "GET", "key": "k"}))
             self.assertNotIn("id", client.receive())
-
-    def test_unknown_fields_are_ignored(self):
-        for client in self.on_every_node():
-            client.done("SET", key=b"k", value=b"v", colour="red", deep={"a": [1, 2, {}]})
 
 
 class Pipelining(OnThreeNodes):

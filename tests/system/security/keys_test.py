@@ -266,14 +266,14 @@ class Limits(unittest.TestCase):
 
     def test_a_stranger_who_sends_much_is_hung_up_on_and_a_name_is_not(self):
         with SecureCluster(1) as cluster:
-            large = {"key": "k", "padding": bytes(1 << 20)}
+            large = {"key": "k", "if_value": bytes(1 << 20)}
             with cluster.client(1) as welcome:
                 for _ in range(40):
-                    welcome.done("GET", **large)
+                    welcome.ask("DELETE", **large)
             self.assertNotIn("sent too much", cluster.node(1).log.read_text())
             with cluster.client(1, cluster.unknown_key()) as stranger:
                 for _ in range(40):
-                    stranger.send("GET", **large)
+                    stranger.send("DELETE", **large)
                 cluster.node(1).wait_for_line("sent too much")
 
     def test_a_stranger_is_told_so_and_then_hung_up_on(self):

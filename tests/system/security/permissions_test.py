@@ -34,19 +34,23 @@ WITNESSES = words(b"\x00\x01abc\xff", 4)
 OTHERS = {
     **dict.fromkeys(["STATUS", "MEMBERS", "HEARTBEAT", "CANCEL", "KEEPALIVE"], (0, False, {})),
     **dict.fromkeys(["NO-OP", "SESSION"], (1, False, {})),
-    **dict.fromkeys(["ELECT", "ADD", "REMOVE", "PROMOTE", "DEMOTE", "UPDATE"],
-                    (2, False, {"node": 9, "peer": "nowhere", "client": "nowhere"})),
-    **dict.fromkeys(["LOG", "AUDIT", "BACKUP"], (2, True, {"from": 2**52, "backup": 1})),
-    **dict.fromkeys(["KEYS", "CHANGE-KEY", "INCARNATE"],
-                    (3, False, {"action": "revoke", "name": "nobody", "above": 2**62})),
-    **dict.fromkeys(["LEASE", "RENEW", "REVOKE", "LEASES"], (1, False, {"ttl_ms": 1, "lease": 1})),
-    **dict.fromkeys(["QUOTA", "QUOTAS"], (2, True, {"prefix": "a", "keys_max": 0})),
+    **dict.fromkeys(["ELECT", "REMOVE", "PROMOTE", "DEMOTE"], (2, False, {"node": 9})),
+    **dict.fromkeys(["ADD", "UPDATE"], (2, False, {"node": 9, "peer": "nowhere", "client": "nowhere"})),
+    **dict.fromkeys(["LOG", "AUDIT"], (2, True, {"from": 2**52})),
+    "BACKUP": (2, True, {"backup": 1}),
+    "KEYS": (3, False, {"name": "nobody"}),
+    "CHANGE-KEY": (3, False, {"action": "revoke", "name": "nobody"}),
+    "INCARNATE": (3, False, {"above": 2**62}),
+    "LEASE": (1, False, {"ttl_ms": 1}),
+    **dict.fromkeys(["RENEW", "REVOKE", "LEASES"], (1, False, {"lease": 1})),
+    "QUOTA": (2, True, {"prefix": "a", "keys_max": 0}),
+    "QUOTAS": (2, True, {}),
     "CONFIG": (2, False, {"name": "watches-max"}),
     "COMPACT": (2, False, {"revision": 2**52}),
     "SNAPSHOT": (2, False, {}),
 }
-# Asked alone, with a condition that fails.
-ON_ONE_KEY = ["HISTORY", "INCREMENT", "APPEND"]
+# Asked alone. The writes have a condition that fails.
+ON_ONE_KEY = {"HISTORY": {}, "INCREMENT": {"if_revision": 2**52}, "APPEND": {"value": b"", "if_revision": 2**52}}
 
 
 def in_range(key, step):
@@ -88,7 +92,8 @@ class Role:
                                      {"start": key, "end": self.draw.choice(BOUNDS)}])
             return {"op": op, **step}, self.rank > 0 and not any(in_range(key, step) for key in self._locked)
         if op in ("SET", "DELETE"):
-            return {"op": op, "key": key, "value": self.value}, key.startswith(self._writable)
+            fields = {"value": self.value} if op == "SET" else {}
+            return {"op": op, "key": key, **fields}, key.startswith(self._writable)
         if op == "GET":
             fields, permitted = {"key": key}, self.reads(key)
         elif self.draw.random() < 0.4:
@@ -121,9 +126,9 @@ class Role:
         """(request, whether it is permitted)"""
         kind = self.draw.random()
         if kind < 0.05:
-            op, key = self.draw.choice(ON_ONE_KEY), self._key()
+            op, key = self.draw.choice(list(ON_ONE_KEY)), self._key()
             permitted = self.reads(key) if op == "HISTORY" else key.startswith(self._writable)
-            return {"op": op, "key": key, "value": b"", "if_revision": 2**52}, permitted
+            return {"op": op, "key": key, **ON_ONE_KEY[op]}, permitted
         if kind < 0.6:
             return self._step()
         if kind < 0.93:
