@@ -4,9 +4,11 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <cerrno>
 #include <cstring>
+#include <filesystem>
 #include <fstream>
 
 #include "storage/disk/posix_calls.hpp"
@@ -55,6 +57,13 @@ void create_private_file(const std::string& path) {
     if (!posix::Fd(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600)))
         throw Failure(Exit::refused, with_reason("cannot write " + path),
                       "choose a file that does not exist yet");
+}
+
+void sync_directory_of(const std::string& path) {
+    const posix::Fd directory(
+        ::open(std::filesystem::absolute(path).parent_path().c_str(), O_RDONLY | O_CLOEXEC));
+    if (directory && ::fsync(directory.get()) != 0)
+        throw Failure(Exit::refused, with_reason("cannot write " + path));
 }
 
 std::string with_reason(std::string what) {

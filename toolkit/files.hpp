@@ -25,6 +25,9 @@ std::ofstream private_file(const std::string& path);
 // Creates an empty file that only this user can read. Throws Failure{refused} if the file exists.
 void create_private_file(const std::string& path);
 
+// Makes it durable that the file was created or renamed. Throws Failure{refused}.
+void sync_directory_of(const std::string& path);
+
 // "cannot write x: No space left on device": adds the reason why the last system call failed. Use
 // it right after the call; set errno to 0 before calls that may fail without setting it.
 std::string with_reason(std::string what);

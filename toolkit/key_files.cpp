@@ -14,16 +14,6 @@
 #include "toolkit/files.hpp"
 
 namespace raftbus::cli {
-namespace {
-
-void sync_directory_of(const std::string& path) {
-    const posix::Fd directory(
-        ::open(std::filesystem::absolute(path).parent_path().c_str(), O_RDONLY | O_CLOEXEC));
-    if (directory && ::fsync(directory.get()) != 0)
-        throw Failure(Exit::refused, with_reason("cannot write " + path));
-}
-
-}  // namespace
 
 auth::NodeKeyFile node_keys_in(const std::string& path) {
     return or_refuse(read_node_keys(path));

@@ -4,10 +4,10 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <cstdio>
 #include <filesystem>
 
 #include "messages/check.hpp"
-#include "storage/kv/rocksdb/snapshot_files.hpp"
 #include "toolkit/failure.hpp"
 #include "toolkit/files.hpp"
 
@@ -31,11 +31,10 @@ void WholeFile::add(std::string_view bytes) {
 }
 
 void WholeFile::finish() {
-    if (::fsync(file_.get()) != 0)
-        throw Failure(Exit::refused, with_reason("cannot write " + part_));
-    move_directory(part_, path_);
+    if (::fsync(file_.get()) != 0 || ::rename(part_.c_str(), path_.c_str()) != 0)
+        throw Failure(Exit::refused, with_reason("cannot write " + path_));
     file_ = posix::Fd();
-    sync_directory(std::filesystem::absolute(path_).parent_path().string());
+    sync_directory_of(path_);
 }
 
 void refuse_replacing(const std::string& path, bool forced) {
