@@ -346,12 +346,15 @@ void Mirror::copy_page() {
 void Mirror::rewrite_expiring_keys(Ttls ttls) {
     constexpr std::uint64_t kReadsInFlight = 256;
     const bool gives = ttls == Ttls::given;
+    // The source refuses to read a key that is longer than its present limit.
+    const std::uint64_t key_bytes_max =
+        ClusterFacts::lowest(source_, "key-bytes-max").value_or(UINT64_MAX);
     BulkWriter reader(source_, kReadsInFlight);
     for (KeyPage page{.rest = settings_.prefix}; page.rest;) {
         page = page_of(gives ? target_ : source_, gives ? target_keys_ : source_keys_, *page.rest);
         KeyWrites steps;
         for (const std::string& key : std::views::keys(page.pairs)) {
-            if (!mirrored(key)) continue;
+            if (!mirrored(key) || key.size() > key_bytes_max) continue;
             reader.read(client::Get{.key = key, .with_ttl = true}, [&](const Value& reply) {
                 if (!reply[Field::found].is_true())
                     steps.push_back({.key = key});

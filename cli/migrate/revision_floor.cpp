@@ -130,7 +130,7 @@ std::optional<RevisionFloor::Jump> RevisionFloor::raise(std::uint64_t needed, st
             remedy = fmt::format("they cannot be raised above {}: {}", above,
                                  reply.body[Field::message].text());
         } else if (reply.error() == ErrorCode::unauthorized) {
-            remedy = "repeat the command with an admin credential";
+            remedy = "repeat the command once with an admin credential";
         } else {
             const std::uint64_t revision = succeeded(reply).body[Field::revision].number();
             reached(revision + 1);

@@ -62,7 +62,7 @@ void resolve_path(Options& options, std::string_view name, const Environment& en
                       fmt::format("{} means {}, but its literal text is the existing path {}",
                                   setting.where, excerpt_of(setting.value),
                                   excerpt_of(std::filesystem::absolute(setting.verbatim).string())),
-                      "stop the node, and rename that path to the intended one");
+                      "rename that path to the intended one");
     if (const std::string_view doubt = doubt_about_path(setting.value); !doubt.empty())
         refuse(setting, std::string(doubt),
                "write the full path, or remove the option to use its default");

@@ -193,11 +193,11 @@ TEST_F(Forming, ANewNodeAsksBeforeItVotes) {
 
 TEST_F(Forming, ANewNodeWaitsForEveryPeerAndNamesTheSilentOnes) {
     speaks(2);
-    context_.pass(1min);
+    context_.run(*replicator_, 1min);
     EXPECT_FALSE(votes());
     EXPECT_EQ(context_.take<FoundersAwaited>().back().nodes, std::vector{NodeId(3)});
     speaks(3);
-    context_.pass(1s);
+    context_.run(*replicator_, 1s);
     EXPECT_TRUE(votes());
     EXPECT_TRUE(context_.take<FoundersAwaited>().back().nodes.empty());
 }

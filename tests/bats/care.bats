@@ -43,8 +43,8 @@ teardown_file() { drop_home; }
 
 @test "export and import, in JSON lines" {
     run -0 --separate-stderr raftbus export
-    [[ ${lines[0]} =~ ^\{\"key\":\"colour\",\"revision\":[0-9]+,\"value\":\"red\"\}$ ||
-        ${lines[0]} =~ ^\{\"key\":\"colour\",\"value\":\"red\",\"revision\":[0-9]+\}$ ]]
+    python3 -c 'import json; line = json.loads(input()); assert line.pop("revision") > 0
+assert line == {"key": "colour", "value": "red", "first": True}' <<<"${lines[0]}"
     [ "${#lines[@]}" = 2 ]
     says "exported 2 keys as of revision"
     run -0 --separate-stderr raftbus export --prefix st

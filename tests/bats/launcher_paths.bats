@@ -73,7 +73,7 @@ archived() { grep -q "$2" "$1"/archive-*.tsv; }
     mkdir audit
     echo mine >audit/notes
     printf '%s\n' 'archive = new/arch' 'audit = audit' 'backup-dir = deep/backups' 'log-file = log' \
-        'plain-client = ipc://socket' >c.ini
+        'plain-client = ipc://socket' 'found-with-quorum = true' >c.ini
     # Node 3 fails once the others have written a backup.
     before_node_starts '[ "$id" != 3 ] || {
         for _ in $(seq 200); do ls deep/backups/*.rbb && touch backed-up && break; sleep 0.1; done

@@ -88,10 +88,10 @@ END
 
 @test "values that are too large, from every source" {
     # shellcheck disable=SC2016
-    run -2 bash -c 'head -c 20000000 /dev/zero | "$RAFTBUS_BIN" set k - -t 5s'
+    run -2 bash -c 'head -c 20000000 /dev/zero | "$RAFTBUS_BIN" set k --file - -t 5s'
     says "MiB" "16 MiB at most" "nothing was sent"
     # shellcheck disable=SC2016
-    run -2 bash -c '"$RAFTBUS_BIN" set k - -t 5s </dev/zero'
+    run -2 bash -c '"$RAFTBUS_BIN" set k --file - -t 5s </dev/zero'
     says "16 MiB at most"
     # shellcheck disable=SC2016
     run -2 bash -c 'head -c 2000000 /dev/zero | "$RAFTBUS_BIN" set k --file -'

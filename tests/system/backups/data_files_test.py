@@ -67,9 +67,9 @@ class DataFiles(unittest.TestCase):
 
         backup, export, report = (self.home / f"kept.{suffix}" for suffix in ("rbb", "jsonl", "report"))
         self.client.done("SET", key="kept", value="v")
-        self.assertEqual([exit_of("backup", backup), exit_of("export", export), exit_of("export", export)], [0, 0, 0])
+        self.assertEqual([exit_of("backup", backup), exit_of("export", export), exit_of("export", export, "--force")], [0, 0, 0])
         before = backup.read_bytes(), export.read_bytes()
-        for words in (["export", backup], ["export", "--backup", backup, backup],
+        for words in (["export", backup, "--force"], ["export", "--backup", backup, backup, "--force"],
                       ["import", export, "--report", export], ["import", export, "--report", backup],
                       ["import", "--report", export]):
             self.assertEqual(exit_of(*words), 2, words)
@@ -84,8 +84,8 @@ class DataFiles(unittest.TestCase):
             return [json.loads(line) for line in (DUMPS / name).read_text().splitlines()]
 
         for words, values in [(["import"], LINES), (["txn"], [{"then": [{"op": "SET", **line} for line in LINES]}]),
-                              (["import", "--from=etcd"], values_in("etcd-3.4.json")),
-                              (["import", "--from=zookeeper"], values_in("zookeeper-3.8.jsonl"))]:
+                              (["import", "--from=etcd", "--accept-loss"], values_in("etcd-3.4.json")),
+                              (["import", "--from=zookeeper", "--accept-loss"], values_in("zookeeper-3.8.jsonl"))]:
             clean, _ = self.outcome("\n".join(map(json.dumps, values)).encode(), *words)
             self.assertGreaterEqual(len(clean), 3)
             for form, data in saved_forms(values):
@@ -100,7 +100,7 @@ class DataFiles(unittest.TestCase):
         gateway = b'{"header": {"revision": "2"}, "kvs": [{"key": "YQ==", "value": "MQ==", "lease": "0"}],"count":"1"}'
         self.assertEqual(self.outcome(gateway, "import", "--from=etcd")[0], {b"a": b"1"})
         tree = b'[{"path": "app/", "data": "MQ=="}, {"path": "/e", "data": "", "ephemeral": "true"}, {"end": true}]'
-        self.assertEqual(self.outcome(tree, "import", "--from=zookeeper")[0], {b"/app": b"1"})
+        self.assertEqual(self.outcome(tree, "import", "--from=zookeeper", "--accept-loss")[0], {b"/app": b"1"})
         steps = (b'[{"op": "set", "Key": "n", "value": 3, "if_absent": false},'
                  b' {"op": "INCREMENT", "key": "n", "by": "-1"}]')
         self.assertEqual(self.outcome(steps, "txn")[0], {b"n": b"2"})
@@ -153,17 +153,17 @@ class DataFiles(unittest.TestCase):
             self.assertEqual(self.outcome(complete, *redis), ({b"a": b"v"}, ""))
         base, increment = self.home / "appendonly.aof.2.base.rdb", self.home / "appendonly.aof.2.incr.aof"
         base.write_bytes(rdb(b"a", b"aof-base"))
-        self.assertIn("lacks all writes after", self.outcome(b"", *redis, base)[1])
+        self.refused(b"", "lacks all writes after", *redis, base)
         increment.touch()
         self.assertEqual(self.outcome(b"", *redis, base), ({b"a": b"v"}, ""))
         increment.write_bytes(command)
         self.refused(b"", increment.name, *redis, base)
-        self.assertIn("no keys", self.outcome(b"", "import")[1])
+        self.refused(b"", "no keys", "import")
         etcd = ["import", "--from=etcd"]
         self.refused(b'{"header": {}, "members": []}', "not from etcdctl get", *etcd)
         self.refused(b'{"header": {}, "kvs": ["YQ=="]}', "has no key", *etcd)
         self.refused(b'{"header": {}, "kvs": [{"key": "YQ=="}], "more": true}', "--limit", *etcd)
-        self.assertIn("--keys-only", self.outcome(b'{"header": {}, "kvs": [{"key": "YQ=="}]}', *etcd)[1])
+        self.refused(b'{"header": {}, "kvs": [{"key": "YQ=="}]}', "--keys-only", *etcd)
 
     def test_a_file_of_another_kind_is_named(self) -> None:
         self.client.done("SET", key="k", value="v")

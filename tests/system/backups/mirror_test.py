@@ -151,7 +151,8 @@ class Mirrors(unittest.TestCase):
         write(self.source, *sets(b"a/open", b"secret"))
         keys = ["--source-key-file", self.source.file("reader"), "--key-file", self.target.file("writer")]
         self.assertIn("UNAUTHORIZED", self.once(*keys, exits=6).stderr)
-        self.once("--prefix=a/", *keys)
+        self.assertIn("admin credential", self.once("--prefix=a/", *keys, exits=2).stderr)
+        self.once("--prefix=a/", "--keep-revisions", *keys)
         self.assertEqual(contents(self.target), {b"a/open": b"v"})
 
 

@@ -104,10 +104,11 @@ class Moves(WithClusters):
         self.once(source, target, "--replace", "--prefix=p/")
         self.assertEqual(self.contents(target), {})
 
-    def test_an_import_warns_of_a_revision_that_no_cluster_can_reach(self) -> None:
+    def test_an_import_refuses_a_revision_that_no_cluster_can_reach(self) -> None:
         target = self.cluster()
         self.file.write_text('{"key": "k", "value": "v", "revision": 1800000000000000000}')
-        self.assertIn("cannot be raised", self.cli(target, "import", self.file).stderr)
+        self.assertIn("cannot be raised", self.cli(target, "import", self.file, exits=2).stderr)
+        self.cli(target, "import", self.file, "--keep-revisions")
         self.assertEqual(self.contents(target), {b"k": b"v"})
 
     def test_a_loop_of_mirrors_stops_and_disjoint_prefixes_are_no_loop(self) -> None:

@@ -40,7 +40,7 @@ class Dumps(unittest.TestCase):
         """The keys, and {key: reason} for what was not carried over."""
         self.client.ask_all([("DELETE", {"key": key}) for key in contents(self.client)])
         report = self.cluster.directory / "report"
-        done = raftbus("import", "--from", store, "--report", report, *options,
+        done = raftbus("import", "--from", store, "--report", report, "--accept-loss", *options,
                        "-e", self.cluster.node(1).client, data=(DUMPS / file).read_bytes())
         self.assertEqual(done.returncode, 0, done)
         lines = map(json.loads, report.read_text().splitlines())

@@ -78,21 +78,22 @@ class Restores(WithClusters):
         self.cli(new, "restore", self.file, "--force")
         self.assertEqual(self.contents(new), self.contents(old))
 
-    def test_revisions_that_cannot_be_raised_stop_it_only_with_above(self) -> None:
+    def test_revisions_that_cannot_be_raised_stop_it_unless_they_are_kept(self) -> None:
         old, new = self.cluster(), self.cluster()
         self.done(old, "SET", key="k", value="v")
         self.cli(old, "backup", self.file)
         self.done(new, "INCARNATE", above=2**52 - 1)
         self.assertIn("no key was written", self.cli(new, "restore", self.file, "--above", 5, exits=2).stderr)
-        self.assertIn("fencing tokens may be smaller", self.cli(new, "restore", self.file).stderr)
+        self.assertIn("--keep-revisions", self.cli(new, "restore", self.file, exits=2).stderr)
+        self.cli(new, "restore", self.file, "--keep-revisions")
         self.assertEqual(self.contents(new), {b"k": b"v"})
 
     def test_options_without_an_effect_and_a_revision_out_of_range_are_named(self) -> None:
         source, target = self.cluster(), self.cluster()
         self.cli(source, "backup", self.file)
         self.assertIn("check --above", self.cli(target, "restore", self.file, "--above", 2**53, exits=2).stderr)
-        self.assertIn("--above is ignored",
-                      self.cli(target, "restore", self.file, "--above", 5, "--keep-revisions").stderr)
+        self.assertIn("cannot be used with --above",
+                      self.cli(target, "restore", self.file, "--above", 5, "--keep-revisions", exits=2).stderr)
 
     def test_a_past_revision_has_the_times_and_leases_of_then(self) -> None:
         old, new = self.cluster("--history", "1h"), self.cluster()
@@ -236,7 +237,7 @@ class Copies(WithClusters):
         export.touch(0o644)
         tmp.mkdir()
         self.cli(cluster, "backup", self.file)
-        self.cli(cluster, "export", export)
+        self.cli(cluster, "export", export, "--force")
         self.cli(cluster, "import", export, "--report", report)
         with subprocess.Popen(self.command(cluster, "export", "--tmp", tmp), stdout=subprocess.PIPE,
                               stderr=subprocess.DEVNULL, umask=0o022) as blocked:
@@ -251,8 +252,8 @@ class Copies(WithClusters):
         self.done(cluster, "SET", key="k", value="v")
         cluster.node(2).kill()
         eventually(lambda: cluster.ask(1, "STATUS")["leader"] == 0, "the survivor knows that it has no leader")
-        refusal_without_quorum(cluster.node(1), "backup", self.file, "--consistency", "linearizable")
-        made = self.cli(cluster, "backup", self.file, "-t", "1s", "-o", "json")
+        refusal_without_quorum(cluster.node(1), "backup", self.file)
+        made = self.cli(cluster, "backup", self.file, "--consistency", "local", "-o", "json")
         self.assertIn("without a quorum", made.stderr)
         self.assertIs(json.loads(made.stdout)["local"], True)
         self.assertIn("without a quorum", self.cli(new, "restore", self.file).stderr)

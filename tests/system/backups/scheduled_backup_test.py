@@ -38,7 +38,8 @@ class ScheduledBackups(unittest.TestCase):
         self.assertTrue(all(file.exists() for file in kept))
         self.assertEqual([file.stat().st_mode & 0o777 for file in own], [0o600, 0o600])
         with Cluster(1) as other:
-            code, said = run(PROGRAM, "restore", own[-1], "-e", other.node(1).client, "--wait-ready", "30s")
+            code, said = run(PROGRAM, "restore", own[-1], "-e", other.node(1).client, "--wait-ready", "30s",
+                             "--without", "authentication")
             self.assertEqual(code, 0, said)
             self.assertEqual(other.ask(1, "GET", key="c")["value"], large)
 

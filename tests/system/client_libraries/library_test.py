@@ -87,7 +87,7 @@ class Cpp(Library, unittest.TestCase):
     def linked_by(cls, file, *options):
         gtest = ["-lgtest_main", "-lgtest"] if file.endswith("_test.cpp") else []
         if file == "vectors_test.cpp":  # it looks inside, as those of the other packages do
-            return [f"-I{ROOT}", "-Wno-missing-field-initializers",
+            return ["-std=c++23", f"-I{ROOT}", "-Wno-missing-field-initializers",
                     f"-I{ROOT / 'clients/cpp/include'}", *cls.statically(), *gtest]
         return [*super().linked_by(file, *options), *gtest]
 

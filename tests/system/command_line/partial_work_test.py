@@ -133,7 +133,7 @@ class PartialWork(WithClusters):
         newest = self.done(cluster, "SET", key="pears", value="3")["revision"]
         self.done(cluster, "DELETE", prefix="")
         self.cli(cluster, "import", self.file)
-        self.assertEqual(self.done(cluster, "GET", key="pears", at=newest)["value"], b"3")
+        self.assertEqual(self.cli(cluster, "get", "pears", "--at", newest).stdout, "3")
 
     def test_a_move_keeps_the_expiry_of_keys_and_a_later_mirror_takes_it_back(self):
         source, target = self.filled(), self.cluster()

@@ -63,7 +63,7 @@ class Input(OnTerminal):
         shell = self.terminal(cluster, "shell")
         for key, typed in ("a", "one\n" + CTRL_D), ("b", CTRL_C), ("c", "three\n" + CTRL_D):
             shell.read_until("> ")
-            shell.type(f"set {key} -\n")
+            shell.type(f"set {key} --file -\n")
             shell.read_until(PROMPT)
             shell.type(typed)
         shell.read_until("OK revision")

@@ -144,7 +144,7 @@ class Interruption(WithOneNode):
 
     def test_sigterm_ends_the_shell_during_a_command(self):
         shell = self.terminal("shell", locale="C")
-        shell.type("set city -\r")
+        shell.type("set city --file -\r")
         shell.read_until(READER_PROMPT)
         shell.process.terminate()
         self.assertEqual(shell.finish()[0], 143)
@@ -213,7 +213,7 @@ class Scripts(WithOneNode):
     def test_no_command_consumes_the_remaining_lines(self):
         self.store("city", "Paris")
         readers = ["set city --file -", "append city --file -", "set city --file /dev/stdin", "delete city --if-value-file -", "txn -",
-                   "txn /dev/stdin", "apply -"]
+                   "txn /dev/stdin", "apply --file -"]
         done = self.script("shell", "".join(f"{reader}\nincrement lines\n" for reader in readers).encode())
         self.assertEqual(done.returncode, 2)
         self.assertEqual(done.stderr.count(b"stdin holds this script"), len(readers), done.stderr)
@@ -354,7 +354,7 @@ class RandomTyping(WithOneNode):
             shell = self.terminal("shell", locale=locale)
             for number in range(self.ROUNDS):
                 shell.read_until("> ")
-                shell.type("set k -\r")
+                shell.type("set k --file -\r")
                 shell.read_until(READER_PROMPT)
                 text = typist.text() + b"\n" + typist.text() + b"\n"
                 if typist.random.randrange(2):

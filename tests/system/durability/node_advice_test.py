@@ -329,10 +329,7 @@ class Alone(Scene):
         (self.home / "~").mkdir()
         self.first.data.rename(self.home / "~/data")
         self.first.data, self.first.prefix = pathlib.Path("~/data"), ["env", "-C", self.home, f"HOME={self.home}"]
-        self.nodes.start(1)
-        self.logged("stop the node, and rename that path to the intended one")
-        self.assert_one_cluster()
-        self.stop(self.nodes)
+        self.refusal("rename that path to the intended one")
         (self.home / "~/data").rename(self.home / "data")
         self.nodes.start(1)
         self.assert_one_cluster()
@@ -427,6 +424,7 @@ class Founders(Scene):
         self.nodes.kill_all()
         for number in 2, 3:
             shutil.rmtree(self.nodes.node(number).data)
+            self.nodes.node(number).options = ["--found-with-quorum"]
         self.nodes.start(2, 3)
         self.written = {}  # The operator does not need the data of node 1.
         self.stop_first()

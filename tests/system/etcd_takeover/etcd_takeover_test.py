@@ -324,7 +324,7 @@ class MovingIn(Switching):
             cluster.wait_until_ready()
             target = ["-e", cluster.node(1).client]
             self.assertIn("import --from etcd", run_tool(PROGRAM, "restore", self.snapshot, *target, fails=True))
-            run_tool(PROGRAM, "import", "--from", "etcd", self.snapshot, *target)
+            run_tool(PROGRAM, "import", "--from", "etcd", "--accept-loss", self.snapshot, *target)
             for key in self.keys[:2]:
                 with cluster.client(1) as client:
                     reply = client.done("GET", key=base64.b64decode(key["key"]))

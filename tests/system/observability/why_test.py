@@ -172,7 +172,7 @@ class Why(unittest.TestCase):
 
     def test_a_priority(self):
         # n3 must answer within two heartbeats, each time for ten election timeouts, also on a busy machine.
-        cluster = Cluster(options=["--election-timeout", "700ms-800ms", "--heartbeat", "300ms"])
+        cluster = Cluster(options=["--election-timeout", "700ms-800ms", "--heartbeat", "300ms", "--found-with-quorum"])
         cluster.node(3).options = ["--priority", "5"]
         self.cluster = cluster
         self.addCleanup(cluster.close)

@@ -251,8 +251,8 @@ class FirstStarts(unittest.TestCase):
             reply = cluster.ask(1, "ADD", node=2, peer=cluster.node(2).peer, client=cluster.node(2).client)
             self.assertTrue(reply["ok"], reply)
 
-    def test_nodes_that_start_one_after_the_other_need_nothing(self):
-        cluster = Cluster()
+    def test_a_node_that_starts_after_a_quorum_has_founded_needs_nothing(self):
+        cluster = Cluster(options=["--found-with-quorum"])
         try:
             cluster.start(1)
             cluster.start(2)

@@ -259,7 +259,7 @@ class Actions(Scene):
         run(COUNTER, "trace", "check", cluster=cluster)
 
     def test_a_quorum_of_a_new_cluster_has_commands_timers_and_events(self):
-        cluster = with_machine(Cluster())
+        cluster = with_machine(Cluster(options=["--found-with-quorum"]))
         self.addCleanup(cluster.close)
         cluster.start(1, 2)
         cluster.wait_for_leader([1, 2])
