@@ -290,8 +290,8 @@ std::string founding_text(const std::vector<NodeId>& awaited) {
     for (const NodeId node : awaited) names += (names.empty() ? "" : ", ") + to_text(node);
     return "this node's data directory is empty, and it founds no cluster until " + names +
            (awaited.size() == 1 ? " answers" : " answer") +
-           ". Start all nodes of --peers; if no node has ever held data, you can instead pass "
-           "--found-with-quorum";
+           ". Start all nodes of --peers; if no node has ever held data, you can instead "
+           "restart the running ones with --found-with-quorum";
 }
 
 std::string hex(std::uint64_t number) {

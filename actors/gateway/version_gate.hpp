@@ -42,7 +42,9 @@ public:
             if (versions.newest < needed)
                 return what + ": node " + std::to_string(node.value) + " knows " +
                        to_text(versions) + "; upgrade it";
-        return what + ": a member runs an older release or is disconnected; upgrade all nodes";
+        return what +
+               ": a member is disconnected or runs an older release; start or remove absent "
+               "members, and upgrade all nodes";
     }
 
 private:

@@ -152,9 +152,10 @@ Exit run_sorted_scan(Session& session, client::Scan scan, std::uint64_t limit) {
     if (page[Field::more].is_true() && !session.output.out_terminal &&
         page[Field::items].list().size() < limit)
         throw Failure(Exit::refused,
-                      fmt::format("--sort can order only the first {} keys, but there are more",
+                      fmt::format("--sort can print only the first {} keys, but there are more",
                                   page[Field::items].list().size()),
-                      "ask for that many with --limit, or choose a smaller range");
+                      fmt::format("pass --limit {}, or choose a smaller range",
+                                  page[Field::items].list().size()));
     print_items(session.output, page[Field::items].list(), true);
     if (page[Field::more].is_true())
         session.output.note(fmt::format("these are the first {} keys; more follow",

@@ -104,7 +104,7 @@ std::optional<Pair> usual_pair(std::string_view& line) {
     return pair;
 }
 
-// `unfinished` counts the exports whose first line was read, but not their last line.
+// `unfinished` is the number of first lines of exports, less the number of last lines.
 Pair exported_pair(const Value& record, const JsonReader& reader, std::int64_t& unfinished) {
     constexpr std::string_view kNames[] = {"key", "value", "ttl_ms", "revision", "first", "last"};
     Value::Map given;
@@ -248,9 +248,9 @@ std::uint64_t read_export(Input dump, Intake& intake) {
     if (records == 0)
         throw Failure(Exit::refused, name + " has no keys",
                       "nothing was written; check that the export has succeeded");
-    if (unfinished > 0)
-        intake.doubt(name +
-                     " is an export that was cut short or filtered: its last line is missing");
+    if (unfinished != 0)
+        intake.doubt(fmt::format("{} is an export that was cut or filtered: its {} line is missing",
+                                 name, unfinished > 0 ? "last" : "first"));
     return records;
 }
 

@@ -86,7 +86,7 @@ TEST(ScanProgress, DoesNotDependOnWhereAKnownGapEnds) {
                     }
 }
 
-// Of the keys "10" to "29", the base has the even ones, and tombstones for the others.
+// The base has the even keys from "10" to "29", and tombstones for the odd ones.
 class ScanWithoutHelp : public ::testing::TestWithParam<bool> {
 protected:
     ScanWithoutHelp() {

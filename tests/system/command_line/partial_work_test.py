@@ -47,6 +47,7 @@ REFUSED = [
     ("export /dev/full", "No space"),
     ("import empty.jsonl", "no keys"),
     ("import cut.jsonl", "--accept-loss"),
+    ("import end.jsonl", "its first line is missing"),
     (f"import --from redis {ROOT}/tests/system/dumps/redis-7.0.rdb", "--accept-loss"),
     (f"import --from etcd {ROOT}/tests/system/dumps/etcd-3.4.json", "--accept-loss"),
     (f"import --from zookeeper {ROOT}/tests/system/dumps/zookeeper-3.8.jsonl", "--accept-loss"),
@@ -86,7 +87,9 @@ class PartialWork(WithClusters):
     def test_each_command_fails_and_changes_nothing(self):
         cluster = self.filled()
         (self.home / "empty.jsonl").touch()
-        (self.home / "cut.jsonl").write_text("".join((self.home / "whole.jsonl").read_text().splitlines(keepends=True)[:-1]))
+        lines = (self.home / "whole.jsonl").read_text().splitlines(keepends=True)
+        (self.home / "cut.jsonl").write_text("".join(lines[:-1]))
+        (self.home / "end.jsonl").write_text("".join(lines[1:]))
         (self.home / "false.json").write_text('{"if": [{"key": "absent", "present": true}], "then": [{"op": "DELETE", "key": "k"}]}')
         before = self.contents(cluster), self.copies()
         for line, words in REFUSED:
