@@ -38,14 +38,14 @@ struct LinkOptions {
 
 // The election timeout is at least two round trips. ZeroMQ's handshake takes up to five round
 // trips. Through a TLS tunnel, it also includes the handshakes of TCP and TLS, which need CPU time
-// too.
+// too. A ping waits behind the entries on its link, so a busy link must not count as a silent one.
 inline LinkOptions link_options_for(Duration election_timeout, bool tunnelled) {
     constexpr Duration kTunnelHandshakeMin = std::chrono::seconds(5);
     LinkOptions link;
     const auto raise = [](Duration& timeout, Duration least) {
         timeout = std::max(timeout, least);
     };
-    raise(link.heartbeat_timeout, election_timeout);
+    raise(link.heartbeat_timeout, 3 * election_timeout);
     raise(link.connect_timeout, election_timeout);
     raise(link.takeover, election_timeout);
     raise(link.handshake_timeout, 3 * election_timeout);

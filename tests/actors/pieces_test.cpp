@@ -230,6 +230,19 @@ TEST(PeerProgress, OneProbeAtATimeThenAsManyAsTheCreditAllows) {
     EXPECT_TRUE(peer.may_send(100));
 }
 
+TEST(PeerProgress, AProbeIsRepeatedOnlyAfterALaterHeartbeatWasAnswered) {
+    PeerProgress peer(LogIndex(10), kNow);
+    peer.asked(Round(1));
+    peer.sent(LogIndex(9), LogIndex(12), 1 << 20);
+    peer.asked(Round(2));
+    peer.answered(Round(1), LogIndex(9));
+    peer.probe_again();
+    EXPECT_FALSE(peer.may_send(100)) << "the probe may still be on a slow link";
+    peer.answered(Round(2), LogIndex(9));
+    peer.probe_again();
+    EXPECT_TRUE(peer.may_send(100));
+}
+
 TEST(PeerProgress, ARefusalOfAnOldProbeIsIgnored) {
     PeerProgress peer(LogIndex(10), kNow);
     peer.sent(LogIndex(9), LogIndex(9), 0);

@@ -59,6 +59,7 @@ bool PeerProgress::conflicted(LogIndex rejected, LogIndex hint) {
 
 void PeerProgress::asked(Round round) {
     CHECK(round > round_acked_, "a round is answered after it was sent");
+    if (probe_ && !probe_->followed_by) probe_->followed_by = round;
     // One round at a time: if each new one took its place, many rounds in a row would hide a loss.
     if (round_watched_ > round_acked_) return;
     round_watched_ = round;

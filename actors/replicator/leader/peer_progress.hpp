@@ -70,8 +70,11 @@ public:
     }
     // A message with the entries after `previous`, up to `last`, was sent.
     void sent(LogIndex previous, LogIndex last, std::uint64_t bytes);
-    // Assumes that the last probe was lost: another one may be sent.
-    void probe_again() { probe_.reset(); }
+    // Allows another probe if the peer has answered a heartbeat that followed the last one. Until
+    // then that probe may still be on the way, and copies of it would flood a slow link.
+    void probe_again() {
+        if (probe_ && probe_->followed_by && probe_->followed_by <= round_acked_) probe_.reset();
+    }
     // Assumes that all that is on the way was lost: probes after the last index that is known to
     // match.
     void probe_from_match();
@@ -125,7 +128,8 @@ private:
         LogIndex previous;
         LogIndex last;
         std::uint64_t bytes;
-        RAFTBUS_STATE(previous, last, bytes);
+        Round followed_by = {};  // The first heartbeat round that was sent after the probe.
+        RAFTBUS_STATE(previous, last, bytes, followed_by);
     };
     void start_streaming();
 
