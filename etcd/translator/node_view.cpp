@@ -12,7 +12,8 @@ namespace {
 // A node whose log lacks more committed entries than this would keep its clients waiting.
 constexpr std::uint64_t kMissingEntriesMax = 20'000;
 
-constexpr std::uint64_t kCatchUpTimeoutMs = 500;
+// The first read of a distant follower needs several round trips.
+constexpr std::uint64_t kCatchUpTimeoutMs = 2'000;
 
 bool is_able(const ValueView& status) {
     const bool removed = !status[Field::member].empty() && !status[Field::member].is_true();

@@ -177,7 +177,7 @@ TEST_F(Raising, TheGatewayIsToldThatThisNodeWasRemoved) {
 TEST(VersionGateTest, NamesTheNodeThatHoldsTheClusterBack) {
     VersionGate gate(NodeId(1), {1, 2});
     EXPECT_FALSE(gate.refusal(1));
-    EXPECT_NE(gate.refusal(2)->find("a member runs"), std::string::npos);
+    EXPECT_NE(gate.refusal(2)->find("a member is disconnected"), std::string::npos);
     gate.peer_speaks(NodeId(2), {1, 2});
     gate.peer_speaks(NodeId(3), {1, 1});
     EXPECT_EQ(
