@@ -27,6 +27,7 @@ constexpr Duration kSampleEvery = 25ms;
 constexpr Duration kProposalLostAfter = 1s;
 // What even the smallest write counts against the window of bytes.
 constexpr std::uint64_t kPacedWriteBytes = 128;
+constexpr std::uint64_t kSmallWriteBytesMax = 4 << 10;
 constexpr std::size_t kRefusedAtOnce = 4'096;
 
 // Leases, sessions and an operator's remedies must work under overload.
@@ -95,6 +96,7 @@ void GatewayWrites::add(RequestKey key, Command command, WriteCost cost) {
     // The leader has its own queue for huge writes, which other writes pass.
     const std::uint64_t bytes = command.key.size() + command.value.size();
     cost.bytes = kPacedWriteBytes + (bytes < pieces_.huge_bytes ? bytes : 0);
+    if (bytes <= kSmallWriteBytesMax) cost.small_bytes = cost.bytes;
     if (overdue_.empty() || !overdue_.has_attempt_of(command)) return pace(key, command, cost);
     in_flight_.set_batch(key, kJoined);
     overdue_.join(command, waiting_write(key, command, cost));

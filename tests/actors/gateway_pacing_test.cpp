@@ -168,6 +168,16 @@ TEST_F(Appends, ThatTimeOutAfterTheirProposalKeepTheWindowUntilTheyAreApplied) {
     EXPECT_EQ(apply(abandoned).count, 1U);
 }
 
+TEST(LargeWrites, LeaveABoundedRoomForTheSmallWritesOfOtherConnections) {
+    GatewayScene node;
+    node.leader(1, 2);
+    const Json large = testing::set(1, "large", std::string(400'000, 'v'));
+    node.ask_all({large, large});
+    EXPECT_EQ(node.sent<Propose>().count, 1U);
+    node.ask_all(std::vector(100, testing::set(1, "small", std::string(4'000, 'v'))), "other");
+    EXPECT_EQ(node.sent<Propose>().count, 16U);
+}
+
 TEST(Renewals, CountByTheirLeasesAgainstTheBytesInFlight) {
     GatewayScene node({.bytes_max = 200'000});
     const Json renew{{"op", "RENEW"}, {"leases", std::vector(1'000, 1)}};

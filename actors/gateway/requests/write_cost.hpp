@@ -15,18 +15,21 @@ struct WriteCost {
     std::uint64_t lookups = 0;
     // These steps can take any time: a walk over a range of keys, or a command of a user's machine.
     std::uint64_t walks = 0;
+    std::uint64_t small_bytes = 0;  // This part of `bytes` belongs to small writes.
 
     void operator+=(const WriteCost& other) {
         bytes += other.bytes;
         lookups += other.lookups;
         walks += other.walks;
+        small_bytes += other.small_bytes;
     }
     void operator-=(const WriteCost& other) {
         bytes -= other.bytes;
         lookups -= other.lookups;
         walks -= other.walks;
+        small_bytes -= other.small_bytes;
     }
-    RAFTBUS_STATE(bytes, lookups, walks);
+    RAFTBUS_STATE(bytes, lookups, walks, small_bytes);
 };
 
 }  // namespace raftbus

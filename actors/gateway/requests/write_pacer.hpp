@@ -51,10 +51,13 @@ public:
     // Returns the stage for which writes wait, or `none` if they do not wait, or nothing moves.
     Incident::Reason bottleneck(Moment now) const;
 
-    // Returns true if a new write may be proposed at once. Otherwise, call hold().
+    // Returns true if a new write may be proposed at once. Otherwise, call hold(). One large write
+    // can fill the window, so new small writes keep the least window for themselves.
     bool admits(RequestKey key, const WriteCost& cost) const {
-        return fits(cost) && (waiting_.empty() ||
-                              !waiting_.has_connection_of(in_flight_.find(key)->route.view()));
+        const bool reserved = cost.small_bytes > 0 && sum_.small_bytes < kLeastWindows.bytes;
+        return (reserved ? steps_fit(cost) : fits(cost)) &&
+               (waiting_.empty() ||
+                !waiting_.has_connection_of(in_flight_.find(key)->route.view()));
     }
     void hold(Write write);
     // Passes on the waiting writes that fit, and those that are too late. `propose` must call
@@ -99,9 +102,9 @@ private:
         RAFTBUS_STATE(batch, at, other_bytes, own, ahead, unloaded, committing, abandoned);
     };
 
-    bool fits(const WriteCost& cost) const {
-        return sum_.bytes < bytes_.size() &&
-               (cost.lookups == 0 || sum_.lookups < lookups_.size()) &&
+    bool fits(const WriteCost& cost) const { return sum_.bytes < bytes_.size() && steps_fit(cost); }
+    bool steps_fit(const WriteCost& cost) const {
+        return (cost.lookups == 0 || sum_.lookups < lookups_.size()) &&
                (cost.walks == 0 || sum_.walks < walks_.size());
     }
     std::uint64_t share_of(const WriteCost& cost) const;
