@@ -182,7 +182,8 @@ def measure(scenario: str, client: str, load: float, options: argparse.Namespace
         environment = {**os.environ, "PYTHONPATH": str(options.libraries / "python"), "RAFTBUS_KEY": "none",
                        "RAFTBUS_ENDPOINTS": ",".join(node.client for node in cluster.nodes.values())}
 
-        def offer(rate: float, count: int, timeout_ms: int, request: tuple[str, str] = REQUESTS[scenario]) -> list[Call]:
+        def offer(rate: float, count: int, timeout_ms: int,
+                  request: tuple[str, str] = REQUESTS[scenario]) -> list[Call]:
             process = stack.enter_context(subprocess.Popen(
                 [str(word) for word in (*command, *request, rate, count, timeout_ms)], env=environment, text=True,
                 stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL))

@@ -67,7 +67,8 @@ class DataFiles(unittest.TestCase):
 
         backup, export, report = (self.home / f"kept.{suffix}" for suffix in ("rbb", "jsonl", "report"))
         self.client.done("SET", key="kept", value="v")
-        self.assertEqual([exit_of("backup", backup), exit_of("export", export), exit_of("export", export, "--force")], [0, 0, 0])
+        self.assertEqual([exit_of("backup", backup), exit_of("export", export), exit_of("export", export, "--force")],
+                         [0, 0, 0])
         before = backup.read_bytes(), export.read_bytes()
         for words in (["export", backup, "--force"], ["export", "--backup", backup, backup, "--force"],
                       ["import", export, "--report", export], ["import", export, "--report", backup],

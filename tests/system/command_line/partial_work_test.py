@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MPL-2.0
-"""A command that has done less than it was asked exits with a failure, and one that exits with 0 has done everything."""
+"""A command that has done less than it was asked exits with a failure. Exit code 0 means that it did everything."""
 
 import json
 import re
@@ -54,22 +54,25 @@ REFUSED = [
     ("mirror 127.0.0.1:1 --once", ""),
 ]
 # These commands need a quorum.
-WITHOUT_QUORUM = ["no-op", "heartbeat", "check ready", "scan", "backup backup.rbb --force", "export whole.jsonl --force"]
+WITHOUT_QUORUM = ["no-op", "heartbeat", "check ready", "scan", "backup backup.rbb --force",
+                  "export whole.jsonl --force"]
 # These commands only report, or run until they are stopped. Their own tests cover their exit codes.
-OTHERS = {"node", "etcd", "demo", "sim", "bench", "shell", "menu", "page", "top", "watch", "trace", "replay", "debug", "log",
-          "log-level", "status", "audit", "snapshot", "repair", "recover", "help", "cheat", "completion"}
+OTHERS = {"node", "etcd", "demo", "sim", "bench", "shell", "menu", "page", "top", "watch", "trace", "replay",
+          "debug", "log", "log-level", "status", "audit", "snapshot", "repair", "recover", "help", "cheat",
+          "completion"}
 
 
 class PartialWork(WithClusters):
     def run_in_home(self, cluster, line):
         words = shlex.split(line)
         command = [PROGRAM, "-e", cluster.node(1).client, "-t", "2s" if line in WITHOUT_QUORUM else "20s", *words]
-        return subprocess.run(command, cwd=self.home, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=120,
-                              check=False)
+        return subprocess.run(command, cwd=self.home, stdin=subprocess.DEVNULL, capture_output=True, text=True,
+                              timeout=120, check=False)
 
     def filled(self, size=1, keys=KEYS):
         cluster = self.cluster(size=size)
-        self.file.write_text("".join(json.dumps({"key": f"host/{number:04}", "value": "up"}) + "\n" for number in range(keys)))
+        lines = (json.dumps({"key": f"host/{number:04}", "value": "up"}) + "\n" for number in range(keys))
+        self.file.write_text("".join(lines))
         self.cli(cluster, "import", self.file)
         self.cli(cluster, "export", self.home / "whole.jsonl")
         self.cli(cluster, "backup", self.file, "--force")
@@ -80,7 +83,8 @@ class PartialWork(WithClusters):
 
     def test_the_table_has_every_command(self):
         reference = (ROOT / "docs/reference/cli.md").read_text()
-        commands = set(re.findall(r"^\| `([a-z][a-z-]*)[^`|]*(?:\\\|[^`|]*)*` \| [^|]+ \|[^|]*\|$", reference, re.MULTILINE))
+        row = r"^\| `([a-z][a-z-]*)[^`|]*(?:\\\|[^`|]*)*` \| [^|]+ \|[^|]*\|$"
+        commands = set(re.findall(row, reference, re.MULTILINE))
         self.assertGreater(len(commands), 40)
         self.assertEqual(commands - OTHERS - {line.split()[0] for line in [*dict(REFUSED), *WITHOUT_QUORUM]}, set())
 
@@ -90,7 +94,8 @@ class PartialWork(WithClusters):
         lines = (self.home / "whole.jsonl").read_text().splitlines(keepends=True)
         (self.home / "cut.jsonl").write_text("".join(lines[:-1]))
         (self.home / "end.jsonl").write_text("".join(lines[1:]))
-        (self.home / "false.json").write_text('{"if": [{"key": "absent", "present": true}], "then": [{"op": "DELETE", "key": "k"}]}')
+        (self.home / "false.json").write_text(
+            '{"if": [{"key": "absent", "present": true}], "then": [{"op": "DELETE", "key": "k"}]}')
         before = self.contents(cluster), self.copies()
         for line, words in REFUSED:
             with self.subTest(line):
@@ -121,7 +126,8 @@ class PartialWork(WithClusters):
         before, part = self.copies(), self.home / "whole.jsonl.part"
 
         def killed_while_it_writes():
-            with subprocess.Popen(self.command(cluster, "export", self.home / "whole.jsonl", "--force", "--tmp", self.home)) as export:
+            command = self.command(cluster, "export", self.home / "whole.jsonl", "--force", "--tmp", self.home)
+            with subprocess.Popen(command) as export:
                 while export.poll() is None and not part.exists():
                     pass
                 export.send_signal(signal.SIGKILL)
@@ -149,9 +155,11 @@ class PartialWork(WithClusters):
         self.assertEqual(self.contents(target), self.contents(source))
 
         self.done(target, "DELETE", key="service")  # It expires there, while its lease is renewed at the source.
-        with subprocess.Popen(self.command(target, "mirror", source.node(1).client), stdout=subprocess.DEVNULL) as mirror:
+        command = self.command(target, "mirror", source.node(1).client)
+        with subprocess.Popen(command, stdout=subprocess.DEVNULL) as mirror:
             try:
-                eventually(lambda: not self.ttls(target) and self.contents(target) == self.contents(source), "the keys are permanent")
+                eventually(lambda: not self.ttls(target) and self.contents(target) == self.contents(source),
+                           "the keys are permanent")
             finally:
                 mirror.kill()
 

@@ -212,7 +212,8 @@ class TypedBytes(WithOneNode):
 class Scripts(WithOneNode):
     def test_no_command_consumes_the_remaining_lines(self):
         self.store("city", "Paris")
-        readers = ["set city --file -", "append city --file -", "set city --file /dev/stdin", "delete city --if-value-file -", "txn -",
+        readers = ["set city --file -", "append city --file -", "set city --file /dev/stdin",
+                   "delete city --if-value-file -", "txn -",
                    "txn /dev/stdin", "apply --file -"]
         done = self.script("shell", "".join(f"{reader}\nincrement lines\n" for reader in readers).encode())
         self.assertEqual(done.returncode, 2)

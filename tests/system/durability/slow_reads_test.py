@@ -125,7 +125,8 @@ class Stall(HeldDisk):
         probes = [f"{node.http}/readyz", f"{node.etcd}/readyz", f"{node.etcd}/health"]
 
         def output_of(*words):
-            return subprocess.run([PROGRAM, *words, "-e", node.client], capture_output=True, text=True, check=False).stdout
+            return subprocess.run([PROGRAM, *words, "-e", node.client], capture_output=True, text=True,
+                                  check=False).stdout
 
         self.client.done("CONFIG", name="key-versions", value=1)
         eventually(lambda: all(fetch(f"http://{probe}")[0] == 200 for probe in probes), "the node is ready")

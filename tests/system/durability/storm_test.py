@@ -23,7 +23,10 @@ AREAS, FOLDERS, KEYS = 3, 3, 12
 
 
 class Requests:
-    """Draws requests for the keys AREA/FOLDER/NUMBER. Ranges nest and overlap, so that gaps end inside and outside them."""
+    """Draws requests for the keys AREA/FOLDER/NUMBER.
+
+    Ranges nest and overlap, so that gaps end inside and outside them.
+    """
 
     def __init__(self, seed):
         self.random = random.Random(seed)
@@ -48,7 +51,8 @@ class Requests:
     def scan(self, folder=None):
         if self.random.random() < 0.2:
             return {"op": "COUNT", **self.keys(folder)}
-        return {"op": "SCAN", **self.keys(folder), "reverse": self.random.random() < 0.5, "limit": self.random.choice([1, 5, 100])}
+        return {"op": "SCAN", **self.keys(folder), "reverse": self.random.random() < 0.5,
+                "limit": self.random.choice([1, 5, 100])}
 
     def write(self):
         lifetime = self.random.choice([{}, {}, {"ttl_ms": 300}, {"lease": self.random.choice(self.leases[-3:])}])
@@ -66,7 +70,8 @@ class Requests:
 
     def fill(self):
         folder = self.folder()
-        return {"op": "TXN", "then": [{"op": "SET", "key": f"{folder}{number:02}", "value": "x"} for number in range(KEYS)]}
+        steps = [{"op": "SET", "key": f"{folder}{number:02}", "value": "x"} for number in range(KEYS)]
+        return {"op": "TXN", "then": steps}
 
     def drain(self):
         """Deletes most keys of a folder, and scans over them."""
@@ -82,7 +87,8 @@ class Requests:
                 "else": [self.scan(), {"op": "GET", "key": self.key()}, self.write()]}
 
     def rare(self):
-        return self.random.choice([{"op": "LEASE", "ttl_ms": 1000}, {"op": "REVOKE", "lease": self.random.choice(self.leases)},
+        return self.random.choice([{"op": "LEASE", "ttl_ms": 1000},
+                                   {"op": "REVOKE", "lease": self.random.choice(self.leases)},
                                    {"op": "DELETE", **self.keys()}, {"op": "SNAPSHOT"}])
 
     def draw(self):

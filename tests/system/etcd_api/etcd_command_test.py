@@ -126,7 +126,8 @@ class Sources(WithMembers):
                               ("nmae: m1\n", "did you mean name?"),
                               ("initial_cluster_state: existing\n", "did you mean initial-cluster-state?"),
                               ("tls_min_version: TLS1.3\n", "did you mean tls-min-version?"),
-                              ("client_transport_security: {client-cert-auth: true}\n", "did you mean client-transport-security?"),
+                              ("client_transport_security: {client-cert-auth: true}\n",
+                               "did you mean client-transport-security?"),
                               ("force-new-cluster: perhaps\n", "is neither true nor false")):
             self.assertIn(refusal, self.with_file(text).refusal())
 

@@ -56,7 +56,8 @@ class Protocol(OnStore):
         self.assertEqual(reply["previous"]["value"], b"old")
         client.done("SET", key=key, value=b"small again", keep_ttl=True)
         self.assertEqual(client.done("REVOKE", lease=lease)["deleted"], 1)
-        self.assert_refused(client.ask("SET", key=key, value=b"revived", keep_ttl=True), "CONDITION_FAILED", naming=["keep_ttl"])
+        self.assert_refused(client.ask("SET", key=key, value=b"revived", keep_ttl=True), "CONDITION_FAILED",
+                            naming=["keep_ttl"])
         self.assertFalse(client.done("GET", key=key)["found"])
 
     def test_contradicting_fields_are_refused(self) -> None:

@@ -42,7 +42,8 @@ class Protection(WithClusters):
         cluster.add("shop", "--read", "config/", "--write", "shop/")
         self.assertIn("--grace 0", cluster.cli("keys", "rotate", "shop", exits=2))
         for words, lost in [(["--read", "other/"], 'write "shop/"'), (["--write", "shop/"], 'read "config/"'),
-                            (["--read", "", "--write", "shop/x"], 'write "shop/"'), (["--role", "watcher"], "the role app")]:
+                            (["--read", "", "--write", "shop/x"], 'write "shop/"'),
+                            (["--role", "watcher"], "the role app")]:
             self.assertRegex(cluster.cli("keys", "grant", "shop", *words, exits=2), f"(?s){lost}.*--replace")
         cluster.cli("keys", "grant", "shop", "--write", "s", "config/")
         cluster.cli("set", "config/k", "v", key=cluster.file("shop"))
