@@ -194,18 +194,19 @@ class LostNodes(OnTerminal):
         cluster.node(dead).kill()
         leader = cluster.wait_until_ready()
         ladder = self.terminal(cluster, "trace", "--node", dead, "--view", "ladder", "-n", 2,
-                               "--type", "AppendEntries*")
+                               "--type", "Heartbeat*")
         ladder.read_until("not traced")
-        text = self.terminal(cluster, "trace").read_until(" times in ")
-        self.assertIn(len(re.findall(f"→n{dead} +replicator +AppendEntries", text)), (1, 2), text)
-        piped = self.cli(cluster, "trace", "--node", dead, "--type", "AppendEntries", "-n", 5, "-o", "json").stdout
+        heartbeats = "trace", "--node", dead, "--type", "Heartbeat"
+        text = self.terminal(cluster, *heartbeats).read_until(" times in ")
+        self.assertIn(len(re.findall(f"→n{dead} +replicator +Heartbeat", text)), (1, 2), text)
+        piped = self.cli(cluster, *heartbeats, "-n", 5, "-o", "json").stdout
         self.assertEqual([json.loads(line)["other"] for line in piped.splitlines()], [f"n{dead}.replicator"] * 5)
         past = self.screen(cluster, "trace", "last", "10m", "--node", dead)
         self.assertRegex(flat(past), rf"n{leader}→n{dead} replicator Heartbeat term=\d+ \| \d+ times")
         [follower] = set(cluster.nodes) - {dead, leader}
         self.assertIn(f"AppendEntriesReply from n{follower}", self.screen(cluster, "set", "k", "v", "--trace"))
         cluster.start(dead)
-        self.assertRegex(flat(ladder.finish()[1]), r"\?.* AppendEntries term=.* \d+ times in")
+        self.assertRegex(flat(ladder.finish()[1]), r"\?.* Heartbeat term=.* \d+ times in")
 
     def test_a_frozen_node_is_shown_by_its_peers_and_a_stalled_write_by_its_steps(self) -> None:
         cluster = self.cluster(*CALM, size=3)
