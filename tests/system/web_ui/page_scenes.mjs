@@ -33,7 +33,10 @@ async function election() {
   await fault("Kill", "kill 2");
   await sees("#findings", "n2 does not respond");
   await sees("#story", /loses its connection to n2.*votes for n[13].*is the leader/);
-  await sees("#messages", /→ n2 AppendEntries \(\d+ times\) term=\d+ prevLogIndex=\d+/);
+  await sees("#messages", /→ n2 AppendEntries term=\d+ prevLogIndex=\d+/);
+  await page.selectOption("#filter", "all");
+  await sees("#messages", /→ n2 Heartbeat \(\d+ times\) term=\d+/);
+  await page.selectOption("#filter", "peers");
   await until("the streams of both nodes have arrived", async () => {
     await page.locator("#story button", { hasText: "is the leader" }).last().click();
     return /RequestVote .*RequestVoteReply.*Lead/.test(await page.textContent("#causes")) || press("Now");
