@@ -10,10 +10,11 @@ import type { Data, Fields, LeaseLike, NodeLike, Value } from "./values.js";
 export const CALL = ["timeoutMs", "signal"];
 
 const DURATIONS = new Set(["timeoutMs", "ttlMs", "waitMs", "expiresMs", "graceMs"]);
-const REVISIONS = new Set(["after", "ifRevision"]);
-const FLAGS = new Set(["discover", "oneRevision"]); // the node checks all others
-const HINTS = new Map([["ifabsent", "ifRevision: 0"], ["nx", "ifRevision: 0"], ["limit", "pageSize"],
-  ["hosts", "endpoints"], ["host", "endpoints"], ["url", "endpoints"], ["keyfile", "key"]]);
+const NUMBERS = new Set(["after", "ifRevision", "limit"]);
+const CONDITIONS = ["ifRevision", "ifValue"];
+const FLAGS = new Set(["discover", "oneRevision", "ifAbsent"]); // the node checks all others
+const HINTS = new Map([["nx", "ifAbsent"], ["hosts", "endpoints"], ["host", "endpoints"],
+  ["url", "endpoints"], ["keyfile", "key"]]);
 
 /** Returns a copy of the options in their plain form. Throws for a name that is not `known`. */
 export function checked<T extends object>(call: string, options: T | undefined, known: string[]): T {
@@ -28,14 +29,25 @@ export function checked<T extends object>(call: string, options: T | undefined, 
       throw new TypeError(`${call}() does not take "${name}". ${advice(name, known)}`);
     }
   }
+  checkConditions(given, CONDITIONS);
   const plain: Fields = {};
   for (const name of known) if (given[name] != null) plain[name] = converted(name, given[name]);
   return plain as T;
 }
 
+/** Refuses `{ ifRevision: item?.revision }` for an absent item. */
+export function checkConditions(given: Fields, names: string[]): void {
+  for (const name of names) {
+    if (name in given && given[name] == null) {
+      throw new TypeError(`${name} is ${given[name]}, so the write would have no condition: pass a value, ` +
+        "or the revision 0 for a key that must be absent");
+    }
+  }
+}
+
 function converted(name: string, value: any): unknown {
   if (DURATIONS.has(name)) return toMs(name, value);
-  if (REVISIONS.has(name)) return toNumber(name, value);
+  if (NUMBERS.has(name)) return toNumber(name, value);
   if (name === "ifValue") return toValue(value);
   if (name === "lease") return leaseId(value);
   if (FLAGS.has(name) && typeof value === "string") {
@@ -50,7 +62,7 @@ function converted(name: string, value: any): unknown {
 function advice(name: string, known: string[]): string {
   const plain = name.toLowerCase().replaceAll("_", "");
   const hint = HINTS.get(plain);
-  const meant = hint && known.includes(hint.split(":")[0]) ? hint
+  const meant = hint && known.includes(hint) ? hint
     : known.find((other) => [plain, `${plain}ms`].includes(other.toLowerCase()));
   return meant ? `Did you mean ${meant}?` : `It takes ${known.join(", ")}.`;
 }
@@ -95,7 +107,14 @@ export function lockKey(name: unknown): Data {
   return `lock/${name}`;
 }
 
-/** Checks a range. `more` names the further fields that the op takes. */
-export function checkedRange<T extends object>(call: string, range: T, ...more: string[]): T {
-  return checked(call, range, ["prefix", "start", "end", ...more]);
+const isData = (value: unknown): value is Data => typeof value === "string" || value instanceof Uint8Array;
+
+/** Checks a range, for which a string or bytes are the prefix. `more` names the op's further fields. */
+export function checkedRange(call: string, range: Data | object, ...more: string[]): Fields {
+  return isData(range) ? { prefix: range } : checked(call, range, ["prefix", "start", "end", ...more]);
+}
+
+/** Checks a selection of keys, for which a string or bytes are one key. */
+export function checkedKeys(call: string, keys: Data | object, known: string[]): Fields {
+  return isData(keys) ? { key: keys } : checked(call, keys, known);
 }

@@ -5,7 +5,7 @@
 import { pack, type Link } from "./link.js";
 import { PASSING, type Nodes } from "./nodes.js";
 import { ABORTED, failure, RaftbusError, type Fields } from "./values.js";
-import { now, sleep } from "./waiter.js";
+import { now, settled, sleep } from "./waiter.js";
 import { FIRST_PAGE_BYTES, Window, type Place } from "./window.js";
 
 export const WRITES = new Set(["SET", "DELETE", "NO-OP", "NOOP", "TXN", "INCREMENT", "APPEND",
@@ -13,7 +13,7 @@ export const WRITES = new Set(["SET", "DELETE", "NO-OP", "NOOP", "TXN", "INCREME
 // A renewal is repeated like a read; one that has failed may have lengthened its lease all the same.
 export const READS = new Set(["GET", "SCAN", "COUNT", "HISTORY", "RENEW", "LEASES", "QUOTAS",
   "STATUS", "HEARTBEAT", "LOG", "MEMBERS", "KEYS", "AUDIT", "QUERY"]);
-// These have their own window, so that they delay no renewal.
+// These have their own window, so that they delay no other read.
 const SCANS = new Set(["SCAN", "COUNT"]);
 // A node that is slow with these is not waited for.
 const QUICK = new Set([...WRITES, ...READS, "SESSION"]);
@@ -33,10 +33,22 @@ const FIRST_PAUSE_MS = 2;
 const LONGEST_PAUSE_MS = 200;
 // After a refusal for one of these reasons, the next node gets all the remaining time, and decides.
 const OVERLOAD = new Set(["apply-overload", "commit-overload", "scan-overload"]);
+const WATCH_NOT_BEGUN = failure("BUSY", "the write waits for an earlier watch of this client, which has not begun");
 const CROWDED = failure("BUSY", "too many earlier requests of this client are waiting");
 
 /** The node that has answered some calls, and is asked first for the next one. */
 export interface Favourite { at?: string }
+
+/** How a request is sent. */
+export interface Sending {
+  timeoutMs?: number;
+  /** Only the node at this endpoint is asked. */
+  at?: string;
+  signal?: AbortSignal;
+  favourite?: Favourite;
+  /** A renewal waits for no other request, and is repeated like a read. */
+  renewal?: boolean;
+}
 
 interface Call {
   request: Fields;
@@ -47,7 +59,10 @@ interface Call {
   at?: string;
   favourite: Favourite;
   signal?: AbortSignal;
+  changesState: boolean; // an attempt without a reply makes the call doubtful
+  watches: Promise<unknown>[]; // they must have begun before the request is sent
   inSession?: boolean;
+  timeline?: number; // the number of the timeline to which the request's session belongs
   doubtful?: boolean; // an attempt may have been executed
   lost?: number[]; // the nodes that a QUERY may have crashed
   metOverload?: boolean; // the last attempt was refused for overload
@@ -85,29 +100,37 @@ export class Calls {
   #reads = new Window();
   #scans = new Window(FIRST_PAGE_BYTES);
   #session?: number;
+  #sessionTimeline = 0;
   #opening = false;
+  #startingWatches = new Set<Promise<unknown>>();
 
   constructor(readonly nodes: Nodes) {
     dropped.register(this, nodes);
   }
 
+  /** Later writes wait until a watch has begun or failed, so that the watch reports them. */
+  delayWritesUntil(beginning: Promise<unknown>): void {
+    this.#startingWatches.add(beginning);
+    void beginning.then(() => this.#startingWatches.delete(beginning));
+  }
+
   /** The reply if it is `ok`; throws a RaftbusError otherwise. */
-  async call(
-    request: Fields, timeoutMs: number | undefined, at?: string, signal?: AbortSignal,
-    favourite: Favourite = {},
-  ): Promise<Fields> {
+  async call(request: Fields, { timeoutMs, at, signal, favourite = {}, renewal }: Sending): Promise<Fields> {
     if (usesTtlField(request)) {
       request.needs_version = Math.max(request.needs_version ?? 0, TTL_FIELDS_VERSION);
     }
     const began = now();
     const ms = timeoutMs ?? DEFAULT_TIMEOUT_MS;
-    const call: Call = { request, began, deadline: began + ms,
+    const changesState = !READS.has(request.op) && !renewal;
+    const watches = changesState ? [...this.#startingWatches] : [];
+    const call: Call = { request, began, deadline: began + ms, changesState, watches,
       outlastsFailover: timeoutMs === undefined, patience: 1000, at, favourite, signal };
     const size = pack(request).length;
     if (size > REQUEST_BYTES_MAX) {
       const message = `the request has ${size} bytes; the limit is 16 MiB`;
       throw new RaftbusError(failure("TOO_LARGE", message));
     }
+    if (renewal || request.op === "RENEW") return this.#persist(call);
     // A slow op would hold up a window.
     if (!QUICK.has(request.op)) return this.#persist({ ...call, patience: Math.min(ms, 600_000) });
     const scans = SCANS.has(request.op);
@@ -165,13 +188,26 @@ export class Calls {
   }
 
   async #attempt(call: Call): Promise<Fields> {
-    if (call.inSession && !(call.request.session ??= this.#session)) {
-      const opened = await this.#openSession(call);
-      if (!opened.ok) return opened;
-      call.request.session = opened.session;
+    if (call.watches.length) {
+      await settled(Promise.all(call.watches), this.#timeLeft(call), call.signal);
+      if (call.signal?.aborted) return ABORTED;
+      call.watches = call.watches.filter((beginning) => this.#startingWatches.has(beginning));
+      if (call.watches.length) return this.nodes.pick() ? WATCH_NOT_BEGUN : this.nodes.whyNone();
+    }
+    if (call.inSession && !call.request.session) {
+      if (!this.#session) {
+        const opened = await this.#openSession(call);
+        if (!opened.ok) return opened;
+      }
+      call.request.session = this.#session;
+      call.timeline = this.#sessionTimeline;
+    }
+    // In another cluster, the same id may belong to the session of another client.
+    if (call.inSession && call.timeline !== this.nodes.timeline.number) {
+      return failure("SESSION_EXPIRED", "the cluster was restored or replaced");
     }
     const reply = await this.#ask(call, call.request);
-    if (reply.executed === "unknown" && !READS.has(call.request.op)) call.doubtful = true;
+    if (reply.executed === "unknown" && call.changesState) call.doubtful = true;
     return reply;
   }
 
@@ -179,10 +215,17 @@ export class Calls {
     if (!this.nodes.pick(call)) return this.nodes.whyNone(call.at);
     if (this.#opening) return failure("TIMEOUT", "no session was opened in time");
     this.#opening = true;
+    this.#sessionTimeline = this.nodes.timeline.number;
     const reply = await this.#ask(call, { op: "SESSION" });
+    // A restore ends all sessions. If the client noticed the restore only later, a lock that is taken
+    // in the new session would count as one of the earlier timeline.
+    if (reply.ok) {
+      const status = await this.#ask(call, { op: "STATUS" });
+      if (status.ok) this.nodes.timeline.note(status);
+    }
     this.#opening = false;
     this.#session = reply.session;
-    return reply;
+    return call.signal?.aborted ? ABORTED : reply;
   }
 
   async #ask(call: Call, request: Fields): Promise<Fields> {

@@ -16,3 +16,4 @@ export type {
   Incremented, Item, KeyVersion, LeaseInfo, LeaseLike, Lifetime, MachineResult, Member, NodeLike,
   Page, Quota, Range, SetExpiry, Value, Written,
 } from "./values.js";
+export type { Watch } from "./watch.js";

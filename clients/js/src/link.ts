@@ -4,6 +4,7 @@
 
 import { isMainThread } from "node:worker_threads";
 import { Decoder, Encoder } from "@msgpack/msgpack";
+import { explainFailedHandshake, WRONG_PORT } from "./handshake.js";
 import { hasName, lookUp } from "./names.js";
 import { connectNative } from "./native_transport.js";
 import type { Key } from "./settings.js";
@@ -79,20 +80,22 @@ export class Exchange {
 
 /**
  * Keeps connecting until it is closed. Each connection has a new socket, so that nothing which was
- * queued for an earlier one is sent late.
+ * queued for an earlier one is sent late. `onNews` is called after each status and failure.
  */
 export class Link {
   up = false;
   trouble = "no connection";
+  tried = false; // the node has answered, or an attempt to connect has failed
   status: Fields = {};
+  refusal?: Fields; // the last reply to STATUS on this connection, if it was an error
   readonly exchanges = new Map<number, Exchange>();
   #transport?: Transport; // absent between two connections
   #unsent: Buffer[] = [];
   #next?: NodeJS.Timeout;
-  #lookup?: Promise<string[]>; // the lookup of the host name that this link is waiting for
+  #awaited?: Promise<unknown>; // the lookup or diagnosis that this link is waiting for
 
   constructor(
-    readonly endpoint: string, private key: Key | undefined, private onStatus: (link: Link) => void,
+    readonly endpoint: string, private key: Key | undefined, private onNews: (link: Link) => void,
   ) {
     this.#connect();
   }
@@ -120,8 +123,9 @@ export class Link {
   close(): void {
     this.up = false;
     this.status = {};
+    this.refusal = undefined;
     this.#unsent = [];
-    this.#lookup = undefined;
+    this.#awaited = undefined;
     clearTimeout(this.#next);
     for (const exchange of this.exchanges.values()) exchange.close();
     this.#transport?.close();
@@ -130,9 +134,14 @@ export class Link {
 
   #connect(): void {
     if (!hasName(this.endpoint)) return this.#connectTo(this.endpoint);
-    const lookup = this.#lookup = lookUp(this.endpoint);
-    void lookup.then((found) => {
-      if (lookup === this.#lookup) this.#tryInTurn(found, "the host name cannot be resolved");
+    this.#after(lookUp(this.endpoint), (found) => this.#tryInTurn(found, "the host name cannot be resolved"));
+  }
+
+  /** Continues with the result, unless the link is closed first. */
+  #after<T>(work: Promise<T>, next: (result: T) => void): void {
+    this.#awaited = work;
+    void work.then((result) => {
+      if (work === this.#awaited) next(result);
     });
   }
 
@@ -150,15 +159,19 @@ export class Link {
         void this.#keepAsking();
       },
       body: (body) => this.#onBody(body),
-      down: (reason) => this.#reconnect(reason ?? (this.up
-        ? "the connection broke" : "the handshake failed: the key may be missing or wrong")),
+      down: (reason) => {
+        if (reason || this.up) return this.#reconnect(reason ?? "the connection broke");
+        this.close();
+        this.#after(explainFailedHandshake(endpoint, Boolean(key)), (trouble) => this.#reconnect(trouble));
+      },
       unreachable,
+      retrying: () => this.#report(),
     };
     try {
       this.#transport = isMainThread
         ? connectNative(endpoint, key, events) : new ZmtpTransport(endpoint, key, events);
     } catch (error) { // for example, no file descriptor is left
-      this.#reconnect(String(error));
+      this.#after(Promise.resolve(String(error)), (trouble) => this.#reconnect(trouble));
     }
   }
 
@@ -166,13 +179,19 @@ export class Link {
     this.close();
     this.trouble = trouble;
     this.#next = setTimeout(() => this.#connect(), afterMs);
+    this.#report();
+  }
+
+  #report(): void {
+    this.tried = true;
+    this.onNews(this);
   }
 
   #onBody(body: Buffer): void {
     const whole = decoder.decode(body) as Fields;
     const replies: Fields[] = whole?.parcel ?? [whole];
     for (const reply of replies) {
-      if (!reply?.id) throw new Error("the address is not a node's client port");
+      if (!reply?.id) throw new Error(WRONG_PORT);
       this.exchanges.get(reply.id)?.put(reply, Math.ceil(body.length / replies.length) + REPLY_OVERHEAD);
     }
   }
@@ -184,8 +203,8 @@ export class Link {
     if (transport !== this.#transport) return;
     if (!reply.id) return this.#reconnect("it does not answer");
     this.#next = setTimeout(() => this.#keepAsking(), STATUS_EVERY_MS);
-    if (!reply.ok) return;
-    this.status = reply;
-    this.onStatus(this);
+    if (reply.ok) this.status = reply;
+    this.refusal = reply.ok ? undefined : reply;
+    this.#report();
   }
 }

@@ -10,12 +10,18 @@ import { Claim } from "./renewal.js";
 import { When } from "./txn.js";
 import { failure, is, RaftbusError, type CallOptions, type Data } from "./values.js";
 import { now, sleep, Waiter } from "./waiter.js";
+import { HISTORY_GONE } from "./watch.js";
 
 const RETRY_AFTER_MS = 100;
+const DEFAULT_TTL_MIN_MS = 10_000;
+// A renewal is due after a third of the TTL, so the rest covers two failovers.
+const FAILOVERS_PER_TTL = 3;
+const HOLDER_TIMEOUT_MS = 2000; // by which reading the holder's name may delay LOCK_HELD
+const HOLDER_BYTES_MAX = 200; // in a message
 
 /** How a lock is taken. */
 export interface LockOptions {
-  /** How long it outlasts a dead holder. Default: 10,000. */
+  /** How long it outlasts a dead holder. Default: 10,000, or more if a failover takes longer. */
   ttlMs?: number;
   /** LOCK_HELD is thrown if another holder keeps it for this long. Default: `timeoutMs`, if set. */
   waitMs?: number;
@@ -33,23 +39,29 @@ export class Lock {
   #key: Data;
   #holder = newHolder();
   #claim: Claim;
+  #timeline?: number; // the number of the timeline in which the lock was taken
   /** The fencing token: a later holder has a greater one. */
   token = 0;
-  /** Aborted when the lock may be another's. */
+  /** Aborted when the lock may be another's, which includes every restore or recovery of the cluster. */
   readonly signal: AbortSignal;
 
   /** @internal */
   constructor(client: Operations, name: Data, options?: LockOptions) {
-    const { ttlMs = 10_000, timeoutMs, waitMs = timeoutMs ?? Infinity, signal } =
+    const { ttlMs, timeoutMs, waitMs = timeoutMs ?? Infinity, signal } =
       checked("lock", options, ["ttlMs", "waitMs", ...CALL]);
     const key = this.#key = lockKey(name);
     this.#client = client;
-    this.#claim = new Claim(ttlMs, {
+    this.#claim = new Claim(ttlMs ?? DEFAULT_TTL_MIN_MS, {
       name: () => `${key}`,
       signal,
-      take: (signal) => this.#take(ttlMs, now() + waitMs, { timeoutMs, signal }),
-      renew: (signal) => client.set(key, this.#holder, { ifValue: this.#holder, ttlMs, signal }),
+      take: async (signal) => {
+        const deadline = now() + waitMs;
+        this.#claim.ttlMs = ttlMs ?? await this.#defaultTtlMs({ timeoutMs, signal });
+        await this.#take(deadline, { timeoutMs, signal });
+      },
+      renew: (signal) => client.renewKey(key, this.#holder, this.#claim.ttlMs, signal),
       giveBack: () => client.delete(key, { ifValue: this.#holder }),
+      isVoid: () => this.#timeline !== client.nodes.timeline.number,
       gone: "CONDITION_FAILED",
       lost: "LOCK_LOST",
     });
@@ -88,24 +100,38 @@ export class Lock {
     return this.#claim.during(() => work(this));
   }
 
-  async #take(ttlMs: number, deadline: number, { timeoutMs, signal }: CallOptions): Promise<void> {
+  async #defaultTtlMs(options: CallOptions): Promise<number> {
+    const { nodes } = this.#client;
+    if (!nodes.pick()) await this.#client.status(options); // a node that answers has reported its election timeout
+    return Math.max(DEFAULT_TTL_MIN_MS, Math.ceil(FAILOVERS_PER_TTL * nodes.failoverWaitMs()));
+  }
+
+  async #take(deadline: number, { timeoutMs, signal }: CallOptions): Promise<void> {
     const client = this.#client, key = this.#key, holder = this.#holder;
+    const { ttlMs } = this.#claim;
     while (!this.token) {
       try {
         this.token = await this.#claim.attempt(
           () => client.set(key, holder, { ifRevision: 0, ttlMs, timeoutMs }),
           () => client.delete(key, { ifValue: holder }), signal);
+        this.#timeline = client.nodes.timeline.number;
       } catch (error) {
         if (!is(error, "CONDITION_FAILED")) {
           this.#holder = newHolder(); // a late undo must not delete the key of the next acquire()
           throw error;
         }
         if (now() >= deadline) {
-          throw new RaftbusError(failure("LOCK_HELD", `${key} has another holder`));
+          throw new RaftbusError(failure("LOCK_HELD", await this.#describeHolder(signal)));
         }
         await this.#untilFree(error.reply.revision, deadline, signal);
       }
     }
+  }
+
+  async #describeHolder(signal?: AbortSignal): Promise<string> {
+    const item = await this.#client.get(this.#key, { timeoutMs: HOLDER_TIMEOUT_MS, signal }).catch(() => null);
+    if (!item) return `${this.#key} had another holder`;
+    return `${this.#key} is held by ${item.value.subarray(0, HOLDER_BYTES_MAX)}`;
   }
 
   async #untilFree(after: number, deadline: number, signal?: AbortSignal): Promise<void> {
@@ -113,10 +139,10 @@ export class Lock {
     const limit = new Waiter();
     void limit.wait(deadline - now(), signal).then(() => stop.abort());
     try {
-      const changes = this.#client.watch({ key: this.#key }, { after, signal: stop.signal });
+      const changes = this.#client.watch(this.#key, { after, signal: stop.signal });
       for await (const { event } of changes) if (event !== "set") return;
     } catch (error) {
-      if (!is(error, "COMPACTED", "BAD_REVISION", "ABORTED")) throw error;
+      if (!is(error, ...HISTORY_GONE, "ABORTED")) throw error;
       await sleep(RETRY_AFTER_MS, stop.signal);
     } finally {
       limit.wake();

@@ -22,7 +22,11 @@ export function connectNative(
   const socket = new Dealer({ ...SOCKET, ...key, ipv6: endpoint.includes("[") });
   socket.events.on("handshake", () => socket.closed || events.up());
   socket.events.on("disconnect", () => socket.closed || events.down());
-  socket.events.on("connect:retry", () => socket.closed || events.unreachable?.("no connection"));
+  socket.events.on("connect:retry", () => {
+    if (socket.closed) return;
+    if (events.unreachable) events.unreachable("no connection");
+    else events.retrying?.();
+  });
   async function connectAndRead(): Promise<void> {
     socket.connect(endpoint);
     for await (const [, body] of socket) if (!socket.closed) events.body(body);

@@ -4,13 +4,13 @@
 // Must not know: sockets, retries, locks.
 
 import {
-  CALL, checked, checkedRange, leaseId, nodeId, toMs, toNumber, toValue,
+  CALL, checkConditions, checked, checkedKeys, checkedRange, leaseId, nodeId, toMs, toNumber, toValue,
 } from "./arguments.js";
 import { Calls, DEFAULT_TIMEOUT_MS, type Favourite } from "./calls.js";
 import { Nodes } from "./nodes.js";
 import type {
   AuditOptions, ClientOptions, KeyChange, NodeOptions, QuotaOptions, ReadOptions, ScanOptions,
-  VersionOptions, WatchOptions, WriteOptions,
+  SetOptions, VersionOptions, WatchOptions, WriteOptions,
 } from "./options.js";
 import { readEndpoint, readEndpoints, readKey } from "./settings.js";
 import { readTxn, type Txn, type TxnResult } from "./txn.js";
@@ -19,21 +19,22 @@ import {
   readItem, readLeases, readLifetime, readPage, readQuotas, readWritten,
 } from "./values.js";
 import type {
-  Appended, CallOptions, Change, Counted, Data, Deleted, DeletedKeys, Expiry, Fields, History,
+  Appended, CallOptions, Counted, Data, Deleted, DeletedKeys, Expiry, Fields, History,
   Incremented, Item, LeaseInfo, LeaseLike, Lifetime, MachineResult, Member, NodeLike, Page, Quota,
-  Range, SetExpiry, Value, Written,
+  Range, Value, Written,
 } from "./values.js";
-import { watch } from "./watch.js";
+import { Watch } from "./watch.js";
 
 const CLIENT = ["key", "timeoutMs", "discover"];
 const NODE = [...CALL, "at"];
 const READ = [...CALL, "at", "consistency"];
-const SCAN = [...READ, "pageSize", "keysOnly", "reverse", "oneRevision", "withVersion"];
+const SCAN = [...READ, "limit", "pageSize", "keysOnly", "reverse", "oneRevision", "withVersion"];
 const WATCH = [...CALL, "after", "incarnation", "prev", "only", "withVersion"];
 const DELETE = [...CALL, "ifRevision", "ifValue"];
-const SET = [...DELETE, "ttlMs", "lease", "keepTtl"];
+const SET = [...DELETE, "ifAbsent", "ttlMs", "lease", "keepTtl"];
 const KEY_CHANGE = ["action", "name", "publicKey", "role", "read", "write", "rate",
   "bytesPerSecond", "expiresMs", "graceMs"];
+const PAGE_SIZE = 1000; // the nodes' default
 const KEY_VERSIONS = 11; // Nodes of older cluster versions ignore with_version and lease_id.
 
 /** The base of Client, on which locks and leases are built. */
@@ -66,26 +67,41 @@ export class Operations {
   /** Any op but WATCH, with the protocol's fields. */
   async request(op: string, fields: Fields = {}, options?: NodeOptions): Promise<Fields> {
     if ((fields.op ?? op) === "WATCH") throw new TypeError("WATCH has many replies: call watch()");
+    checkConditions(fields, ["if_revision", "if_value"]);
     return this.#send(op, fields, checked("request", options, NODE));
+  }
+
+  /** @internal */
+  get nodes(): Nodes {
+    return this.#calls.nodes;
+  }
+
+  /** @internal Extends the life of an unchanged key. The request passes waiting writes, here and in the node. */
+  renewKey(key: Data, value: Data, ttlMs: number, signal: AbortSignal): Promise<Fields> {
+    const request = { op: "SET", key, value, if_value: value, ttl_ms: ttlMs };
+    return this.#calls.call(request, { timeoutMs: this.#timeoutMs, signal, renewal: true });
   }
 
   // The next three methods take options that have been checked.
   #send(op: string, fields: Fields, options: NodeOptions): Promise<Fields> {
     const { timeoutMs = this.#timeoutMs, at, signal } = options;
-    return this.#calls.call({ op, ...fields }, timeoutMs, at && readEndpoint(at), signal);
+    return this.#calls.call({ op, ...fields }, { timeoutMs, at: at && readEndpoint(at), signal });
   }
 
   // As #send(), for ops whose option `at` is a revision.
   #read(op: string, fields: Fields, options: ReadOptions, favourite?: Favourite): Promise<Fields> {
     const { timeoutMs = this.#timeoutMs, at, consistency, signal } = options;
     const request = { op, ...fields, at, consistency };
-    return this.#calls.call(request, timeoutMs, undefined, signal, favourite);
+    return this.#calls.call(request, { timeoutMs, signal, favourite });
   }
 
-  #write(op: string, fields: Fields, options: WriteOptions & SetExpiry): Promise<Fields> {
-    const { ifRevision, ifValue, ttlMs, lease, keepTtl } = options;
-    return this.#send(op, { ...fields, if_revision: ifRevision, if_value: ifValue, ttl_ms: ttlMs,
-      lease, keep_ttl: keepTtl }, options);
+  #write(op: string, fields: Fields, options: SetOptions): Promise<Fields> {
+    const { ifRevision, ifValue, ifAbsent, ttlMs, lease, keepTtl } = options;
+    if (ifAbsent && (ifRevision !== undefined || ifValue !== undefined)) {
+      throw new TypeError("ifAbsent excludes ifRevision and ifValue: pass only one condition");
+    }
+    return this.#send(op, { ...fields, if_revision: ifAbsent ? 0 : ifRevision, if_value: ifValue,
+      ttl_ms: ttlMs, lease, keep_ttl: keepTtl }, options);
   }
 
   /** Sends an op whose method takes only the options of every call. */
@@ -114,13 +130,13 @@ export class Operations {
   }
 
   /** Writes a key if the conditions hold, and returns the revision. */
-  async set(key: Data, value: Value, options?: WriteOptions & SetExpiry): Promise<number> {
+  async set(key: Data, value: Value, options?: SetOptions): Promise<number> {
     const fields = { key, value: toValue(value) };
     return (await this.#write("SET", fields, checked("set", options, SET))).revision;
   }
 
   /** As set(), and tells what the key held. */
-  async swap(key: Data, value: Value, options?: WriteOptions & SetExpiry): Promise<Written> {
+  async swap(key: Data, value: Value, options?: SetOptions): Promise<Written> {
     const fields = { key, value: toValue(value), prev: true };
     return readWritten(key, await this.#write("SET", fields, checked("swap", options, SET)));
   }
@@ -156,12 +172,12 @@ export class Operations {
     return { value: reply.value, rejected: reply.rejected, revision: reply.at };
   }
 
-  /** Deletes a key if the conditions hold. */
+  /** Deletes a key if the conditions hold. Its result is an object: test `found`. */
   async delete(key: Data, options?: WriteOptions): Promise<Deleted> {
     return readDeleted(await this.#write("DELETE", { key }, checked("delete", options, DELETE)));
   }
 
-  /** As delete(), and tells what the key held. */
+  /** As delete(), and tells what the key held. Its result is an object: test `previous`. */
   async take(key: Data, options?: WriteOptions): Promise<Written> {
     const given = checked("take", options, DELETE);
     return readWritten(key, await this.#write("DELETE", { key, prev: true }, given));
@@ -210,15 +226,16 @@ export class Operations {
 
   /** The keys of a range in order, as one page or more. */
   async *pages(range: Range, options?: ScanOptions): AsyncGenerator<Page, void> {
-    range = checkedRange("scan", range);
+    const keys = checkedRange("scan", range);
     options = checked("scan", options, SCAN);
-    const { pageSize, keysOnly, reverse, oneRevision = true } = options;
-    let { start, end } =
-      "prefix" in range ? { start: range.prefix, end: endOf(range.prefix) } : range;
+    const { limit = Infinity, pageSize = PAGE_SIZE, keysOnly, reverse, oneRevision = true } = options;
+    if (limit < 1) throw new RangeError(`limit must be at least 1, not ${limit}: omit it to read all keys`);
+    let left = limit;
+    let { start, end } = "prefix" in keys ? { start: keys.prefix, end: endOf(keys.prefix) } : keys;
     const favourite = {}; // only that node keeps the revision for the next page
     for (let first = true; ; first = false) {
-      const bounds = first ? range : { start, end, no_end: end === undefined || undefined };
-      const fields = { ...bounds, limit: pageSize, keys_only: keysOnly, reverse,
+      const bounds = first ? keys : { start, end, no_end: end === undefined || undefined };
+      const fields = { ...bounds, limit: Math.min(pageSize, left), keys_only: keysOnly, reverse,
         ...versionFields(options) };
       let page: Page;
       try {
@@ -229,7 +246,8 @@ export class Operations {
         end = endForOlderNode(await this.status({ timeoutMs, signal }));
         continue;
       }
-      const last = page.more && Buffer.from(page.items.at(-1)!.key);
+      left -= page.items.length;
+      const last = page.more && left > 0 && Buffer.from(page.items.at(-1)!.key);
       if (oneRevision) options.at = page.at || undefined;
       yield page;
       if (!last) return;
@@ -245,19 +263,19 @@ export class Operations {
 
   /**
    * Every change of a key, prefix or range after the revision `after` (of that `incarnation`), or
-   * from the first iteration on. A range without `end` includes the last key. Once the watch has
-   * begun within `timeoutMs`, it outlasts any outage.
+   * from this call on: the client's later writes wait until the watch has begun. Once it has begun
+   * within `timeoutMs`, it outlasts any outage. A range without `end` includes the last key.
    */
   watch(
-    target: { key: Data } | { prefix: Data } | { start: Data; end?: Data }, options?: WatchOptions,
-  ): AsyncGenerator<Change, void> {
+    target: Data | { key: Data } | { prefix: Data } | { start: Data; end?: Data }, options?: WatchOptions,
+  ): Watch {
     const given = checked("watch", options, WATCH);
     const { after, incarnation, prev, only, timeoutMs = this.#timeoutMs, signal } = given;
     const from = after === undefined ? undefined : after + 1;
-    const keys: Fields = checked("watch", target, ["key", "prefix", "start", "end"]);
+    const keys = checkedKeys("watch", target, ["key", "prefix", "start", "end"]);
     if ("start" in keys && !("end" in keys)) keys.no_end = true;
     const fields = { ...keys, from, incarnation, prev, only, ...versionFields(given) };
-    return watch(this.#calls, fields, timeoutMs ?? DEFAULT_TIMEOUT_MS, signal);
+    return new Watch(this.#calls, fields, timeoutMs ?? DEFAULT_TIMEOUT_MS, signal);
   }
 
   // ---- leases

@@ -2,7 +2,7 @@
 // options: the options of the client and of its calls.
 // Owns: their types. Must not know: how they are checked or sent.
 
-import type { CallOptions, Data, Value } from "./values.js";
+import type { CallOptions, Data, SetExpiry, Value } from "./values.js";
 
 /** How a cluster is reached. */
 export interface ClientOptions {
@@ -31,6 +31,8 @@ export interface VersionOptions { withVersion?: boolean }
 
 /** How a range is read. `timeoutMs` is for each page. */
 export interface ScanOptions extends ReadOptions, VersionOptions {
+  /** The maximum number of keys in all pages together. Default: all. */
+  limit?: number;
   pageSize?: number;
   keysOnly?: boolean;
   reverse?: boolean;
@@ -51,8 +53,14 @@ export interface WatchOptions extends CallOptions, VersionOptions {
   only?: "set" | "delete";
 }
 
-/** Conditions: the revision of the key's last write (0: it is absent), and its value. */
+/**
+ * Conditions: the revision of the key's last write (0: it is absent), and its value. A condition that
+ * is present, but undefined or null, throws.
+ */
 export interface WriteOptions extends CallOptions { ifRevision?: number; ifValue?: Value }
+
+/** With `ifAbsent`, the key must not exist. */
+export interface SetOptions extends WriteOptions, SetExpiry { ifAbsent?: boolean }
 
 /** The limits of a quota. 0 means no limit, and two of them remove the quota. */
 export interface QuotaOptions extends CallOptions { keysMax?: number; bytesMax?: number }

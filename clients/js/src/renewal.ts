@@ -4,7 +4,7 @@
 
 import os from "node:os";
 import { ABORTED, failure, is, RaftbusError } from "./values.js";
-import { now, Waiter } from "./waiter.js";
+import { now, settled, Waiter } from "./waiter.js";
 
 const CLOCK_CHECK_INTERVAL_MS = 250; // timers stop during a suspend
 const UNDO_TIMEOUT_MS = 250; // by which giving a claim back may delay an abort
@@ -14,14 +14,6 @@ const UPTIME_ERROR_MS = process.platform === "linux" ? 0 : 1000; // elsewhere it
 function stopwatch(): () => number {
   const started = now(), uptime = os.uptime();
   return () => Math.max(now() - started, (os.uptime() - uptime) * 1000 - UPTIME_ERROR_MS);
-}
-
-/** Waits for `ms` at most, or until the promise settles or the signal is aborted. */
-async function settled(promise: Promise<unknown>, ms: number, signal?: AbortSignal): Promise<void> {
-  const waiter = new Waiter();
-  const waiting = waiter.wait(ms, signal);
-  promise.then(waiter.wake, waiter.wake);
-  return waiting;
 }
 
 /** The requests and error codes of one kind of claim. */
@@ -34,6 +26,8 @@ export interface Terms {
   signal?: AbortSignal;
   renew(signal: AbortSignal): Promise<unknown>;
   giveBack(): Promise<unknown>;
+  /** Whether the claim is lost, although a renewal might succeed. */
+  isVoid?(): boolean;
   /** The code with which a node refuses a claim that no longer exists. */
   gone: string;
   /** The code with which the client reports a lost claim. */
@@ -49,10 +43,11 @@ export class Claim {
   /** Aborted when the claim is lost or given back. */
   readonly signal: AbortSignal = this.#end.signal;
 
-  constructor(private ttlMs: number, private terms: Terms) {}
+  /** `ttlMs` may change until the claim is taken. */
+  constructor(public ttlMs: number, private terms: Terms) {}
 
   get valid(): boolean {
-    return !this.signal.aborted && this.#age() < this.ttlMs;
+    return !this.signal.aborted && this.#age() < this.ttlMs && !this.terms.isVoid?.();
   }
 
   async begin(): Promise<void> {

@@ -16,6 +16,8 @@ export interface TransportEvents {
   down(reason?: string): void;
   /** No TCP connection was made. Without this handler, a transport retries or reports `down`. */
   unreachable?(reason: string): void;
+  /** No TCP connection was made, and the transport retries by itself. */
+  retrying?(): void;
 }
 
 export interface Transport {

@@ -2,7 +2,7 @@
 // txn: `new Txn(When.value("a", "1")).andThen(Op.set("a", "2")).otherwise(Op.get("a"))`.
 // Owns: the form of transactions in requests and replies. Must not know: how they are sent.
 
-import { checked, checkedRange, leaseId, toNumber, toValue } from "./arguments.js";
+import { checked, checkedKeys, checkedRange, leaseId, toNumber, toValue } from "./arguments.js";
 import {
   readAppended, readCounted, readDeleted, readDeletedKeys, readIncremented, readItem,
   readLifetime, readPage, readWritten,
@@ -36,10 +36,15 @@ export const When = {
   alive: (lease: LeaseLike): When => ({ lease: leaseId(lease) }),
   /**
    * The property of the key, or of every key in the range, has this relation to the operand. An
-   * absent key has no value, and its numbers are 0.
+   * absent key has no value, and its numbers are 0. Values are ordered as bytes, so "<" and ">" refuse
+   * a number for a value.
    */
-  compare: (keys: Compared, compare: Property, is: Relation, operand: Value): When => {
-    const given = checked("When.compare", keys, ["key", "start", "end"]);
+  compare: (keys: Data | Compared, compare: Property, is: Relation, operand: Value): When => {
+    const given = checkedKeys("When.compare", keys, ["key", "start", "end"]) as Compared & Fields;
+    if (compare === "value" && ["<", ">"].includes(is) && ["number", "bigint"].includes(typeof operand)) {
+      throw new TypeError(`values are ordered as text, in which 9 comes after 10, so "${is}" takes no number: ` +
+        "read the key, compare in your program, and write with When.revision");
+    }
     const to = compare === "value" ? toValue(operand) : toNumber("the operand", operand);
     return { ...given, no_end: "start" in given && !given.end, compare, is, to };
   },

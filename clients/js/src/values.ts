@@ -17,8 +17,8 @@ export type NodeLike = number | { node: number };
 /** A request or reply, with the names of docs/reference/protocol.md. */
 export type Fields = Record<string, any>;
 
-/** The keys with a prefix, or from `start` to before `end`. */
-export type Range = { prefix: Data } | { start: Data; end: Data };
+/** The keys with a prefix, which may stand alone, or from `start` to before `end`. */
+export type Range = Data | { prefix: Data } | { start: Data; end: Data };
 
 /** What ends a call early: the time for all its attempts, and a signal (ABORTED). */
 export interface CallOptions { timeoutMs?: number; signal?: AbortSignal }
@@ -118,13 +118,31 @@ export function failure(error: string, message: string, executed = "no"): Fields
 
 export const ABORTED = failure("ABORTED", "the call was aborted");
 
+/**
+ * Lets a result stand for one of its fields in a comparison, a sum or a text. Otherwise
+ * `await client.count(prefix) > 0` would always be false.
+ */
+function standingFor(primitive: (result: Fields) => unknown): <T>(result: T) => T {
+  const conversion = {
+    value(this: Fields) {
+      return primitive(this);
+    },
+  };
+  return (result) => Object.defineProperty(result, Symbol.toPrimitive, conversion);
+}
+
+const asText = standingFor(({ value }) => `${value}`);
+const asNumber = standingFor(({ value }) => value);
+const asCount = standingFor(({ count }) => count);
+const asFound = standingFor(({ found }) => found);
+
 function readVersion({ created, version, lease }: Fields): KeyVersion {
   return version === undefined ? {} : { created, version, lease };
 }
 
 export function readItem(key: Data, reply: Fields): Item | null {
   const { found, value, revision } = reply;
-  return found ? { key: Buffer.from(key), value, revision, ...readVersion(reply) } : null;
+  return found ? asText({ key: Buffer.from(key), value, revision, ...readVersion(reply) }) : null;
 }
 
 export function readLifetime({ found, ttl_ms: ttlMs, lease }: Fields): Lifetime | null {
@@ -132,11 +150,11 @@ export function readLifetime({ found, ttl_ms: ttlMs, lease }: Fields): Lifetime 
 }
 
 export function readDeleted({ revision, found }: Fields): Deleted {
-  return { revision, found };
+  return asFound({ revision, found });
 }
 
 export function readDeletedKeys({ revision, deleted }: Fields): DeletedKeys {
-  return { revision, count: deleted };
+  return asCount({ revision, count: deleted });
 }
 
 function readPrevious(key: Data, { previous }: Fields): Item | null {
@@ -149,7 +167,7 @@ export function readWritten(key: Data, reply: Fields): Written {
 }
 
 export function readIncremented({ revision, value }: Fields): Incremented {
-  return { revision, value: BigInt(value.toString()) };
+  return asNumber({ revision, value: BigInt(value.toString()) });
 }
 
 export function readAppended({ revision, size }: Fields): Appended {
@@ -157,7 +175,7 @@ export function readAppended({ revision, size }: Fields): Appended {
 }
 
 export function readCounted({ count, at = 0 }: Fields): Counted {
-  return { count, at };
+  return asCount({ count, at });
 }
 
 export function readPage({ items, more, at = 0 }: Fields): Page {

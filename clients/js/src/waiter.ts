@@ -28,3 +28,11 @@ export class Waiter {
 }
 
 export const sleep = (ms: number, signal?: AbortSignal) => new Waiter().wait(ms, signal);
+
+/** Waits for `ms` at most, or until the promise settles or the signal is aborted. */
+export function settled(promise: Promise<unknown>, ms: number, signal?: AbortSignal): Promise<void> {
+  const waiter = new Waiter();
+  const waiting = waiter.wait(ms, signal);
+  promise.then(waiter.wake, waiter.wake);
+  return waiting;
+}

@@ -254,7 +254,7 @@ test("versions, comparisons and nested transactions", async ({ client }) => {
   deepEqual((await client.sortedKeys({ prefix: "v/" }, "version")).items.map((item) => item.version), [2]);
   deepEqual(await client.leaseKeys(77), [bytes("v/a")]);
   const range = { start: "v/", end: "v0" };
-  const inner = new Txn(When.compare(range, "value", "<", 2)).otherwise(Op.get("v/a"));
+  const inner = new Txn(When.compare(range, "value", "<", "2")).otherwise(Op.get("v/a"));
   const outer = new Txn(When.compare({ key: "v/a" }, "version", ">", 1)).andThen(Op.txn(inner));
   deepEqual((await client.txn(outer)).results[0].results, [plain]);
   deepEqual(await collect(client.watch(range, { after: created - 1, withVersion: true }), "version", 2), [1, 2]);

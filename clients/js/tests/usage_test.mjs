@@ -44,14 +44,16 @@ test("endpoints may be the first argument", async (_, t) => {
 });
 
 test("no argument is ignored", async (client) => {
-  await rejects(client.set("refused", "v", { ifAbsent: true }), /Did you mean ifRevision: 0/);
+  await rejects(client.set("refused", "v", { NX: true }), /Did you mean ifAbsent/);
   await rejects(client.set("refused", "v", { if_revision: 0 }), /Did you mean ifRevision/);
   await rejects(client.set("refused", "v", { ttl: 50 }), /Did you mean ttlMs/);
   for (const call of [
     () => client.set("refused", "v", 50), () => client.increment("refused", 1, { ifValue: "1" }),
     () => client.set("refused", "v", { lease: client.createLease() }),
-    () => client.set("refused", "v", { timeoutMs: "soon" }), () => client.deleteRange("refused"),
-    () => client.scan({ prefix: "" }, { limit: 1 }).next(),
+    () => client.set("refused", "v", { timeoutMs: "soon" }), () => client.deleteRange(["refused"]),
+    () => client.scan({ prefix: "", limit: 1 }).next(),
+    () => client.set("refused", "v", { ifAbsent: true, ifValue: "v" }),
+    () => client.request("SET", { key: "refused", value: "v", if_revision: undefined }),
     () => client.watch({ key: "k", after: 1 }), () => client.status({ at: "1,2" }),
     () => client.lock("refused"), () => client.lock({}, () => {}),
     () => client.lock("refused", () => {}, { wait: 0 }), () => client.lease(() => {}, { ttl: 1 }),

@@ -11,12 +11,13 @@ from ._sync import SyncClient
 from ._sync_handles import Stream, SyncLease, SyncLock
 from ._txn import Op, Txn, TxnResult, When
 from ._values import (Appended, Change, Counted, Deleted, DeletedKeys, Error, History, Incremented,
-                      Item, LeaseInfo, Lifetime, MachineResult, Member, Page, Quota,
+                      Item, LeaseInfo, Lifetime, MachineResult, Member, Page, Quota, Taken,
                       VersionedChange, VersionedItem, Written)
+from ._watch import Watch
 
 __version__ = "2.0.0"
 
 __all__ = ["Appended", "Change", "Client", "Counted", "Deleted", "DeletedKeys", "Error", "History",
            "Incremented", "Item", "Lease", "LeaseInfo", "Lifetime", "Lock", "MachineResult",
-           "Member", "Op", "Page", "Quota", "Stream", "SyncClient", "SyncLease", "SyncLock", "Txn",
-           "TxnResult", "VersionedChange", "VersionedItem", "When", "Written"]
+           "Member", "Op", "Page", "Quota", "Stream", "SyncClient", "SyncLease", "SyncLock", "Taken",
+           "Txn", "TxnResult", "VersionedChange", "VersionedItem", "Watch", "When", "Written"]

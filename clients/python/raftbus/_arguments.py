@@ -5,11 +5,12 @@ Owns: their conversion to the protocol's types. A form that is not listed here i
 node refuses it. Must not know: how a request is sent.
 """
 
+import enum
 import math
 from datetime import timedelta
 from typing import Protocol
 
-from ._values import Data, LeaseInfo, Member
+from ._values import Data, Fields, LeaseInfo, Member
 
 
 class GrantedLease(Protocol):
@@ -18,6 +19,13 @@ class GrantedLease(Protocol):
     @property
     def id(self) -> int: ...
 
+
+class Omitted(enum.Enum):
+    """The default of a condition. None would hide the mistake in `if_revision=item and item.revision`."""
+    OMITTED = enum.auto()
+
+
+OMITTED = Omitted.OMITTED
 
 Value = Data | int  # an integer is stored in decimal digits, as increment() stores it
 Duration = float | timedelta  # a number counts seconds
@@ -29,6 +37,25 @@ def to_value(value: Value | None) -> Data | None:
     if isinstance(value, bool):
         raise TypeError("a value must be str, bytes or int, not bool")
     return b"%d" % value if isinstance(value, int) else value
+
+
+def conditions(if_revision: int | Omitted, if_value: Value | Omitted, if_absent: bool = False) -> Fields:
+    """The fields of the conditions that the caller has named."""
+    fields: Fields = {}
+    if if_revision is not OMITTED:
+        fields["if_revision"] = if_revision
+    if if_value is not OMITTED:
+        fields["if_value"] = to_value(if_value)
+    if if_absent and fields:
+        raise TypeError("if_absent excludes if_revision and if_value: pass only one condition")
+    return {"if_revision": 0} if if_absent else fields
+
+
+def check_conditions(fields: Fields) -> None:
+    for name in "if_revision", "if_value":
+        if name in fields and fields[name] is None:
+            raise TypeError(f"{name} is None, so the write would have no condition: pass a value, or "
+                            "if_revision=0 for a key that must be absent")
 
 
 def to_seconds(name: str, duration: Duration) -> float:

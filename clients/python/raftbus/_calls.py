@@ -7,6 +7,7 @@ Owns: the session, deadlines, what may be sent again, and `executed`. Must not k
 import asyncio
 from dataclasses import dataclass, field
 from time import monotonic
+from typing import Any
 
 from ._arguments import to_ms
 from ._link import Link, pack, wait
@@ -19,7 +20,7 @@ WRITES = {"SET", "DELETE", "NO-OP", "NOOP", "TXN", "INCREMENT", "APPEND", "LEASE
 # A renewal is repeated like a read; one that has failed may have lengthened its lease all the same.
 READS = {"GET", "SCAN", "COUNT", "HISTORY", "RENEW", "LEASES", "QUOTAS", "STATUS", "HEARTBEAT",
          "LOG", "MEMBERS", "KEYS", "AUDIT", "QUERY"}
-SCANS = {"SCAN", "COUNT"}  # They have their own window, so that they delay no renewal.
+SCANS = {"SCAN", "COUNT"}  # They have their own window, so that they delay no other read.
 QUICK = WRITES | READS | {"SESSION"}  # a node that is slow with these is not waited for
 REPEATABLE = QUICK | {"SNAPSHOT", "ADD", "REMOVE", "PROMOTE", "DEMOTE", "UPDATE"}
 # A node reports these only after it has consulted the session, so they are the outcome of every
@@ -51,7 +52,10 @@ class _Call:
     favourite: Favourite
     began: float
     outlasts_failover: bool  # the caller has chosen no timeout
+    changes_state: bool  # an attempt without a reply makes the call doubtful
+    watches: set[asyncio.Task[Any]]  # they must have begun before the request is sent
     in_session: bool = False
+    timeline: int = 0  # the number of the timeline to which the request's session belongs
     doubtful: bool = False  # an attempt may have been executed
     patience: float = 1.0  # seconds for one attempt
     lost: list[int] = field(default_factory=list)  # the nodes that a QUERY may have crashed
@@ -91,18 +95,31 @@ class Calls:
         self._nodes = nodes
         self._writes, self._reads, self._scans = Window(), Window(), Window(FIRST_PAGE_BYTES)
         self._session: int | None = None
+        self._session_timeline = 0
         self._opening = False
+        self._starting_watches: set[asyncio.Task[Any]] = set()
+
+    def delay_writes_until(self, beginning: asyncio.Task[Any]) -> None:
+        """Later writes wait until a watch has begun or failed, so that the watch reports them."""
+        self._starting_watches.add(beginning)
+        beginning.add_done_callback(self._starting_watches.discard)
 
     async def call(self, request: Fields, timeout: float | None, at: str | None,
-                   favourite: Favourite | None = None) -> Fields:
-        """The reply if it is `ok`; raises Error otherwise. A timeout of None is the default."""
+                   favourite: Favourite | None = None, renewal: bool = False) -> Fields:
+        """The reply if it is `ok`; raises Error otherwise. A timeout of None is the default.
+        A `renewal` waits for no other request, and is repeated like a read."""
         if _uses_ttl_field(request):
             request["needs_version"] = max(request.get("needs_version") or 0, TTL_FIELDS_VERSION)
         began, seconds = monotonic(), DEFAULT_TIMEOUT if timeout is None else timeout
-        call = _Call(request, began + seconds, at, favourite or Favourite(), began, timeout is None)
         op, size = request["op"], len(pack(request))
+        changes_state = op not in READS and not renewal
+        call = _Call(request=request, deadline=began + seconds, at=at, favourite=favourite or Favourite(),
+                     began=began, outlasts_failover=timeout is None, changes_state=changes_state,
+                     watches=set(self._starting_watches) if changes_state else set())
         if size > REQUEST_BYTES_MAX:
             raise Error(failure("TOO_LARGE", f"the request has {size} bytes; the limit is 16 MiB"))
+        if renewal or op == "RENEW":
+            return await self._persist(call)
         if op not in QUICK:  # it would hold up a window
             call.patience = min(seconds, 600)
             return await self._persist(call)
@@ -155,21 +172,34 @@ class Calls:
         return code in PASSING and (call.request["op"] in REPEATABLE or not call.doubtful)
 
     async def _attempt(self, call: _Call) -> Fields:
+        if call.watches:
+            _, call.watches = await asyncio.wait(call.watches, timeout=self._time_left(call))
+        if call.watches:
+            if not self._nodes.pick():
+                return self._nodes.why_none()
+            return failure("BUSY", "the write waits for an earlier watch of this client, which has not begun")
         if call.in_session and call.request.get("session") is None:
             if self._session is None and not (reply := await self._open_session(call))["ok"]:
                 return reply
-            call.request["session"] = self._session
+            call.request["session"], call.timeline = self._session, self._session_timeline
+        # In another cluster, the same id may belong to the session of another client.
+        if call.in_session and call.timeline != self._nodes.timeline.number:
+            return failure("SESSION_EXPIRED", "the cluster was restored or replaced")
         reply = await self._ask(call, call.request)
-        if reply.get("executed") == "unknown" and call.request["op"] not in READS:
+        if reply.get("executed") == "unknown" and call.changes_state:
             call.doubtful = True
         return reply
 
     async def _open_session(self, call: _Call) -> Fields:
         if self._opening:
             return failure("TIMEOUT", "no session was opened in time")
-        self._opening = True
+        self._opening, self._session_timeline = True, self._nodes.timeline.number
         try:
             reply = await self._ask(call, {"op": "SESSION"})
+            # A restore ends all sessions. If the client noticed the restore only later, a lock that
+            # is taken in the new session would count as one of the earlier timeline.
+            if reply["ok"] and (status := await self._ask(call, {"op": "STATUS"}))["ok"]:
+                self._nodes.timeline.note(status)
         finally:
             self._opening = False
         self._session = reply.get("session")

@@ -24,7 +24,8 @@ class Client(Operations):
         """A lease for `async with`, which keeps it alive. It outlasts a dead program by `ttl`."""
         return Lease(self, ttl)
 
-    def lock(self, name: Data, *, ttl: Duration = 10, wait: Duration | None = None) -> Lock:
-        """A lock for `async with`. It outlasts a dead holder by `ttl`. Raises LOCK_HELD if another
-        holder keeps it for `wait`, which has no limit by default."""
+    def lock(self, name: Data, *, ttl: Duration | None = None, wait: Duration | None = None) -> Lock:
+        """A lock for `async with`. It outlasts a dead holder by `ttl` (default: 10 s, or longer if a
+        failover takes longer). Raises LOCK_HELD if another holder keeps it for `wait`, which has no
+        limit by default."""
         return Lock(self, name, ttl, wait)

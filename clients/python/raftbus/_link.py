@@ -14,6 +14,7 @@ import msgpack
 import zmq
 from zmq.utils.monitor import parse_monitor_message
 
+from ._handshake import WRONG_PORT, explain_failed_handshake
 from ._names import has_name, look_up
 from ._settings import Key
 from ._values import Fields, failure
@@ -61,7 +62,7 @@ class Exchange:
     """One request that was sent, and its unread replies. It closes itself if they are too many."""
 
     def __init__(self, link: "Link", request: Fields) -> None:
-        self._link, self._id, self._is_watch = link, next(_ids), request["op"] == "WATCH"
+        self.link, self._id, self._is_watch = link, next(_ids), request["op"] == "WATCH"
         self._unread: deque[tuple[Fields, int]] = deque()
         self._bytes = 0
         self._waiter: asyncio.Future[None] | None = None
@@ -77,31 +78,33 @@ class Exchange:
 
     async def take(self, seconds: float) -> Fields:
         """The next reply; a TIMEOUT if it does not come in time, or cannot come."""
-        if not self._unread and self._id in self._link.exchanges:
-            self._waiter = self._link.loop.create_future()
+        if not self._unread and self._id in self.link.exchanges:
+            self._waiter = self.link.loop.create_future()
             await wait(self._waiter, seconds)
         if not self._unread:
-            return failure("TIMEOUT", f"no answer from {self._link.endpoint}", "unknown")
+            return failure("TIMEOUT", f"no answer from {self.link.endpoint}", "unknown")
         reply, size = self._unread.popleft()
         self._bytes -= size
         return reply
 
     def close(self) -> None:
-        if self._link.exchanges.pop(self._id, None) and self._is_watch:
-            self._link.send({"op": "CANCEL", "id": self._id})
+        if self.link.exchanges.pop(self._id, None) and self._is_watch:
+            self.link.send({"op": "CANCEL", "id": self._id})
         wake(self._waiter)
 
 
 class Link:
     """Keeps connecting until it is closed. Each connection has a new socket, so that nothing which
-    was queued for an earlier one is sent late."""
+    was queued for an earlier one is sent late. `on_news` is called after each status and failure."""
 
-    def __init__(self, endpoint: str, key: Key | None, on_status: Callable[["Link"], None]) -> None:
-        self.endpoint, self._key, self._on_status = endpoint, key, on_status
+    def __init__(self, endpoint: str, key: Key | None, on_news: Callable[["Link"], None]) -> None:
+        self.endpoint, self._key, self._on_news = endpoint, key, on_news
         self.loop = asyncio.get_running_loop()
         self.up = False
         self.trouble = "no connection"
+        self.tried = False  # the node has answered, or an attempt to connect has failed
         self.status: Fields = {}
+        self.refusal: Fields = {}  # the last reply to STATUS on this connection, if it was an error
         self.exchanges: dict[int, Exchange] = {}
         self._next: asyncio.Task[None] | asyncio.TimerHandle | None = None
         self._unsent: list[bytes] = []
@@ -132,7 +135,7 @@ class Link:
         self._read_replies()  # sending may use up the signal that replies have come
 
     def close(self) -> None:
-        self.up, self.status, self._unsent = False, {}, []
+        self.up, self.status, self.refusal, self._unsent = False, {}, {}, []
         if self._next:
             self._next.cancel()
         for exchange in list(self.exchanges.values()):
@@ -153,8 +156,7 @@ class Link:
             socket.curve_publickey, socket.curve_secretkey = self._key.public, self._key.secret
         self._socket: zmq.Socket[bytes] = socket
         self._monitor: zmq.Socket[bytes] = socket.get_monitor_socket(
-            zmq.EVENT_HANDSHAKE_SUCCEEDED | zmq.EVENT_DISCONNECTED
-            | (zmq.EVENT_CONNECT_RETRIED if self._named else 0),
+            zmq.EVENT_HANDSHAKE_SUCCEEDED | zmq.EVENT_DISCONNECTED | zmq.EVENT_CONNECT_RETRIED,
             f"inproc://raftbus-monitor-{next(_ids)}")
         self.loop.add_reader(socket.fileno(), self._read_replies)
         self.loop.add_reader(self._monitor.fileno(), self._read_events)
@@ -173,6 +175,7 @@ class Link:
         self._connect_to(endpoints[0])
 
     def _connect_to(self, address: str) -> None:
+        self._address = address
         self._socket.ipv6 = "[" in address
         try:
             self._socket.connect(address)
@@ -185,11 +188,21 @@ class Link:
         self.close()
         self.trouble = trouble
         self._next = self.loop.call_later(0 if self._untried else LOOK_UP_AFTER, self._connect)
+        if not self._untried:
+            self._report()
 
     def _reconnect(self, trouble: str) -> None:
         self.close()
         self.trouble, self._untried = trouble, []
         self._next = self.loop.call_later(RECONNECT_AFTER, self._connect)
+        self._report()
+
+    async def _reconnect_after_handshake(self) -> None:
+        self._reconnect(await explain_failed_handshake(self._address, self._key is not None))
+
+    def _report(self) -> None:
+        self.tried = True
+        self._on_news(self)
 
     def _read_events(self) -> None:
         for frames in _arrived(self._monitor):
@@ -197,13 +210,16 @@ class Link:
             if event == zmq.EVENT_HANDSHAKE_SUCCEEDED:
                 self.up = True
                 self._next = self.loop.create_task(self._keep_asking())
-            elif event == zmq.EVENT_CONNECT_RETRIED:
+            elif event == zmq.EVENT_CONNECT_RETRIED and self._named:
                 self._try_next_address("no connection")
+            elif event == zmq.EVENT_CONNECT_RETRIED:
+                self._report()
             elif self.up:
                 self._read_replies()
                 self._reconnect("the connection broke")
             else:
-                self._reconnect("the handshake failed: the key may be missing or wrong")
+                self.close()
+                self._next = self.loop.create_task(self._reconnect_after_handshake())
 
     def _read_replies(self) -> None:
         for body in _bodies(self._socket):
@@ -212,7 +228,7 @@ class Link:
                 replies = whole["parcel"] if "parcel" in whole else [whole]
                 exchanges = [self.exchanges.get(reply["id"]) for reply in replies]
             except (ValueError, TypeError, KeyError):
-                return self._reconnect("the address is not a node's client port")
+                return self._reconnect(WRONG_PORT)
             for exchange, reply in zip(exchanges, replies):
                 if exchange:
                     exchange.put(reply, len(body) // len(replies) + REPLY_OVERHEAD)
@@ -221,7 +237,8 @@ class Link:
         while "id" in (reply := await self.ask({"op": "STATUS", "timeout_ms": 1000}, SILENCE)):
             if reply["ok"]:
                 self.status = reply
-                self._on_status(self)
+            self.refusal = {} if reply["ok"] else reply
+            self._report()
             await asyncio.sleep(STATUS_EVERY)
         self._reconnect("it does not answer")
 

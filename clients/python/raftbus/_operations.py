@@ -8,21 +8,23 @@ import weakref
 from collections.abc import AsyncGenerator, Iterable, Sequence
 from typing import Any, Literal, Self
 
-from ._arguments import (Duration, LeaseLike, NodeLike, Value, lease_id, node_id, to_ms, to_seconds,
-                         to_value)
+from ._arguments import (OMITTED, Duration, LeaseLike, NodeLike, Omitted, Value, check_conditions,
+                         conditions, lease_id, node_id, to_ms, to_seconds, to_value)
 from ._calls import DEFAULT_TIMEOUT, Favourite
 from ._connection import Connection
 from ._nodes import Nodes
 from ._settings import Endpoints, KeyPath, read_endpoint, read_endpoints, read_key
 from ._txn import Txn, TxnResult, read_txn
-from ._values import (KEY_VERSIONS, Appended, Change, Consistency, Counted, Data, Deleted,
+from ._values import (KEY_VERSIONS, Appended, Consistency, Counted, Data, Deleted,
                       DeletedKeys, Error, Fields, History, Incremented, Item, LeaseInfo, Lifetime,
-                      MachineResult, Member, Page, Quota, Written, read_deleted_keys, read_history,
-                      read_item, read_leases, read_lifetime, read_members, read_page, read_quotas,
-                      read_written, to_bytes, version_fields)
-from ._watch import watch
+                      MachineResult, Member, Page, Quota, Taken, Written, read_deleted_keys,
+                      read_history, read_item, read_leases, read_lifetime, read_members, read_page,
+                      read_quotas, read_taken, read_written, to_bytes, version_fields)
+from ._watch import Watch
 
 Seconds = Duration | None
+
+PAGE_SIZE = 1000  # the nodes' default
 
 
 class Operations:
@@ -54,6 +56,7 @@ class Operations:
         """Any op but WATCH, with the protocol's fields. `endpoint`: ask only the node there."""
         if op == "WATCH":
             raise ValueError("WATCH has many replies: call watch()")
+        check_conditions(fields)
         return await self._connect().calls.call({"op": op, **fields}, self._time_for(timeout),
                                                 read_endpoint(endpoint) if endpoint else None)
 
@@ -62,6 +65,11 @@ class Operations:
         """As request(), for ops whose field `at` is a revision."""
         return await self._connect().calls.call({"op": op, **fields}, self._time_for(timeout), None,
                                                 favourite)
+
+    async def _renew_key(self, key: Data, value: Data, ttl: float) -> None:
+        """Extends the life of an unchanged key. The request passes waiting writes, here and in the node."""
+        request = {"op": "SET", "key": key, "value": value, "if_value": value, "ttl_ms": to_ms(ttl)}
+        await self._connect().calls.call(request, self._timeout, None, renewal=True)
 
     def _time_for(self, timeout: Seconds) -> float | None:
         return self._timeout if timeout is None else to_seconds("timeout", timeout)
@@ -104,27 +112,25 @@ class Operations:
         """The changes of a key that the cluster still knows."""
         return read_history(await self.request("HISTORY", timeout, key=key, limit=limit))
 
-    async def set(self, key: Data, value: Value, *, if_revision: int | None = None,
-                  if_value: Value | None = None, ttl: Seconds = None,
+    async def set(self, key: Data, value: Value, *, if_revision: int | Omitted = OMITTED,
+                  if_value: Value | Omitted = OMITTED, if_absent: bool = False, ttl: Seconds = None,
                   lease: LeaseLike | None = None, keep_ttl: bool | None = None,
                   timeout: Seconds = None) -> int:
         """Writes a key if the conditions hold, and returns the revision. It expires after `ttl`,
         or with the `lease`. With `keep_ttl`, the key keeps the TTL or lease that it has."""
         reply = await self.request(
-            "SET", timeout, key=key, value=to_value(value), if_revision=if_revision,
-            if_value=to_value(if_value), ttl_ms=to_ms(ttl), lease=lease_id(lease),
-            keep_ttl=keep_ttl)
+            "SET", timeout, key=key, value=to_value(value), ttl_ms=to_ms(ttl), lease=lease_id(lease),
+            keep_ttl=keep_ttl, **conditions(if_revision, if_value, if_absent))
         return int(reply["revision"])
 
-    async def swap(self, key: Data, value: Value, *, if_revision: int | None = None,
-                   if_value: Value | None = None, ttl: Seconds = None,
+    async def swap(self, key: Data, value: Value, *, if_revision: int | Omitted = OMITTED,
+                   if_value: Value | Omitted = OMITTED, if_absent: bool = False, ttl: Seconds = None,
                    lease: LeaseLike | None = None, keep_ttl: bool | None = None,
                    timeout: Seconds = None) -> Written:
         """As set(), and tells what the key held."""
         return read_written(key, await self.request(
-            "SET", timeout, key=key, value=to_value(value), if_revision=if_revision,
-            if_value=to_value(if_value), ttl_ms=to_ms(ttl), lease=lease_id(lease), prev=True,
-            keep_ttl=keep_ttl))
+            "SET", timeout, key=key, value=to_value(value), ttl_ms=to_ms(ttl), lease=lease_id(lease),
+            prev=True, keep_ttl=keep_ttl, **conditions(if_revision, if_value, if_absent)))
 
     async def set_sequential(self, prefix: Data, value: Value, *, ttl: Seconds = None,
                              lease: LeaseLike | None = None, timeout: Seconds = None) -> Written:
@@ -154,19 +160,17 @@ class Operations:
         reply = await self._read("QUERY", timeout, value=question, consistency=consistency)
         return MachineResult(reply["value"], reply["rejected"], reply["at"])
 
-    async def delete(self, key: Data, *, if_revision: int | None = None,
-                     if_value: Value | None = None, timeout: Seconds = None) -> Deleted:
-        """Deletes a key if the conditions hold."""
-        reply = await self.request("DELETE", timeout, key=key, if_revision=if_revision,
-                                   if_value=to_value(if_value))
+    async def delete(self, key: Data, *, if_revision: int | Omitted = OMITTED,
+                     if_value: Value | Omitted = OMITTED, timeout: Seconds = None) -> Deleted:
+        """Deletes a key if the conditions hold. The result is false if the key was absent."""
+        reply = await self.request("DELETE", timeout, key=key, **conditions(if_revision, if_value))
         return Deleted(reply["revision"], reply["found"])
 
-    async def take(self, key: Data, *, if_revision: int | None = None,
-                   if_value: Value | None = None, timeout: Seconds = None) -> Written:
+    async def take(self, key: Data, *, if_revision: int | Omitted = OMITTED,
+                   if_value: Value | Omitted = OMITTED, timeout: Seconds = None) -> Taken:
         """As delete(), and tells what the key held."""
-        return read_written(key, await self.request(
-            "DELETE", timeout, key=key, if_revision=if_revision, if_value=to_value(if_value),
-            prev=True))
+        return read_taken(key, await self.request(
+            "DELETE", timeout, key=key, prev=True, **conditions(if_revision, if_value)))
 
     async def noop(self, *, timeout: Seconds = None) -> int:
         """Commits an entry that changes nothing, and returns its revision."""
@@ -209,18 +213,23 @@ class Operations:
             with_version=by != "revision", needs_version=KEY_VERSIONS))
 
     async def pages(self, prefix: Data | None = None, *, start: Data | None = None,
-                    end: Data | None = None, page_size: int | None = None,
+                    end: Data | None = None, limit: int | None = None, page_size: int | None = None,
                     keys_only: bool | None = None, reverse: bool | None = None,
                     at: int | None = None, one_revision: bool = True, with_version: bool = False,
                     consistency: Consistency | None = None,
                     timeout: Seconds = None) -> AsyncGenerator[Page, None]:
         """The keys of a range in order, as one page or more; each has `timeout` to itself.
+        `limit` is the maximum number of keys in all pages together.
 
         All are as of the revision `at`, or of the first page's; COMPACTED is raised if that is
         gone. Without `one_revision` each page is of its own moment, and the reader may be slow."""
+        if limit is not None and limit < 1:
+            raise ValueError(f"limit must be at least 1, not {limit}: omit it to read all keys")
         favourite = Favourite()  # only that node keeps the revision for the next page
         no_end = None
         while True:
+            if limit is not None:
+                page_size = min(limit, PAGE_SIZE if page_size is None else page_size)
             try:
                 page = read_page(await self._read(
                     "SCAN", timeout, favourite, prefix=prefix, start=start, end=end, no_end=no_end,
@@ -240,18 +249,20 @@ class Operations:
             no_end = end is None or None
             if one_revision:
                 at = page.at or None
+            if limit is not None:
+                limit -= len(page.items)
             yield page
-            if not page.more:
+            if not page.more or limit == 0:
                 return
 
     async def scan(self, prefix: Data | None = None, *, start: Data | None = None,
-                   end: Data | None = None, page_size: int | None = None,
+                   end: Data | None = None, limit: int | None = None, page_size: int | None = None,
                    keys_only: bool | None = None, reverse: bool | None = None,
                    at: int | None = None, one_revision: bool = True, with_version: bool = False,
                    consistency: Consistency | None = None,
                    timeout: Seconds = None) -> AsyncGenerator[Item, None]:
         """The items of pages(), one by one."""
-        async for page in self.pages(prefix, start=start, end=end, page_size=page_size,
+        async for page in self.pages(prefix, start=start, end=end, limit=limit, page_size=page_size,
                                      keys_only=keys_only, reverse=reverse, at=at,
                                      one_revision=one_revision, consistency=consistency,
                                      with_version=with_version, timeout=timeout):
@@ -262,10 +273,11 @@ class Operations:
               start: Data | None = None, end: Data | None = None, with_version: bool = False,
               after: int | None = None, incarnation: int | None = None, prev: bool | None = None,
               only: Literal["set", "delete"] | None = None,
-              timeout: Seconds = None) -> AsyncGenerator[Change, None]:
+              timeout: Seconds = None) -> Watch:
         """Every change of a key, prefix or range after the revision `after` (of that
-        `incarnation`), or from the first iteration on. A range without `end` includes the last key.
-        Once the watch has begun within `timeout`, it outlasts any outage.
+        `incarnation`), or from this call on: the client's later writes wait until the watch has begun.
+        Once the watch has begun within `timeout`, it outlasts any outage. A range without `end`
+        includes the last key.
         With `prev` changes tell what the key held before; `only` leaves out the other kind."""
         fields = {"key": key, "prefix": prefix, "incarnation": incarnation, "prev": prev,
                   "only": only, "from": None if after is None else after + 1,
@@ -273,7 +285,7 @@ class Operations:
         if start is not None or end is not None:
             fields |= {"start": start, "end": end, "no_end": end is None}
         seconds = self._time_for(timeout)
-        return watch(self._connect, fields, DEFAULT_TIMEOUT if seconds is None else seconds)
+        return Watch(self._connect, fields, DEFAULT_TIMEOUT if seconds is None else seconds)
 
     # ---- leases
 

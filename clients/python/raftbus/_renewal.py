@@ -53,6 +53,12 @@ class Claim(ABC):
         self._ended = asyncio.Event()  # the claim was lost or given back
         self.lost = asyncio.Event()
 
+    def __bool__(self) -> bool:
+        """Refuses `if client.lock(name):`, which takes no lock."""
+        if self._state is _State.NEW:
+            raise TypeError(f"this {type(self).__name__} has not been taken: use it in a `with` block")
+        return True
+
     @abstractmethod
     def _name(self) -> str:
         """The claim's name in messages."""

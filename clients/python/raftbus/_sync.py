@@ -5,6 +5,7 @@ Owns: the blocking form of each method of Client. Must not know: the protocol.
 """
 
 import functools
+import os
 from collections.abc import AsyncGenerator, Awaitable, Callable
 from typing import Concatenate, ParamSpec, TypeVar
 
@@ -13,7 +14,8 @@ from ._client import Client
 from ._loop_thread import Runner
 from ._settings import Endpoints, KeyPath
 from ._sync_handles import Stream, SyncLease, SyncLock
-from ._values import Data
+from ._values import Change, Data, Error
+from ._watch import HISTORY_GONE, Watch
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -36,6 +38,25 @@ def _iterating(method: Callable[Concatenate[Client, P], AsyncGenerator[T, None]]
     return call
 
 
+def _watching(method: Callable[Concatenate[Client, P], Watch]
+              ) -> Callable[Concatenate["SyncClient", P], Stream[Change]]:
+    @functools.wraps(method)
+    def call(self: "SyncClient", /, *args: P.args, **kwargs: P.kwargs) -> Stream[Change]:
+        client = self._client
+
+        async def begin() -> Watch:
+            watch = method(client, *args, **kwargs)
+            try:
+                await watch.begun()
+            except Error as error:
+                if error.code not in HISTORY_GONE:  # these can occur at any time, so the loop reports them
+                    raise
+            return watch
+
+        return Stream(self._runner, self._runner.thread().run(begin), os.getpid())
+    return call
+
+
 class SyncClient:
     """A Client whose methods block, with the same arguments. Threads, greenlets, signal handlers
     and the children of a fork may share it."""
@@ -55,7 +76,7 @@ class SyncClient:
         """Closes all connections. Calls and watches of other threads fail with CLOSED."""
         self._runner.close()
 
-    def lock(self, name: Data, *, ttl: Duration = 10, wait: Duration | None = None) -> SyncLock:
+    def lock(self, name: Data, *, ttl: Duration | None = None, wait: Duration | None = None) -> SyncLock:
         """As Client.lock, for `with` or as a decorator. It is renewed in the background."""
         return SyncLock(self._runner, lambda: self._client.lock(name, ttl=ttl, wait=wait))
 
@@ -84,7 +105,7 @@ class SyncClient:
     sorted_keys = _blocking(Client.sorted_keys)
     pages = _iterating(Client.pages)
     scan = _iterating(Client.scan)
-    watch = _iterating(Client.watch)
+    watch = _watching(Client.watch)
     grant_lease = _blocking(Client.grant_lease)
     lease_keys = _blocking(Client.lease_keys)
     renew_lease = _blocking(Client.renew_lease)

@@ -6,6 +6,7 @@ Owns: their blocking form. Must not know: the protocol.
 
 import asyncio
 import functools
+import inspect
 import os
 from collections.abc import AsyncGenerator, Callable, Generator
 from contextlib import suppress
@@ -29,10 +30,10 @@ class Stream(Generator[T, None, None]):
     """The elements of a scan, a watch or a backup. Any thread may close() it, which ends the loop
     of a thread that waits for the next element. The end of a `with` block closes it."""
 
-    def __init__(self, runner: Runner, items: AsyncGenerator[T, None]) -> None:
+    def __init__(self, runner: Runner, items: AsyncGenerator[T, None], pid: int = 0) -> None:
         self._runner = runner
         self._items: AsyncGenerator[T, None] | None = items  # the loop closes it once it is dropped
-        self._pid = 0  # of the process that has begun to read
+        self._pid = pid  # of the process in which the stream has begun, or 0
         self._readers: set[asyncio.Task[Any] | None] = set()
 
     def __enter__(self) -> Self:
@@ -62,9 +63,9 @@ class Stream(Generator[T, None, None]):
         raise value if isinstance(value, BaseException) else kind
 
     def close(self) -> None:
-        if self._pid in (0, os.getpid()):
+        if (items := self._items) is not None and self._pid in (0, os.getpid()):
             self._items = None
-            self._runner.post(self._cancel_readers)
+            self._runner.post(lambda: asyncio.create_task(self._end(items)))
 
     async def _next(self) -> T:
         if (items := self._items) is None:
@@ -75,9 +76,12 @@ class Stream(Generator[T, None, None]):
         finally:
             self._readers.discard(reader)
 
-    def _cancel_readers(self) -> None:
-        for reader in filter(None, self._readers):
-            reader.cancel()
+    async def _end(self, items: AsyncGenerator[T, None]) -> None:
+        if readers := list(filter(None, self._readers)):
+            for reader in readers:
+                reader.cancel()
+            await asyncio.wait(readers)
+        await items.aclose()
 
 
 class LossEvent:
@@ -105,11 +109,19 @@ class _SyncClaim(Generic[C]):
         self._claim = create()
         self.lost = LossEvent(runner, self._claim)
 
+    def __bool__(self) -> bool:
+        return bool(self._claim)
+
     def __call__(self, function: Callable[P, T]) -> Callable[P, T]:
         """As a decorator: each call of `function` runs in a `with` block with a new claim."""
+        if (inspect.iscoroutinefunction(function) or inspect.isgeneratorfunction(function)
+                or inspect.isasyncgenfunction(function)):
+            raise TypeError("the body of a generator or coroutine runs after its call has returned, so a "
+                            "decorator cannot cover it: use a `with` block in the body")
+
         @functools.wraps(function)
         def call(*args: P.args, **kwargs: P.kwargs) -> T:
-            with type(self)(self._runner, self._create):
+            with _SyncClaim(self._runner, self._create):
                 return function(*args, **kwargs)
         return call
 

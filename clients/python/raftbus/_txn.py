@@ -10,7 +10,7 @@ from typing import Literal
 from ._arguments import Duration, LeaseLike, Value, lease_id, to_ms, to_value
 from ._values import (Appended, Counted, Data, Deleted, DeletedKeys, Fields, Incremented, Item,
                       Lifetime, Page, Written, read_deleted_keys, read_item, read_lifetime,
-                      read_page, read_written)
+                      read_page, read_taken, read_written)
 
 Property = Literal["value", "revision", "lease", "created", "version"]
 Relation = Literal["=", "!=", "<", ">"]
@@ -54,7 +54,7 @@ class When:
     @staticmethod
     def compare(key: Data, target: Property, relation: Relation, operand: Value) -> "When":
         """The key's property has this relation to the operand. An absent key has no value, and its
-        numbers are 0."""
+        numbers are 0. Values are ordered as bytes, so "<" and ">" refuse a number for a value."""
         return When({"key": key, **_comparison(target, relation, operand)})
 
     @staticmethod
@@ -66,6 +66,9 @@ class When:
 
 
 def _comparison(target: Property, relation: Relation, operand: Value) -> Fields:
+    if target == "value" and relation in ("<", ">") and isinstance(operand, int):
+        raise TypeError(f"values are ordered as text, in which 9 comes after 10, so '{relation}' takes no number: "
+                        "read the key, compare in your program, and write with When.revision")
     return {"compare": target, "is": relation,
             "to": to_value(operand) if target == "value" else operand}
 
@@ -112,7 +115,7 @@ class Op:
 
     @staticmethod
     def take(key: Data) -> "Op":
-        """As delete. Its result is a Written, with what the key held."""
+        """As delete. Its result is a Taken, with what the key held."""
         return Op({"op": "DELETE", "key": key, "prev": True})
 
     @staticmethod
@@ -200,6 +203,8 @@ def read_txn(txn: Txn | Op, reply: Fields) -> TxnResult:
 
 def _read(op: Fields, result: Fields) -> OpResult:
     match op["op"]:
+        case "DELETE" if op.get("prev"):
+            return read_taken(op["key"], result)
         case _ if op.get("prev") or op.get("sequence"):
             return read_written(op["key"], result)
         case "GET" if op.get("with_ttl"):

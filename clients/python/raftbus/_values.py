@@ -5,7 +5,7 @@ Owns: these types, and how they are read from replies. Must not know: how a repl
 """
 
 from dataclasses import dataclass
-from typing import Any, Literal
+from typing import Any, ClassVar, Literal
 
 Data = bytes | str  # text is sent as UTF-8
 Fields = dict[str, Any]
@@ -27,15 +27,37 @@ class Error(Exception):
         return f"{self.code}: {self.reply['message']} (executed: {self.executed})"
 
 
-@dataclass(frozen=True, slots=True)
-class Item:
+class _Result:
+    """A dataclass that is equal to a related one with the same fields. It refuses the comparison with
+    a plain value, as in `client.count(prefix) == 0`, which would always be false."""
+
+    __slots__ = ()
+    __match_args__: ClassVar[tuple[str, ...]]  # the names of the fields
+
+    def __eq__(self, other: object) -> bool:
+        if isinstance(other, (int, str, bytes)):
+            raise TypeError(f"{type(self).__name__} cannot be compared with {type(other).__name__}: "
+                            f"compare one of its fields ({', '.join(self.__match_args__)})")
+        if isinstance(other, _Result) and (isinstance(other, type(self)) or isinstance(self, type(other))):
+            return self._values() == other._values()
+        return NotImplemented
+
+    def __hash__(self) -> int:
+        return hash(self._values())
+
+    def _values(self) -> tuple[object, ...]:
+        return tuple(getattr(self, name) for name in self.__match_args__)
+
+
+@dataclass(frozen=True, slots=True, eq=False)
+class Item(_Result):
     """A key, its value, and the revision of its last write."""
     key: bytes
     value: bytes
     revision: int
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True, slots=True, eq=False)
 class VersionedItem(Item):
     """An item with the revision of its creation, the number of its writes, and its lease or 0."""
     created: int
@@ -50,33 +72,51 @@ class Lifetime:
     lease: int | None
 
 
-@dataclass(frozen=True, slots=True)
-class Deleted:
-    """The revision of a delete, and whether the key existed."""
+@dataclass(frozen=True, slots=True, eq=False)
+class Deleted(_Result):
+    """The revision of a delete, and whether the key existed. It is false if the key was absent."""
     revision: int
     found: bool
 
+    def __bool__(self) -> bool:
+        return self.found
 
-@dataclass(frozen=True, slots=True)
-class DeletedKeys:
-    """The revision at which a range was deleted or a lease revoked, and how many keys that were."""
+
+@dataclass(frozen=True, slots=True, eq=False)
+class DeletedKeys(_Result):
+    """The revision at which a range was deleted or a lease revoked, and how many keys that were.
+    It is false if there were none."""
     revision: int
     count: int
 
+    def __bool__(self) -> bool:
+        return self.count > 0
 
-@dataclass(frozen=True, slots=True)
-class Written:
+
+@dataclass(frozen=True, slots=True, eq=False)
+class Written(_Result):
     """The key that was set or deleted, the revision, and what the key held before."""
     key: bytes
     revision: int
     previous: Item | None
 
 
-@dataclass(frozen=True, slots=True)
-class Incremented:
-    """The revision of an increment, and the number after it."""
+@dataclass(frozen=True, slots=True, eq=False)
+class Taken(Written):
+    """The result of take(). It is false if the key was absent."""
+
+    def __bool__(self) -> bool:
+        return self.previous is not None
+
+
+@dataclass(frozen=True, slots=True, eq=False)
+class Incremented(_Result):
+    """The revision of an increment, and the number after it. It is false if that number is 0."""
     revision: int
     value: int
+
+    def __bool__(self) -> bool:
+        return self.value != 0
 
 
 @dataclass(frozen=True, slots=True)
@@ -100,17 +140,25 @@ class MachineResult:
 
 @dataclass(frozen=True, slots=True)
 class Page:
-    """Items as of the revision `at` (0 in a transaction), and whether the range has more."""
+    """Items as of the revision `at` (0 in a transaction), and whether the range has more. A page
+    without items is false."""
     items: list[Item]
     more: bool
     at: int = 0
 
+    def __bool__(self) -> bool:
+        return bool(self.items)
 
-@dataclass(frozen=True, slots=True)
-class Counted:
-    """The number of keys in a range as of the revision `at` (0 in a transaction)."""
+
+@dataclass(frozen=True, slots=True, eq=False)
+class Counted(_Result):
+    """The number of keys in a range as of the revision `at` (0 in a transaction). It is false if
+    there are none."""
     count: int
     at: int = 0
+
+    def __bool__(self) -> bool:
+        return self.count > 0
 
 
 @dataclass(frozen=True, slots=True)
@@ -146,10 +194,13 @@ class VersionedChange(Change):
 @dataclass(frozen=True, slots=True)
 class History:
     """Changes of a key, newest first. `first` is the oldest revision that the node knows of;
-    `more`: it knows further changes."""
+    `more`: it knows further changes. A history without changes is false."""
     changes: list[Change]
     first: int
     more: bool
+
+    def __bool__(self) -> bool:
+        return bool(self.changes)
 
 
 @dataclass(frozen=True, slots=True)
@@ -207,6 +258,10 @@ def read_previous(key: Data, reply: Fields) -> Item | None:
 
 def read_written(key: Data, reply: Fields) -> Written:
     return Written(reply.get("key", to_bytes(key)), reply["revision"], read_previous(key, reply))
+
+
+def read_taken(key: Data, reply: Fields) -> Taken:
+    return Taken(to_bytes(key), reply["revision"], read_previous(key, reply))
 
 
 def read_deleted_keys(reply: Fields) -> DeletedKeys:

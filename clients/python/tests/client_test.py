@@ -49,7 +49,7 @@ class Clients(unittest.IsolatedAsyncioTestCase):
         self.assertEqual((await client.sorted_keys("v/", by="created")).items,
                          [VersionedItem(b"v/a", b"", revision, created, 2, 77)])
         self.assertEqual(await client.lease_keys(77), [b"v/a"])
-        inner = Txn(When.compare_range("v/", "v0", "value", "<", 2)).otherwise(Op.get("v/a"))
+        inner = Txn(When.compare_range("v/", "v0", "value", "<", "2")).otherwise(Op.get("v/a"))
         result = await client.txn(Txn(When.compare("v/a", "version", ">", 1)).then(Op.txn(inner)))
         self.assertEqual(result.results[0].results, [Item(b"v/a", b"2", revision)])
         changes = client.watch(start="v/", end="v0", after=created - 1, with_version=True)

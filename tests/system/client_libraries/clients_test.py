@@ -25,6 +25,7 @@ from user_machine.machines import with_machine
 from process.names_test import machines
 from harness.namespaces import WORKSTATION
 from client_libraries.recipes_test import LIMIT
+from client_libraries.scenarios import Scenarios
 from harness.secure import SecureCluster
 from client_libraries.shrinking_proxy import shrinking_proxy
 from client_libraries.torture import torture
@@ -35,7 +36,7 @@ LICENCE = (ROOT / "LICENSE").read_text()
 RECIPES = "clients/examples/coordination"
 
 
-class Package:
+class Package(Scenarios):
     """What is asked of each package. It is copied to `source`, and installed in `app`."""
 
     FOLDER = None  # in clients/, if it is not NAME
