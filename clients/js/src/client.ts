@@ -1,11 +1,15 @@
 // SPDX-License-Identifier: MPL-2.0
 // client: what programs call.
-// Owns: the locks and leases that it adds to the operations. Must not know: sockets, retries.
+// Owns: the locks, leases, elections and local copies that it adds to the operations.
+// Must not know: sockets, retries.
 
+import { CALL, checked } from "./arguments.js";
+import { Election } from "./election.js";
 import { Lease, type LeaseOptions } from "./lease.js";
+import { LocalCopy } from "./local_copy.js";
 import { Lock, type LockOptions } from "./lock.js";
 import { Operations } from "./operations.js";
-import type { Data } from "./values.js";
+import type { CallOptions, Data } from "./values.js";
 
 /** One cluster, for any number of calls at a time. Calls that fail throw a RaftbusError. */
 export class Client extends Operations {
@@ -38,5 +42,19 @@ export class Client extends Operations {
   /** A lock for acquire() and release(). */
   createLock(name: Data, options?: LockOptions): Lock {
     return new Lock(this, name, options);
+  }
+
+  /** The election whose leader holds the lock `name`. */
+  election(name: Data, ...none: never[]): Election {
+    if (none.length) throw new TypeError("election() takes no options: pass them to campaign()");
+    return new Election(this, name);
+  }
+
+  /**
+   * Reads the keys with a prefix into memory, and keeps them current until the copy is closed. The
+   * options apply to the first scan.
+   */
+  async localCopy(prefix: Data, options?: CallOptions): Promise<LocalCopy> {
+    return new LocalCopy(this, { prefix }).open(checked("localCopy", options, CALL));
   }
 }

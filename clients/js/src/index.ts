@@ -6,7 +6,9 @@
 export const version: string = "2.0.0";
 
 export { Client } from "./client.js";
+export type { Election } from "./election.js";
 export type { Lease, LeaseOptions } from "./lease.js";
+export type { LocalCopy, Snapshot, Update } from "./local_copy.js";
 export type { Lock, LockOptions } from "./lock.js";
 export * from "./options.js";
 export { Op, Txn, When, type OpResult, type TxnResult } from "./txn.js";

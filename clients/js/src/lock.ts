@@ -31,13 +31,17 @@ export interface LockOptions {
   signal?: AbortSignal;
 }
 
-const newHolder = () => `host=${hostname()} pid=${process.pid} id=${randomBytes(8).toString("hex")}`;
+function newHolder(suffix: Buffer): Buffer {
+  const description = `host=${hostname()} pid=${process.pid} id=${randomBytes(8).toString("hex")}`;
+  return Buffer.concat([Buffer.from(description), suffix]);
+}
 
 /** A lock that is held and renewed. */
 export class Lock {
   #client: Operations;
   #key: Data;
-  #holder = newHolder();
+  #suffix: Buffer; // follows the unique part of the key's value
+  #holder: Buffer;
   #claim: Claim;
   #timeline?: number; // the number of the timeline in which the lock was taken
   /** The fencing token: a later holder has a greater one. */
@@ -46,11 +50,13 @@ export class Lock {
   readonly signal: AbortSignal;
 
   /** @internal */
-  constructor(client: Operations, name: Data, options?: LockOptions) {
+  constructor(client: Operations, name: Data, options?: LockOptions, suffix = Buffer.alloc(0)) {
     const { ttlMs, timeoutMs, waitMs = timeoutMs ?? Infinity, signal } =
       checked("lock", options, ["ttlMs", "waitMs", ...CALL]);
     const key = this.#key = lockKey(name);
     this.#client = client;
+    this.#suffix = suffix;
+    this.#holder = newHolder(suffix);
     this.#claim = new Claim(ttlMs ?? DEFAULT_TTL_MIN_MS, {
       name: () => `${key}`,
       signal,
@@ -109,15 +115,17 @@ export class Lock {
   async #take(deadline: number, { timeoutMs, signal }: CallOptions): Promise<void> {
     const client = this.#client, key = this.#key, holder = this.#holder;
     const { ttlMs } = this.#claim;
+    const undo = () => client.delete(key, { ifValue: holder });
     while (!this.token) {
       try {
-        this.token = await this.#claim.attempt(
-          () => client.set(key, holder, { ifRevision: 0, ttlMs, timeoutMs }),
-          () => client.delete(key, { ifValue: holder }), signal);
+        const token = await this.#claim.attempt(
+          () => client.set(key, holder, { ifAbsent: true, ttlMs, timeoutMs }), undo, signal);
         this.#timeline = client.nodes.timeline.number;
+        if (this.#claim.renewalIsDue) await this.#renewAtOnce(undo, signal);
+        this.token = token;
       } catch (error) {
         if (!is(error, "CONDITION_FAILED")) {
-          this.#holder = newHolder(); // a late undo must not delete the key of the next acquire()
+          this.#holder = newHolder(this.#suffix); // a late undo must not delete the key of the next acquire()
           throw error;
         }
         if (now() >= deadline) {
@@ -125,6 +133,16 @@ export class Lock {
         }
         await this.#untilFree(error.reply.revision, deadline, signal);
       }
+    }
+  }
+
+  /** After a long wait in a queue, little of the TTL is certain. A failure makes the lock void. */
+  async #renewAtOnce(undo: () => unknown, signal?: AbortSignal): Promise<void> {
+    try {
+      await this.#claim.attempt(() => this.#client.renewKey(this.#key, this.#holder, this.#claim.ttlMs), undo, signal);
+    } catch (error) {
+      if (is(error, "ABORTED")) throw error;
+      this.#timeline = undefined;
     }
   }
 

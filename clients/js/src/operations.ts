@@ -77,9 +77,9 @@ export class Operations {
   }
 
   /** @internal Extends the life of an unchanged key. The request passes waiting writes, here and in the node. */
-  renewKey(key: Data, value: Data, ttlMs: number, signal: AbortSignal): Promise<Fields> {
+  async renewKey(key: Data, value: Data, ttlMs: number, signal?: AbortSignal): Promise<number> {
     const request = { op: "SET", key, value, if_value: value, ttl_ms: ttlMs };
-    return this.#calls.call(request, { timeoutMs: this.#timeoutMs, signal, renewal: true });
+    return (await this.#calls.call(request, { timeoutMs: this.#timeoutMs, signal, renewal: true })).revision;
   }
 
   // The next three methods take options that have been checked.

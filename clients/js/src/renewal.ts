@@ -50,6 +50,10 @@ export class Claim {
     return !this.signal.aborted && this.#age() < this.ttlMs && !this.terms.isVoid?.();
   }
 
+  get renewalIsDue(): boolean {
+    return this.#age() >= this.ttlMs / 3;
+  }
+
   async begin(): Promise<void> {
     const { terms } = this;
     if (this.#state !== "new") throw new TypeError(`${terms.name()} is used once: create another`);
@@ -120,12 +124,16 @@ export class Claim {
     return result;
   }
 
-  /** Returns whether the claim was valid to the end. A claim that is left behind expires. */
+  /**
+   * Returns whether the claim was valid to the end. A claim that is left behind expires. A request
+   * that has waited beyond the time to live proves no loss, because the renewals end here.
+   */
   async #giveBack(): Promise<boolean> {
     const { valid, terms } = this;
     this.#state = "given back";
     this.#end.abort();
-    return terms.giveBack().then(() => valid, (error) => valid && !is(error, terms.gone));
+    const provesLoss = (error: unknown) => is(error, terms.gone) && this.#age() < this.ttlMs;
+    return terms.giveBack().then(() => valid, (error) => valid && !provesLoss(error));
   }
 
   async #keepRenewing(): Promise<void> {

@@ -140,9 +140,12 @@ function readVersion({ created, version, lease }: Fields): KeyVersion {
   return version === undefined ? {} : { created, version, lease };
 }
 
+/** Makes the item stand for the text of its value. */
+export const itemOf = (item: Item): Item => asText(item);
+
 export function readItem(key: Data, reply: Fields): Item | null {
   const { found, value, revision } = reply;
-  return found ? asText({ key: Buffer.from(key), value, revision, ...readVersion(reply) }) : null;
+  return found ? itemOf({ key: Buffer.from(key), value, revision, ...readVersion(reply) }) : null;
 }
 
 export function readLifetime({ found, ttl_ms: ttlMs, lease }: Fields): Lifetime | null {

@@ -76,6 +76,27 @@ test("results are valid arguments", async (client) => {
   equal(await client.elect((await client.members())[0]), 1);
 });
 
+test("a result stands for its number or text", async (client) => {
+  await client.set("stands/a", "41");
+  equal(Number(await client.get("stands/a")), 41);
+  ok(await client.increment("stands/a") > 41 && await client.count("stands/") > 0);
+  deepEqual([+await client.deleteRange("stands/"), +await client.delete("stands/a")], [1, 0]);
+});
+
+test("a watch that nobody reads ends with its signal, and return() ends a waiting loop", async (client) => {
+  const watches = async () => (await client.request("KEEPALIVE")).watches;
+  const stop = new AbortController();
+  const unread = client.watch("quiet", { signal: stop.signal }), read = client.watch("quiet");
+  await Promise.all([unread.begun(), read.begun()]);
+  equal(await watches(), 2);
+  const reading = Array.fromAsync(read);
+  stop.abort();
+  await read.return();
+  deepEqual(await reading, []);
+  while (await watches());
+  await rejects(unread.next(), { code: "ABORTED" });
+});
+
 test("acquire and release, with a name in bytes", async (client) => {
   const lock = await client.createLock("job").acquire();
   const other = client.createLock(new TextEncoder().encode("job"), { waitMs: 0 });

@@ -5,10 +5,13 @@ Owns: which names are public, and the package's version.
 """
 
 from ._client import Client
+from ._election import Election, Leadership
 from ._lease import Lease
+from ._local_copy import LocalCopy, Snapshot, Update
 from ._lock import Lock
 from ._sync import SyncClient
 from ._sync_handles import Stream, SyncLease, SyncLock
+from ._sync_patterns import SyncElection, SyncLeadership, SyncLocalCopy
 from ._txn import Op, Txn, TxnResult, When
 from ._values import (Appended, Change, Counted, Deleted, DeletedKeys, Error, History, Incremented,
                       Item, LeaseInfo, Lifetime, MachineResult, Member, Page, Quota, Taken,
@@ -17,7 +20,9 @@ from ._watch import Watch
 
 __version__ = "2.0.0"
 
-__all__ = ["Appended", "Change", "Client", "Counted", "Deleted", "DeletedKeys", "Error", "History",
-           "Incremented", "Item", "Lease", "LeaseInfo", "Lifetime", "Lock", "MachineResult",
-           "Member", "Op", "Page", "Quota", "Stream", "SyncClient", "SyncLease", "SyncLock", "Taken",
-           "Txn", "TxnResult", "VersionedChange", "VersionedItem", "Watch", "When", "Written"]
+__all__ = ["Appended", "Change", "Client", "Counted", "Deleted", "DeletedKeys", "Election", "Error",
+           "History", "Incremented", "Item", "Leadership", "Lease", "LeaseInfo", "Lifetime",
+           "LocalCopy", "Lock", "MachineResult", "Member", "Op", "Page", "Quota", "Snapshot", "Stream",
+           "SyncClient", "SyncElection", "SyncLeadership", "SyncLease", "SyncLocalCopy", "SyncLock",
+           "Taken", "Txn", "TxnResult", "Update", "VersionedChange", "VersionedItem", "Watch", "When",
+           "Written"]

@@ -1,11 +1,14 @@
 # SPDX-License-Identifier: MPL-2.0
 """The client for asyncio.
 
-Owns: the locks and leases that it adds to the operations. Must not know: sockets, retries.
+Owns: the locks, leases, elections and local copies that it adds to the operations. Must not know:
+sockets, retries.
 """
 
 from ._arguments import Duration
+from ._election import Election
 from ._lease import Lease
+from ._local_copy import LocalCopy
 from ._lock import Lock
 from ._operations import Operations
 from ._values import Data
@@ -29,3 +32,11 @@ class Client(Operations):
         failover takes longer). Raises LOCK_HELD if another holder keeps it for `wait`, which has no
         limit by default."""
         return Lock(self, name, ttl, wait)
+
+    def election(self, name: Data) -> Election:
+        """The election whose leader holds the lock `name`."""
+        return Election(self, name)
+
+    async def local_copy(self, prefix: Data) -> LocalCopy:
+        """Reads the keys with a prefix into memory, and keeps them current until the copy is closed."""
+        return await LocalCopy(self, {"prefix": prefix})._open()

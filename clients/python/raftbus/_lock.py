@@ -12,7 +12,7 @@ from contextlib import aclosing, suppress
 
 from ._arguments import Duration, lock_key, to_seconds
 from ._operations import Operations
-from ._renewal import Claim
+from ._renewal import Claim, boot_time
 from ._timeline import Timeline
 from ._txn import When
 from ._values import Data, Error, failure
@@ -109,9 +109,17 @@ class Lock(Claim):
     async def _try(self) -> int | None:
         """None if the lock was taken, or else the revision of the other holder's key."""
         client, key, holder = self._client, self._key, self._holder
+
+        async def undo(_: object) -> None:
+            await client.delete(key, if_value=holder)
+
         try:
-            self.token = await self._attempt(client.set(key, holder, ttl=self._ttl, if_revision=0),
-                                             lambda _: client.delete(key, if_value=holder))
+            self.token = await self._attempt(client.set(key, holder, ttl=self._ttl, if_absent=True), undo)
+            if boot_time() >= self._renewal_due():  # after a long wait in a queue, little of the TTL is certain
+                try:
+                    await self._attempt(client._renew_key(key, holder, self._ttl), undo)
+                except Error:
+                    self._certain_until = 0.0
             return None
         except BaseException as error:
             if isinstance(error, Error) and error.code == "CONDITION_FAILED":

@@ -66,10 +66,10 @@ class Operations:
         return await self._connect().calls.call({"op": op, **fields}, self._time_for(timeout), None,
                                                 favourite)
 
-    async def _renew_key(self, key: Data, value: Data, ttl: float) -> None:
+    async def _renew_key(self, key: Data, value: Data, ttl: float) -> int:
         """Extends the life of an unchanged key. The request passes waiting writes, here and in the node."""
         request = {"op": "SET", "key": key, "value": value, "if_value": value, "ttl_ms": to_ms(ttl)}
-        await self._connect().calls.call(request, self._timeout, None, renewal=True)
+        return int((await self._connect().calls.call(request, self._timeout, None, renewal=True))["revision"])
 
     def _time_for(self, timeout: Seconds) -> float | None:
         return self._timeout if timeout is None else to_seconds("timeout", timeout)

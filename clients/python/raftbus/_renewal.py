@@ -79,6 +79,9 @@ class Claim(ABC):
     def _valid(self) -> bool:
         return boot_time() < self._certain_until and not self._inherited()
 
+    def _renewal_due(self) -> float:
+        return self._certain_until - self._ttl * 2 / 3
+
     async def _begin(self) -> None:
         if self._state is not _State.NEW:
             kind = type(self).__name__
@@ -125,14 +128,16 @@ class Claim(ABC):
             raise Error(failure(self._LOST, f"{self._name()} was lost while in use", "unknown"))
 
     def _abandon(self) -> asyncio.Task[bool]:
-        """Starts to give the claim back. The result is False if the claim no longer existed."""
+        """Starts to give the claim back. The result is False if the claim no longer existed. A request
+        that has waited beyond the time to live proves no loss, because the renewals end here."""
         async def give_back() -> bool:
             try:
                 await self._give_back()
             except Error as error:  # a claim that is left behind expires
-                return error.code != self._GONE
+                return error.code != self._GONE or boot_time() >= certain_until
             return True
 
+        certain_until = self._certain_until
         self._state, self._certain_until = _State.GIVEN_BACK, 0.0
         self._renewal.cancel()
         return self._client._connect().clean_up(give_back())
@@ -148,7 +153,7 @@ class Claim(ABC):
 
     async def _renew_when_due(self) -> None:
         """Renews after a third of the time to live, or after a short pause following a failure."""
-        due = max(self._certain_until - self._ttl * 2 / 3, boot_time() + self._ttl / 30)
+        due = max(self._renewal_due(), boot_time() + self._ttl / 30)
         while boot_time() < due:
             await asyncio.sleep(_until(due))
         sent = boot_time()

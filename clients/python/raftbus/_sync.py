@@ -11,9 +11,11 @@ from typing import Concatenate, ParamSpec, TypeVar
 
 from ._arguments import Duration
 from ._client import Client
+from ._local_copy import LocalCopy
 from ._loop_thread import Runner
 from ._settings import Endpoints, KeyPath
 from ._sync_handles import Stream, SyncLease, SyncLock
+from ._sync_patterns import SyncElection, SyncLocalCopy
 from ._values import Change, Data, Error
 from ._watch import HISTORY_GONE, Watch
 
@@ -83,6 +85,14 @@ class SyncClient:
     def lease(self, ttl: Duration = 10) -> SyncLease:
         """As Client.lease, for `with` or as a decorator. It is renewed in the background."""
         return SyncLease(self._runner, lambda: self._client.lease(ttl))
+
+    def election(self, name: Data) -> SyncElection:
+        """As Client.election."""
+        return SyncElection(self._runner, self._client.election(name))
+
+    def local_copy(self, prefix: Data) -> SyncLocalCopy:
+        """As Client.local_copy. The client's thread keeps the copy current."""
+        return SyncLocalCopy(self._runner, LocalCopy(self._client, {"prefix": prefix}))
 
     request = _blocking(Client.request)
     get = _blocking(Client.get)

@@ -63,8 +63,8 @@ class Stream(Generator[T, None, None]):
         raise value if isinstance(value, BaseException) else kind
 
     def close(self) -> None:
-        if (items := self._items) is not None and self._pid in (0, os.getpid()):
-            self._items = None
+        if self._pid in (0, os.getpid()):
+            items, self._items = self._items, None
             self._runner.post(lambda: asyncio.create_task(self._end(items)))
 
     async def _next(self) -> T:
@@ -76,12 +76,13 @@ class Stream(Generator[T, None, None]):
         finally:
             self._readers.discard(reader)
 
-    async def _end(self, items: AsyncGenerator[T, None]) -> None:
+    async def _end(self, items: AsyncGenerator[T, None] | None) -> None:
         if readers := list(filter(None, self._readers)):
             for reader in readers:
                 reader.cancel()
             await asyncio.wait(readers)
-        await items.aclose()
+        if items is not None:
+            await items.aclose()
 
 
 class LossEvent:
@@ -125,8 +126,11 @@ class _SyncClaim(Generic[C]):
                 return function(*args, **kwargs)
         return call
 
-    def __enter__(self) -> Self:
+    def _begin(self) -> None:
         self._runner.thread().run(self._claim._begin, undo=self._claim._abandon)
+
+    def __enter__(self) -> Self:
+        self._begin()
         return self
 
     def __exit__(self, kind: object, *_: object) -> None:

@@ -10,6 +10,7 @@ import socket
 import sys
 import threading
 from collections.abc import Callable
+from contextlib import AbstractContextManager
 from typing import Any
 
 
@@ -33,6 +34,12 @@ def native_getaddrinfo() -> Callable[..., Any]:
     original: Callable[..., Any] = (gevent.monkey.get_original("socket", "getaddrinfo") if gevent
                                     else socket.getaddrinfo)
     return original
+
+
+def native_lock() -> AbstractContextManager[object]:
+    """A lock for sections that never yield. It is reentrant for signal handlers, and gevent leaves it alone."""
+    lock: AbstractContextManager[object] = vars(_thread)["RLock"]()
+    return lock
 
 
 def start_native_thread(work: Callable[[], None]) -> None:

@@ -232,6 +232,8 @@ def version_fields(with_version: bool) -> Fields:
 
 
 def to_bytes(data: Data) -> bytes:
+    if isinstance(data, int):  # bytes() would take it for a length
+        raise TypeError(f"a key must be str or bytes, not the number {data}")
     return data.encode() if isinstance(data, str) else bytes(data)
 
 

@@ -5,13 +5,11 @@ Owns: what each recipe promises while several clients compete.
 """
 
 import asyncio
-import contextlib
 import unittest
 
-from election import campaign, observe, proclaim
 from fifo import dequeue, enqueue
 from mutex import mutex
-from raftbus import Client, Error
+from raftbus import Client
 from stm import atomically
 
 
@@ -44,26 +42,6 @@ class Recipes(unittest.IsolatedAsyncioTestCase):
             self.assertEqual(holders, [])
         await asyncio.wait_for(asyncio.gather(*waiters), 30)
         self.assertEqual(holders, [0, 0, 2, 2, 3, 3])
-
-    async def test_the_next_candidate_leads_when_a_lease_ends(self):
-        async def succeed(client):
-            async with client.lease(60) as lease, campaign(client, b"e/", lease, b"second"):
-                await asyncio.Event().wait()
-
-        leaders = await self.enterAsyncContext(contextlib.aclosing(observe(self.clients[2], b"e/")))
-        with self.assertRaisesRegex(Error, "LEASE_EXPIRED"):
-            async with (asyncio.timeout(30), self.client.lease(60) as lease,
-                        campaign(self.client, b"e/", lease, b"first") as mine):
-                second = asyncio.create_task(succeed(self.clients[1]))
-                await self.until_there_are(2, b"e/")
-                self.assertEqual((await anext(leaders)).value, b"first")
-                self.assertTrue(await proclaim(self.client, mine, lease, b"moved"))
-                self.assertEqual((await anext(leaders)).value, b"moved")
-                await self.clients[3].revoke_lease(lease.id)
-                self.assertEqual((await anext(leaders)).value, b"second")
-                self.assertFalse(await proclaim(self.client, mine, lease, b"late"))
-        second.cancel()
-        await asyncio.wait([second])
 
     async def test_no_transfer_between_accounts_is_lost(self):
         async def transfer(memory):

@@ -79,6 +79,29 @@ class Arguments(WithClient):
             self.assertRaises((TypeError, ValueError), call)
         self.assertIsNone(client.get("refused"))
 
+    def test_a_mistake_that_would_be_silent_is_refused(self):
+        async def coroutine():
+            pass
+
+        client = self.client
+        client.set("compared", "1")
+        for call in (lambda: client.get("compared") == b"1", lambda: client.count("absent") == 0,
+                     lambda: client.increment("compared") != 2, lambda: client.delete("absent") == 0,
+                     lambda: bool(client.lock("untaken")), lambda: client.lock("untaken")(coroutine),
+                     lambda: client.set("refused", "v", if_absent=True, if_value="v"),
+                     lambda: client.request("SET", key="refused", value="v", if_revision=None)):
+            self.assertRaises(TypeError, call)
+        self.assertRaises(ValueError, list, client.scan("", limit=0))
+        self.assertFalse(client.increment("zero", 0) or client.sorted_keys("absent") or client.history("absent"))
+        self.assertFalse(client.txn(Txn().then(Op.take("absent"))).results[0])
+        self.assertTrue(client.swap("new", "v", if_absent=True))
+
+    def test_a_key_for_a_node_without_authentication_is_named(self):
+        with zmq.Context.instance().socket(zmq.ROUTER) as server:
+            port = server.bind_to_random_port("tcp://127.0.0.1")
+            with SyncClient(f"127.0.0.1:{port}", timeout=2) as client:
+                self.assertRaisesRegex(Error, "without authentication", client.get, "k")
+
     def test_quotas_settings_and_credentials_have_methods(self):
         client = self.client
         client.set_quota("q/", keys_max=1)
@@ -92,6 +115,32 @@ class Arguments(WithClient):
         self.assertIn(("app", [b"q/"]), [(n["name"], n["read"]) for n in client.keys()["names"]])
         records = client.audit(first=written, key="q/a")["records"]
         self.assertEqual([record["revision"] for record in records], [written])
+
+
+class Watches(WithClient):
+    def test_a_blocking_watch_has_begun_when_its_call_returns(self):
+        with self.client.watch("begun") as changes, SyncClient(timeout=30) as other:
+            first = other.set("begun", "1")
+            other.set("begun", "2", ttl=1)
+            self.assertEqual(next(changes).revision, first)
+
+    def test_a_watch_continues_after_a_read_with_a_timeout(self):
+        async def read_twice():
+            async with Client(timeout=30) as client:
+                changes = client.watch("polled")
+                with self.assertRaises(TimeoutError):
+                    await asyncio.wait_for(anext(changes), 0.01)
+                await client.set("polled", "1")
+                return (await anext(changes)).value
+
+        self.assertEqual(asyncio.run(read_twice()), b"1")
+
+    def test_a_dropped_watch_is_cancelled(self):
+        changes = self.client.watch("dropped")
+        self.assertEqual(self.client.request("KEEPALIVE")["watches"], 1)
+        del changes
+        gc.collect()
+        eventually(lambda: not self.client.request("KEEPALIVE")["watches"])
 
 
 class Claims(WithClient):

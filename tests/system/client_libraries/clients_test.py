@@ -163,6 +163,12 @@ class ScriptPackage(Package):
             self.call(*self.command(f"usage_test.{self.SUFFIX}"), RAFTBUS_KEY=cluster.key_file,
                       RAFTBUS_ENDPOINTS=cluster.node(1).client, PLAIN_ENDPOINT=plain)
 
+    def test_elections_and_local_copies(self):
+        with Cluster(1) as cluster:
+            cluster.wait_until_ready()
+            cluster.wait_for_version()
+            self.call(*self.command(f"patterns_test.{self.SUFFIX}"), RAFTBUS_ENDPOINTS=cluster.node(1).client)
+
     def test_a_long_count_is_restarted_only_once(self):
         (self.app / f"count.{self.SUFFIX}").write_text({
             "py": "import raftbus\nwith raftbus.SyncClient(timeout=100) as client:\n    client.count('')\n",
