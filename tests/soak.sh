@@ -18,6 +18,7 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
        tests/soak.sh bench
        tests/soak.sh permissions [N]
        tests/soak.sh clients [KILLS]
+       tests/soak.sh patterns [SECONDS]
        tests/soak.sh etcd [SECONDS]
        tests/soak.sh watches [N]
        tests/soak.sh robustness [SEEDS]
@@ -57,6 +58,8 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
   permissions sends N drawn requests under drawn roles to real nodes (default 10000000)
   clients     kills the leader under the Python, JavaScript, C++ and C clients, KILLS times for each
               (default 1000), after 10000 writes each time
+  patterns    runs locks, elections and local copies of the installed Python and JavaScript packages
+              through kills, compactions, tenfold overload and a restore, for SECONDS (default 600)
   etcd        runs etcd's Go client, kube-apiserver and Patroni on the etcd port under faults,
               SECONDS each (default 60), and then a control plane with 20,000 objects through
               restarts and a replaced member. Needs Debian's etcd-server, patroni, python3-etcd and
@@ -174,6 +177,11 @@ if [[ ${1:-} == clients ]]; then
     RAFTBUS_CLIENT_KILLS=${2:-1000} RAFTBUS_CLIENT_WRITES=${RAFTBUS_CLIENT_WRITES:-10000} \
         exec "$python" tests/system/run.py \
         clients_test.{Python,JavaScript}.test_torture library_test.{Cpp,C}.test_torture
+fi
+
+if [[ ${1:-} == patterns ]]; then
+    cd "$top"
+    RAFTBUS_PATTERNS_SECONDS=${2:-600} exec "$python" tests/system/run.py patterns_soak
 fi
 
 if [[ ${1:-} == etcd ]]; then

@@ -1,0 +1,309 @@
+# SPDX-License-Identifier: MPL-2.0
+"""Locks, elections and local copies of the installed wheel and npm package, through kills, compactions, tenfold
+overload and a restore. `tests/soak.sh patterns` runs it for RAFTBUS_PATTERNS_SECONDS, and at least through each fault.
+
+Each language has a driver, tests/patterns_driver.SUFFIX, whose arguments are a role and its own name. Each line that a
+driver prints begins with the nanoseconds of the monotonic clock.
+
+- The role `contend` holds the lock with its own name for as long as it can, and takes turns at the lock `shared` and
+  at the election `boss`. It prints `begin LOCK TOKEN` after it has taken a lock, and then `end LOCK TOKEN` before the
+  release or `lost LOCK TOKEN` at the loss. A release that reports a loss prints `lost-at-release LOCK TOKEN`.
+- The role `follow` prints `copy REVISION DIGEST` for each update of a local copy of `c/`, and `leader NAME` for each
+  leader of `boss`, or `leader -`.
+
+Owns: the installation, the faults and the verdict. Must not know: the drivers' languages.
+"""
+
+import bisect
+import collections
+import contextlib
+import hashlib
+import itertools
+import os
+import pathlib
+import random
+import shutil
+import signal
+import subprocess
+import tempfile
+import threading
+import time
+import unittest
+
+from client_libraries.clients_test import BUILT
+from client_libraries.slow_disk import slow_down
+from harness import nodejs
+from harness.client import Client, NoAnswer
+from harness.cluster import PROGRAM, ROOT, Cluster, eventually
+from harness.timing import about_timing
+
+SECONDS = float(os.environ.get("RAFTBUS_PATTERNS_SECONDS", "600"))
+DISK_BYTES_PER_SECOND, VALUE = 1_000_000, b"~" * 10_000
+OVERLOAD_SECONDS = 15  # longer than the TTL of a lock
+PAUSE_SECONDS = 7  # longer than a node keeps the watch of a silent client
+PATIENCE = 90  # seconds; a lock whose holder was killed, or whose release was refused, has to expire first
+
+Hold = collections.namedtuple("Hold", "lock token begin end ending")
+
+
+def install(folder):
+    """Installs both packages and their drivers in `folder`. Returns the command for each driver."""
+    app = folder / "app"
+    app.mkdir()
+    python, js = (shutil.copytree(ROOT / "clients" / name, folder / name, ignore=BUILT) for name in ("python", "js"))
+    pip = "/usr/bin/python3", "-m", "pip", "--quiet"
+    subprocess.run([*pip, "wheel", "--no-index", "--no-build-isolation", "--no-deps", "-w", folder, python], check=True)
+    subprocess.run([*pip, "install", "--no-index", "--no-deps", "--target", app, *folder.glob("*.whl")], check=True)
+    nodejs.install(js)
+    nodejs.npm(js, "pack")
+    nodejs.npm(app, "install", "--ignore-scripts", *js.glob("*.tgz"))
+    return {"python": ["/usr/bin/python3", shutil.copy(python / "tests/patterns_driver.py", app)],
+            "js": ["node", shutil.copy(js / "tests/patterns_driver.mjs", app)]}
+
+
+def digest_of(items):
+    return hashlib.sha256(b"".join(b"%s=%s@%d\n" % tuple(item) for item in items)).hexdigest()
+
+
+class Driver:
+    """One process of a driver, and all lines that it has printed."""
+
+    def __init__(self, command, role, name, endpoints):
+        self.name, self.role, self.lines = name, role, []
+        self.killed_at = None
+        self.process = subprocess.Popen([*command, role, name], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                                        text=True, env={**os.environ, "RAFTBUS_ENDPOINTS": endpoints, "PYTHONPATH": ""})
+        self._reader = threading.Thread(target=self._read)
+        self._reader.start()
+
+    def _read(self):
+        with self.process.stdout as output:
+            for line in output:
+                moment, *words = line.split()
+                self.lines.append((int(moment), *words))
+
+    def kill(self):
+        self.process.kill()
+        self.process.wait()
+        self.killed_at = self.killed_at or time.monotonic_ns()
+        self._reader.join()
+
+    def printed(self, verb, since=0):
+        return [words for moment, its_verb, *words in self.lines if its_verb == verb and moment > since]
+
+    def holds(self):
+        """Call this after kill()."""
+        endings = {(lock, token): (self.killed_at, "killed") for lock, token in self.printed("begin")}
+        beginnings = {}
+        for moment, verb, *key in self.lines:
+            if verb == "begin":
+                beginnings[tuple(key)] = moment
+            elif verb == "lost-at-release":
+                endings[tuple(key)] = endings[tuple(key)][0], "lost"
+            elif verb in ("end", "lost"):
+                endings[tuple(key)] = moment, verb
+        return [Hold(lock, int(token), begin, *endings[lock, token]) for (lock, token), begin in beginnings.items()]
+
+
+class Writer(threading.Thread):
+    """The only writer of `c/`. It uses no client library, and records the prefix's digest after each of its writes.
+
+    A write depends on the revision of `c/marker`, which each write sets, and returns the whole prefix in either
+    case. A write with an unknown outcome is therefore either seen by the next one, or never executed.
+    """
+
+    def __init__(self, cluster):
+        super().__init__()
+        self._addresses = [node.client for node in cluster.nodes.values()]
+        self._marker = 0
+        self.digests = {0: digest_of([])}  # by the revision from which they hold
+        self.turn = threading.Lock()  # Whoever holds it keeps the prefix unchanged.
+        self.stopping = threading.Event()
+
+    def run(self):
+        while not self.stopping.wait(0.02):
+            with self.turn:
+                while not self._write() and not self.stopping.is_set():
+                    time.sleep(0.05)
+
+    def _write(self):
+        first, second, third = (f"c/{number}" for number in random.sample(range(20), 3))
+        scan = {"op": "SCAN", "prefix": "c/"}
+        sets = [{"op": "SET", "key": key, "value": str(random.random())} for key in ("c/marker", first, second)]
+        txn = {"if": [{"key": "c/marker", "revision": self._marker}],
+               "then": [*sets, {"op": "DELETE", "key": third}, scan], "else": [scan]}
+        with Client(random.choice(self._addresses)) as client, contextlib.suppress(NoAnswer):
+            if (reply := client.ask("TXN", seconds=3, timeout_ms=2500, **txn))["ok"]:
+                self.record(reply["results"][-1]["items"])
+                return True
+        return False
+
+    def record(self, items):
+        self._marker = next((revision for key, _, revision in items if key == b"c/marker"), 0)
+        self.digests[max(revision for *_, revision in items)] = digest_of(items)
+
+
+class Soak(unittest.TestCase):
+    @about_timing
+    def test_holders_candidates_and_copies(self):
+        self.commands = install(pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())))
+        self.cluster = Cluster(options=["--memory", "1GiB"])
+        slow_down(self.cluster, DISK_BYTES_PER_SECOND)
+        self.enterContext(self.cluster).wait_until_ready()
+        self.cluster.wait_for_version()
+        # The new cluster has low revisions until the restore, and no revision may have two meanings.
+        self.assertTrue(self.cluster.ask(1, "INCARNATE")["ok"])
+        self.endpoints = ",".join(node.client for node in self.cluster.nodes.values())
+        self.drivers = []
+        for language, role in itertools.product(self.commands, ("contend", "contend", "follow")):
+            self.start_driver(language, role)
+        self.writer = Writer(self.cluster)
+        self.writer.start()
+        self.addCleanup(self.writer.join)
+        self.addCleanup(self.writer.stopping.set)
+
+        self.until_all_go_on()
+        self.run_faults()
+        self.suffer(self.restore)
+        self.run_faults()
+        for driver in self.drivers:
+            driver.kill()
+        self.check_copies()
+        self.check_holds()
+
+    def start_driver(self, language, role):
+        driver = Driver(self.commands[language], role, f"{language}-{len(self.drivers)}", self.endpoints)
+        self.addCleanup(driver.kill)
+        self.drivers.append(driver)
+
+    def running(self, role):
+        drivers = [driver for driver in self.drivers if driver.role == role and not driver.killed_at]
+        for driver in drivers:
+            self.assertIsNone(driver.process.poll(), f"{driver.name} has ended")
+        return drivers
+
+    def until_all_go_on(self):
+        """Waits until the shared locks pass on, each own lock is held, and each follower has news."""
+        def waiting_for():
+            contenders = self.running("contend")
+            taken = {lock for driver in contenders for lock, _ in driver.printed("begin", since)}
+            return [*({"shared", "boss"} - taken),
+                    *(driver.name for driver in contenders if not holds_own_lock(driver)),
+                    *(f"{verb} of {driver.name}" for driver in self.running("follow") for verb in ("copy", "leader")
+                      if not driver.printed(verb, since))]
+
+        def holds_own_lock(driver):
+            return [verb for _, verb, lock, _ in driver.lines if lock == driver.name][-1:] == ["begin"]
+
+        since = time.monotonic_ns()
+        eventually(lambda: time.sleep(0.2) or not waiting_for(), lambda: f"news from {waiting_for()}", PATIENCE)
+
+    def run_faults(self):
+        end = time.monotonic() + SECONDS / 2
+        while True:
+            for fault in self.kill_leader, self.compact, self.overload, self.kill_contender:
+                self.suffer(fault)
+            if time.monotonic() > end:
+                return
+
+    def suffer(self, fault):
+        print(fault.__name__, flush=True)
+        fault()
+        self.until_all_go_on()
+
+    def kill_leader(self):
+        self.cluster.node(self.cluster.wait_for_leader()).kill()
+        self.until_all_go_on()
+        self.cluster.start()
+        self.cluster.wait_until_ready()
+
+    def kill_contender(self):
+        victim = random.choice(self.running("contend"))
+        victim.kill()
+        self.start_driver(victim.name.partition("-")[0], "contend")
+
+    def compact(self):
+        """The followers are paused until their watches have ended, and the changes that they missed are gone."""
+        def compacted():
+            leader = self.cluster.wait_for_leader()
+            return self.cluster.ask(leader, "COMPACT", revision=max(list(self.writer.digests)))["ok"]
+
+        for driver in self.running("follow"):
+            driver.process.send_signal(signal.SIGSTOP)
+        time.sleep(PAUSE_SECONDS)
+        eventually(compacted, "the history is compacted")
+        for driver in self.running("follow"):
+            driver.process.send_signal(signal.SIGCONT)
+
+    def overload(self):
+        """Offers ten times what the disks can write, spread over all nodes."""
+        rate = 10 * DISK_BYTES_PER_SECOND // len(VALUE)
+        with contextlib.ExitStack() as stack:
+            clients = [stack.enter_context(client) for _, client in self.cluster.clients()]
+            start, sent = time.monotonic(), collections.Counter()
+            for number in range(rate * OVERLOAD_SECONDS):
+                time.sleep(max(start + number / rate - time.monotonic(), 0))
+                client = clients[number % len(clients)]
+                client.send("SET", key=f"load/{number % 100}", value=VALUE, timeout_ms=10_000)
+                sent[client] += 1
+            outcomes = collections.Counter(client.receive(PATIENCE).get("error", "ok") for client in sent.elements())
+        print(dict(outcomes), flush=True)
+        self.assertLess(outcomes["ok"], sent.total() / 2, "the cluster was not overloaded")
+
+    def restore(self):
+        """All nodes lose their data, and a backup is restored into a new cluster at the same addresses."""
+        def command(*words):
+            subprocess.run([PROGRAM, *words, "-e", self.endpoints, "-t", "60s"], stdout=subprocess.DEVNULL, check=True)
+
+        backup = self.cluster.directory / "backup.rbb"
+        command("backup", backup)
+        self.until_all_go_on()  # The store changes after the backup.
+        with self.writer.turn:
+            self.restore_began = time.monotonic_ns()
+            self.cluster.kill_all()
+            for node in self.cluster.nodes.values():
+                shutil.rmtree(node.data)
+            self.cluster.start()
+            self.cluster.wait_until_ready()
+            command("restore", backup, "--force")  # The contenders may already hold locks in the new cluster.
+            with self.cluster.client(self.cluster.wait_for_leader()) as client:
+                items = client.scan_all(b"c/")
+            self.writer.digests[max(self.writer.digests) + 2**39] = digest_of([])
+            for revision in sorted({revision for *_, revision in items}):
+                self.writer.record([item for item in items if item[2] <= revision])
+        # A lock from the midst of the restore may have been overwritten. Its holder learns so at its next renewal.
+        time.sleep(5)
+        self.restore_ended = time.monotonic_ns()
+
+    def check_copies(self):
+        digests = dict(self.writer.digests)
+        revisions = sorted(digests)
+        names = {"-", *(driver.name for driver in self.drivers)}
+        for driver in (driver for driver in self.drivers if driver.role == "follow"):
+            copies = [(int(revision), digest) for revision, digest in driver.printed("copy")]
+            for revision, digest in (copy for copy in copies if copy[0] <= revisions[-1]):
+                written = revisions[bisect.bisect_right(revisions, revision) - 1]
+                self.assertEqual(digest, digests[written], f"the copy of {driver.name} at revision {revision}")
+            self.assertLessEqual({name for name, in driver.printed("leader")}, names)
+            print(f"{driver.name}: {len(copies)} states of the copy, {len(driver.printed('leader'))} leaders")
+
+    def check_holds(self):
+        def meets_restore(hold):
+            return hold.begin < self.restore_ended and hold.end > self.restore_began
+
+        holds = sorted((hold for driver in self.drivers if driver.role == "contend" for hold in driver.holds()),
+                       key=lambda hold: (hold.lock, hold.begin))
+        lost = [hold for hold in holds if hold.ending == "lost"]
+        self.assertEqual([hold for hold in lost if not self.restore_began < hold.end < self.restore_ended], [],
+                         "healthy holders have lost their locks")
+        for hold in holds:
+            if hold.begin < self.restore_began < hold.end and hold.lock not in ("shared", "boss"):
+                self.assertIn(hold, lost, "a holder has not learnt of the restore")
+        for earlier, later in itertools.pairwise(hold for hold in holds if not meets_restore(hold)):
+            if earlier.lock == later.lock:
+                self.assertTrue(earlier.end < later.begin and earlier.token < later.token, (earlier, later))
+        print(f"{len(holds)} holds, {len(lost)} lost at the restore")
+
+
+if __name__ == "__main__":
+    unittest.main()
