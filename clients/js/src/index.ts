@@ -16,6 +16,6 @@ export { RaftbusError } from "./values.js";
 export type {
   Appended, CallOptions, Change, Counted, Data, Deleted, DeletedKeys, Expiry, Fields, History,
   Incremented, Item, KeyVersion, LeaseInfo, LeaseLike, Lifetime, MachineResult, Member, NodeLike,
-  Page, Quota, Range, SetExpiry, Value, Written,
+  OpenRange, Page, Quota, Range, SetExpiry, Value, Written,
 } from "./values.js";
 export type { Watch } from "./watch.js";

@@ -20,8 +20,8 @@ import {
 } from "./values.js";
 import type {
   Appended, CallOptions, Counted, Data, Deleted, DeletedKeys, Expiry, Fields, History,
-  Incremented, Item, LeaseInfo, LeaseLike, Lifetime, MachineResult, Member, NodeLike, Page, Quota,
-  Range, Value, Written,
+  Incremented, Item, LeaseInfo, LeaseLike, Lifetime, MachineResult, Member, NodeLike, OpenRange, Page,
+  Quota, Range, Value, Written,
 } from "./values.js";
 import { Watch } from "./watch.js";
 
@@ -209,24 +209,24 @@ export class Operations {
   }
 
   /** Counts the keys of a range. */
-  async count(range: Range, options?: ReadOptions): Promise<Counted> {
-    const fields = checkedRange("count", range, "min_revision", "max_revision");
+  async count(range: OpenRange, options?: ReadOptions): Promise<Counted> {
+    const fields = withBounds(checkedRange("count", range, "min_revision", "max_revision"));
     return readCounted(await this.#read("COUNT", fields, checked("count", options, READ)));
   }
 
   /** Returns up to 1,000 keys of a range, without values, in the order of the property `by`. */
-  async sortedKeys(range: Range, by: "revision" | "created" | "version",
+  async sortedKeys(range: OpenRange, by: "revision" | "created" | "version",
     options?: ReadOptions & { limit?: number; reverse?: boolean }): Promise<Page> {
     options = checked("sortedKeys", options, [...READ, "limit", "reverse"]);
-    const fields = { ...checkedRange("sortedKeys", range), sort: by, keys_only: true,
+    const fields = { ...withBounds(checkedRange("sortedKeys", range)), sort: by, keys_only: true,
       limit: options.limit, reverse: options.reverse, with_version: by !== "revision",
       needs_version: KEY_VERSIONS };
     return readPage(await this.#read("SCAN", fields, options));
   }
 
   /** The keys of a range in order, as one page or more. */
-  async *pages(range: Range, options?: ScanOptions): AsyncGenerator<Page, void> {
-    const keys = checkedRange("scan", range);
+  async *pages(range: OpenRange, options?: ScanOptions): AsyncGenerator<Page, void> {
+    const keys = withBounds(checkedRange("scan", range));
     options = checked("scan", options, SCAN);
     const { limit = Infinity, pageSize = PAGE_SIZE, keysOnly, reverse, oneRevision = true } = options;
     if (limit < 1) throw new RangeError(`limit must be at least 1, not ${limit}: omit it to read all keys`);
@@ -257,7 +257,7 @@ export class Operations {
   }
 
   /** The items of pages(), one by one. */
-  async *scan(range: Range, options?: ScanOptions): AsyncGenerator<Item, void> {
+  async *scan(range: OpenRange, options?: ScanOptions): AsyncGenerator<Item, void> {
     for await (const { items } of this.pages(range, options)) yield* items;
   }
 
@@ -272,8 +272,7 @@ export class Operations {
     const given = checked("watch", options, WATCH);
     const { after, incarnation, prev, only, timeoutMs = this.#timeoutMs, signal } = given;
     const from = after === undefined ? undefined : after + 1;
-    const keys = checkedKeys("watch", target, ["key", "prefix", "start", "end"]);
-    if ("start" in keys && !("end" in keys)) keys.no_end = true;
+    const keys = withBounds(checkedKeys("watch", target, ["key", "prefix", "start", "end"]));
     const fields = { ...keys, from, incarnation, prev, only, ...versionFields(given) };
     return new Watch(this.#calls, fields, timeoutMs ?? DEFAULT_TIMEOUT_MS, signal);
   }
@@ -470,6 +469,12 @@ export class Operations {
 
 function versionFields({ withVersion }: VersionOptions): Fields {
   return withVersion ? { with_version: withVersion, needs_version: KEY_VERSIONS } : {};
+}
+
+/** One bound alone selects the keys up to the last one, or from the first one. */
+function withBounds(keys: Fields): Fields {
+  if ("end" in keys) return { start: "", ...keys };
+  return "start" in keys ? { ...keys, no_end: true } : keys;
 }
 
 /** The first bytes after all keys with this prefix; undefined if the range has no end. */

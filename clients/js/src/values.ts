@@ -20,6 +20,9 @@ export type Fields = Record<string, any>;
 /** The keys with a prefix, which may stand alone, or from `start` to before `end`. */
 export type Range = Data | { prefix: Data } | { start: Data; end: Data };
 
+/** A read may omit one bound. */
+export type OpenRange = Range | { start: Data } | { end: Data };
+
 /** What ends a call early: the time for all its attempts, and a signal (ABORTED). */
 export interface CallOptions { timeoutMs?: number; signal?: AbortSignal }
 
@@ -134,6 +137,8 @@ function standingFor(primitive: (result: Fields) => unknown): <T>(result: T) => 
 const asText = standingFor(({ value }) => `${value}`);
 const asNumber = standingFor(({ value }) => value);
 const asCount = standingFor(({ count }) => count);
+const asSize = standingFor(({ size }) => size);
+const asTtl = standingFor(({ ttlMs }) => ttlMs);
 const asFound = standingFor(({ found }) => found);
 
 function readVersion({ created, version, lease }: Fields): KeyVersion {
@@ -149,7 +154,7 @@ export function readItem(key: Data, reply: Fields): Item | null {
 }
 
 export function readLifetime({ found, ttl_ms: ttlMs, lease }: Fields): Lifetime | null {
-  return found ? { ttlMs, lease } : null;
+  return found ? asTtl({ ttlMs, lease }) : null;
 }
 
 export function readDeleted({ revision, found }: Fields): Deleted {
@@ -174,7 +179,7 @@ export function readIncremented({ revision, value }: Fields): Incremented {
 }
 
 export function readAppended({ revision, size }: Fields): Appended {
-  return { revision, size };
+  return asSize({ revision, size });
 }
 
 export function readCounted({ count, at = 0 }: Fields): Counted {

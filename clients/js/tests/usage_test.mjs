@@ -83,6 +83,15 @@ test("a result stands for its number or text", async (client) => {
   deepEqual([+await client.deleteRange("stands/"), +await client.delete("stands/a")], [1, 0]);
 });
 
+test("a read may omit one bound", async (client) => {
+  const keys = [Buffer.of(1, 1), Buffer.of(1, 2), Buffer.of(254, 1), Buffer.of(254, 2)];
+  await Promise.all(keys.map((key) => client.set(key, "")));
+  for (const [bound, found] of [[{ end: "\x02" }, keys.slice(0, 2)], [{ start: Buffer.of(254) }, keys.slice(2)]]) {
+    deepEqual(await Array.fromAsync(client.scan(bound, { pageSize: 1 }), ({ key }) => key), found);
+    equal((await client.count(bound)).count, 2);
+  }
+});
+
 test("a watch that nobody reads ends with its signal, and return() ends a waiting loop", async (client) => {
   const watches = async () => (await client.request("KEEPALIVE")).watches;
   const stop = new AbortController();

@@ -184,7 +184,7 @@ class Operations:
         """Carries out a transaction."""
         return read_txn(txn, await self.request("TXN", timeout, **txn.fields))
 
-    # ---- ranges: the keys with a prefix, or from `start` to before `end`
+    # ---- ranges: the keys with a prefix, or from `start` to before `end`. A read may omit one bound.
 
     async def delete_range(self, prefix: Data | None = None, *, start: Data | None = None,
                            end: Data | None = None, timeout: Seconds = None) -> DeletedKeys:
@@ -196,8 +196,8 @@ class Operations:
                     end: Data | None = None, at: int | None = None,
                     consistency: Consistency | None = None, timeout: Seconds = None) -> Counted:
         """Counts the keys of a range, as of the revision `at` if that is given."""
-        reply = await self._read("COUNT", timeout, prefix=prefix, start=start, end=end, at=at,
-                                 consistency=consistency)
+        reply = await self._read("COUNT", timeout, prefix=prefix, at=at, consistency=consistency,
+                                 **_bounds(start, end))
         return Counted(reply["count"], reply["at"])
 
     async def sorted_keys(self, prefix: Data | None = None, *, by: str = "revision",
@@ -208,7 +208,7 @@ class Operations:
         """Returns up to 1,000 keys of a range, without values, in the order of their "revision",
         "created" or "version"."""
         return read_page(await self._read(
-            "SCAN", timeout, prefix=prefix, start=start, end=end, sort=by, keys_only=True,
+            "SCAN", timeout, prefix=prefix, **_bounds(start, end), sort=by, keys_only=True,
             limit=limit, reverse=reverse, at=at, consistency=consistency,
             with_version=by != "revision", needs_version=KEY_VERSIONS))
 
@@ -226,19 +226,19 @@ class Operations:
         if limit is not None and limit < 1:
             raise ValueError(f"limit must be at least 1, not {limit}: omit it to read all keys")
         favourite = Favourite()  # only that node keeps the revision for the next page
-        no_end = None
         while True:
+            bounds = _bounds(start, end)
             if limit is not None:
                 page_size = min(limit, PAGE_SIZE if page_size is None else page_size)
             try:
                 page = read_page(await self._read(
-                    "SCAN", timeout, favourite, prefix=prefix, start=start, end=end, no_end=no_end,
+                    "SCAN", timeout, favourite, prefix=prefix, **bounds,
                     limit=page_size, keys_only=keys_only, reverse=reverse, at=at,
                     consistency=consistency, **version_fields(with_version)))
             except Error as error:
-                if error.code != "BAD_REQUEST" or not no_end:
+                if error.code != "BAD_REQUEST" or not bounds.get("no_end"):
                     raise
-                end, no_end = _end_for_older_node(await self.request("STATUS", timeout)), None
+                end = _end_for_older_node(await self.request("STATUS", timeout))
                 continue
             if prefix is not None:
                 start, end, prefix = prefix, _end_of(to_bytes(prefix)), None
@@ -246,7 +246,6 @@ class Operations:
                 end = page.items[-1].key
             elif page.more:
                 start = page.items[-1].key + b"\0"
-            no_end = end is None or None
             if one_revision:
                 at = page.at or None
             if limit is not None:
@@ -281,9 +280,7 @@ class Operations:
         With `prev` changes tell what the key held before; `only` leaves out the other kind."""
         fields = {"key": key, "prefix": prefix, "incarnation": incarnation, "prev": prev,
                   "only": only, "from": None if after is None else after + 1,
-                  **version_fields(with_version)}
-        if start is not None or end is not None:
-            fields |= {"start": start, "end": end, "no_end": end is None}
+                  **_bounds(start, end), **version_fields(with_version)}
         seconds = self._time_for(timeout)
         return Watch(self._connect, fields, DEFAULT_TIMEOUT if seconds is None else seconds)
 
@@ -454,6 +451,13 @@ class Operations:
 
 def _as_list(prefixes: Data | Sequence[Data] | None) -> Sequence[Data] | None:
     return [prefixes] if isinstance(prefixes, (str, bytes)) else prefixes
+
+
+def _bounds(start: Data | None, end: Data | None) -> Fields:
+    """One bound alone selects the keys up to the last one, or from the first one."""
+    if end is not None:
+        return {"start": b"" if start is None else start, "end": end}
+    return {} if start is None else {"start": start, "no_end": True}
 
 
 def _end_of(prefix: bytes) -> bytes | None:

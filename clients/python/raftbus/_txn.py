@@ -9,8 +9,8 @@ from typing import Literal
 
 from ._arguments import Duration, LeaseLike, Value, lease_id, to_ms, to_value
 from ._values import (Appended, Counted, Data, Deleted, DeletedKeys, Fields, Incremented, Item,
-                      Lifetime, Page, Written, read_deleted_keys, read_item, read_lifetime,
-                      read_page, read_taken, read_written)
+                      Lifetime, Page, Result, Written, read_deleted_keys, read_item,
+                      read_lifetime, read_page, read_taken, read_written)
 
 Property = Literal["value", "revision", "lease", "created", "version"]
 Relation = Literal["=", "!=", "<", ">"]
@@ -180,8 +180,8 @@ class Txn:
         return self
 
 
-@dataclass(frozen=True, slots=True)
-class TxnResult:
+@dataclass(frozen=True, slots=True, eq=False)
+class TxnResult(Result):
     """Whether the conditions held, and the result of each step that was carried out. It is true
     only if the conditions held."""
     succeeded: bool

@@ -27,7 +27,7 @@ class Error(Exception):
         return f"{self.code}: {self.reply['message']} (executed: {self.executed})"
 
 
-class _Result:
+class Result:
     """A dataclass that is equal to a related one with the same fields. It refuses the comparison with
     a plain value, as in `client.count(prefix) == 0`, which would always be false."""
 
@@ -38,7 +38,7 @@ class _Result:
         if isinstance(other, (int, str, bytes)):
             raise TypeError(f"{type(self).__name__} cannot be compared with {type(other).__name__}: "
                             f"compare one of its fields ({', '.join(self.__match_args__)})")
-        if isinstance(other, _Result) and (isinstance(other, type(self)) or isinstance(self, type(other))):
+        if isinstance(other, Result) and (isinstance(other, type(self)) or isinstance(self, type(other))):
             return self._values() == other._values()
         return NotImplemented
 
@@ -50,7 +50,7 @@ class _Result:
 
 
 @dataclass(frozen=True, slots=True, eq=False)
-class Item(_Result):
+class Item(Result):
     """A key, its value, and the revision of its last write."""
     key: bytes
     value: bytes
@@ -65,15 +65,15 @@ class VersionedItem(Item):
     lease: int
 
 
-@dataclass(frozen=True, slots=True)
-class Lifetime:
+@dataclass(frozen=True, slots=True, eq=False)
+class Lifetime(Result):
     """The seconds until a key or its lease expires (None: never), and the lease's id or None."""
     ttl: float | None
     lease: int | None
 
 
 @dataclass(frozen=True, slots=True, eq=False)
-class Deleted(_Result):
+class Deleted(Result):
     """The revision of a delete, and whether the key existed. It is false if the key was absent."""
     revision: int
     found: bool
@@ -83,7 +83,7 @@ class Deleted(_Result):
 
 
 @dataclass(frozen=True, slots=True, eq=False)
-class DeletedKeys(_Result):
+class DeletedKeys(Result):
     """The revision at which a range was deleted or a lease revoked, and how many keys that were.
     It is false if there were none."""
     revision: int
@@ -94,7 +94,7 @@ class DeletedKeys(_Result):
 
 
 @dataclass(frozen=True, slots=True, eq=False)
-class Written(_Result):
+class Written(Result):
     """The key that was set or deleted, the revision, and what the key held before."""
     key: bytes
     revision: int
@@ -110,7 +110,7 @@ class Taken(Written):
 
 
 @dataclass(frozen=True, slots=True, eq=False)
-class Incremented(_Result):
+class Incremented(Result):
     """The revision of an increment, and the number after it. It is false if that number is 0."""
     revision: int
     value: int
@@ -119,15 +119,15 @@ class Incremented(_Result):
         return self.value != 0
 
 
-@dataclass(frozen=True, slots=True)
-class Appended:
+@dataclass(frozen=True, slots=True, eq=False)
+class Appended(Result):
     """The revision of an append, and the bytes of the value after it."""
     revision: int
     size: int
 
 
-@dataclass(frozen=True, slots=True)
-class MachineResult:
+@dataclass(frozen=True, slots=True, eq=False)
+class MachineResult(Result):
     """The reply of a user's state machine. `revision` is the index of the command, or the last
     index that the query has seen. The object is false if the machine rejected the request."""
     value: bytes
@@ -151,7 +151,7 @@ class Page:
 
 
 @dataclass(frozen=True, slots=True, eq=False)
-class Counted(_Result):
+class Counted(Result):
     """The number of keys in a range as of the revision `at` (0 in a transaction). It is false if
     there are none."""
     count: int

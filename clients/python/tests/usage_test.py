@@ -87,6 +87,7 @@ class Arguments(WithClient):
         client.set("compared", "1")
         for call in (lambda: client.get("compared") == b"1", lambda: client.count("absent") == 0,
                      lambda: client.increment("compared") != 2, lambda: client.delete("absent") == 0,
+                     lambda: client.ttl("compared") == -1, lambda: client.txn(Txn()) == 1,
                      lambda: bool(client.lock("untaken")), lambda: client.lock("untaken")(coroutine),
                      lambda: client.set("refused", "v", if_absent=True, if_value="v"),
                      lambda: client.request("SET", key="refused", value="v", if_revision=None)):
@@ -95,6 +96,14 @@ class Arguments(WithClient):
         self.assertFalse(client.increment("zero", 0) or client.sorted_keys("absent") or client.history("absent"))
         self.assertFalse(client.txn(Txn().then(Op.take("absent"))).results[0])
         self.assertTrue(client.swap("new", "v", if_absent=True))
+
+    def test_a_read_may_omit_one_bound(self):
+        keys = [b"\1a", b"\1b", b"\xfea", b"\xfeb"]
+        for key in keys:
+            self.client.set(key, "")
+        for bound, found in ({"end": b"\2"}, keys[:2]), ({"start": b"\xfe"}, keys[2:]):
+            self.assertEqual([item.key for item in self.client.scan(**bound, page_size=1)], found)
+            self.assertEqual(self.client.count(**bound).count, 2)
 
     def test_a_key_for_a_node_without_authentication_is_named(self):
         with zmq.Context.instance().socket(zmq.ROUTER) as server:
