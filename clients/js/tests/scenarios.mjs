@@ -49,6 +49,16 @@ const scenarios = {
     await printOutcome(() => lock.release());
   },
 
+  async slow_acquisition_and_release() {
+    await client.noop();
+    print("ready");
+    await pause();
+    const lock = await acquire("job", { ttlMs: 3000 });
+    printState(lock);
+    await pause();
+    await printOutcome(() => lock.release());
+  },
+
   async default_ttl_follows_failover() {
     await using _default = await acquire("default");
     await using _explicit = await acquire("explicit", { ttlMs: 60_000 });

@@ -44,6 +44,16 @@ async def lock_outlasts_own_writes(client):
     await print_outcome(lock.release)
 
 
+async def slow_acquisition_and_release(client):
+    await client.noop()
+    print("ready")
+    await pause()
+    lock = await client.lock("job", ttl=3).acquire()
+    print_state(lock)
+    await pause()
+    await print_outcome(lock.release)
+
+
 async def default_ttl_follows_failover(client):
     async with client.lock("default"), client.lock("explicit", ttl=60):
         print("held")

@@ -15,6 +15,7 @@ import shutil
 import subprocess
 import sys
 import tempfile
+import time
 import unittest
 
 from harness import nodejs
@@ -168,6 +169,19 @@ class ScriptPackage(Package):
             cluster.wait_until_ready()
             cluster.wait_for_version()
             self.call(*self.command(f"patterns_test.{self.SUFFIX}"), RAFTBUS_ENDPOINTS=cluster.node(1).client)
+
+    def test_slow_acquisition_and_release(self):
+        """A scenario: write once, print `ready`, and pause. Take the lock `job` with a TTL of 3 s,
+        print its state, and pause. Print the outcome of its release."""
+        cluster, endpoint = self.one_node()
+        with self.scenario(endpoint) as program:
+            program.expect("ready")
+            for result in "held", "ok":
+                cluster.node(1).pause()
+                program.resume()
+                time.sleep(3.5)  # The request waits for longer than the TTL.
+                cluster.node(1).resume()
+                program.expect(result)
 
     def test_a_long_count_is_restarted_only_once(self):
         (self.app / f"count.{self.SUFFIX}").write_text({
