@@ -40,6 +40,7 @@ from harness.timing import about_timing
 SECONDS = float(os.environ.get("RAFTBUS_PATTERNS_SECONDS", "600"))
 DISK_BYTES_PER_SECOND, VALUE = 1_000_000, b"~" * 10_000
 OVERLOAD_SECONDS = 15  # longer than the TTL of a lock
+OVERLOAD_TIMEOUT_MS = 30_000  # so that the queue of writes is longer than that TTL, too
 PAUSE_SECONDS = 7  # longer than a node keeps the watch of a silent client
 PATIENCE = 90  # seconds; a lock whose holder was killed, or whose release was refused, has to expire first
 
@@ -244,7 +245,7 @@ class Soak(unittest.TestCase):
             for number in range(rate * OVERLOAD_SECONDS):
                 time.sleep(max(start + number / rate - time.monotonic(), 0))
                 client = clients[number % len(clients)]
-                client.send("SET", key=f"load/{number % 100}", value=VALUE, timeout_ms=10_000)
+                client.send("SET", key=f"load/{number % 100}", value=VALUE, timeout_ms=OVERLOAD_TIMEOUT_MS)
                 sent[client] += 1
             outcomes = collections.Counter(client.receive(PATIENCE).get("error", "ok") for client in sent.elements())
         print(dict(outcomes), flush=True)
@@ -294,6 +295,7 @@ class Soak(unittest.TestCase):
         holds = sorted((hold for driver in self.drivers if driver.role == "contend" for hold in driver.holds()),
                        key=lambda hold: (hold.lock, hold.begin))
         lost = [hold for hold in holds if hold.ending == "lost"]
+        self.maxDiff = None
         self.assertEqual([hold for hold in lost if not self.restore_began < hold.end < self.restore_ended], [],
                          "healthy holders have lost their locks")
         for hold in holds:
