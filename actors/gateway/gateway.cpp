@@ -51,9 +51,15 @@ std::uint64_t bytes_of(const ClientFrame& frame, const client::Decoded& decoded)
            (scan && scan->sort ? 2 * SortedKeys::kKeyBytesMax : 0);
 }
 
-// Leases must survive a flood of other requests, and probes must get an answer.
-bool may_use_reserve(Op op) {
-    return op == kOp<client::Renew> || op == kOp<client::Status>;
+bool renews_lock(const client::Operation& operation) {
+    const auto* set = std::get_if<client::Set>(&operation);
+    return set != nullptr && set->renews_lock();
+}
+
+// Leases and locks must survive a flood of other requests, and probes must get an answer.
+bool may_use_reserve(const client::Operation& operation) {
+    const Op op = client::op_of(operation);
+    return op == kOp<client::Renew> || op == kOp<client::Status> || renews_lock(operation);
 }
 
 template <class... Functions>
@@ -166,7 +172,8 @@ std::optional<Failure> Gateway::refusal_of(const ClientFrame& frame, const clien
     const Op op = client::op_of(request.operation);
     const std::uint64_t bytes = bytes_of(frame, decoded);
     if (const auto full = in_flight_.full(frame.route.view(), bytes);
-        full && !(may_use_reserve(op) && in_flight_.fits_reserve(frame.route.view(), bytes)))
+        full &&
+        !(may_use_reserve(request.operation) && in_flight_.fits_reserve(frame.route.view(), bytes)))
         return Failure{ErrorCode::busy, *full};
     if (request.needs_version && !waits)
         if (const auto refusal = versions_.refusal(*request.needs_version))
@@ -257,7 +264,8 @@ void Gateway::begin(RequestKey key, const client::Request& request, auth::Caller
         command.session = request.session->session;
         command.seq = request.session->seq;
     }
-    if (command.kind == CommandKind::set) return writes_.add(key, command);
+    if (command.kind == CommandKind::set)
+        return writes_.add(key, command, {.lock_renewals = renews_lock(operation)});
     // The decoder should have refused whatever the log cannot hold, but no request may stop a node.
     const char* const fault = validate(command);
     const std::optional<WriteCost> steps = fault ? std::nullopt : cost_of_steps(command);

@@ -47,6 +47,7 @@ REQUESTS = {"machine": ("APPLY", f"sleep {1000 // CAPACITY}"), "disk": ("SET", "
             "lists": ("SCAN", "list/"), "queries": ("QUERY", f"sleep {1000 // CAPACITY}"),
             "link": ("SET", "~" * VALUE_BYTES), "mixed": ("MIXED", "~")}
 POLITE_REQUEST, POLITE_RATE = ("SET", "polite"), 10
+PATIENT = {"timeout_ms": 300_000, "seconds": 301}
 ON_SLOW_LINKS = ("link", "mixed")
 CLIENTS = {"machine": ("embedded", "cpp", "python", "js"), "disk": ("cpp", "python", "js", "go"),
            "lists": ("cpp", "python", "js", "go", "etcd"), "queries": ("embedded", "cpp", "python", "js"),
@@ -63,7 +64,7 @@ class Call:
 
 
 class Probe(threading.Thread):
-    """Times the renewals of a lease of three seconds, and linearizable reads, on a connection of its own."""
+    """Times the renewals of a lease of three seconds, and linearizable reads, each on a connection of its own."""
 
     def __init__(self, cluster: Cluster) -> None:
         super().__init__(daemon=True)
@@ -74,18 +75,25 @@ class Probe(threading.Thread):
         self._elections = 0
 
     def run(self) -> None:
-        patient = {"timeout_ms": 300_000, "seconds": 301}
-        with self._cluster.client(1) as client:
-            lease, term = client.done("LEASE", ttl_ms=3000, **patient)["lease"], client.done("STATUS")["term"]
-            while not self._times or self._times[-1][0] < self._until:
-                time.sleep(0.2)
-                for op, fields in ("RENEW", {"lease": lease}), ("GET", {"key": "probe"}):
-                    began = time.monotonic()
-                    self._lease_lost |= client.ask(op, **fields, **patient).get("error") == "LEASE_EXPIRED"
-                    self._times.append((began, time.monotonic() - began))
+        with self._cluster.client(1) as client, concurrent.futures.ThreadPoolExecutor() as beside:
+            lease, term = client.done("LEASE", ttl_ms=3000, **PATIENT)["lease"], client.done("STATUS")["term"]
+            reads = beside.submit(self._repeat, "GET", key="probe")
+            self._repeat("RENEW", lease=lease)
+            reads.result()
             self._elections = client.done("STATUS")["term"] - term
         if self._elections:
             print(self._cluster.log_tails(), file=sys.stderr)  # The logs show whether a node has stalled.
+
+    def _repeat(self, op: str, **fields: object) -> None:
+        """As in a client library, a renewal does not wait for the program's reads."""
+        began = 0.0
+        with self._cluster.client(1) as client:
+            while began < self._until:
+                time.sleep(0.2)
+                began = time.monotonic()
+                if client.ask(op, **fields, **PATIENT).get("error") == "LEASE_EXPIRED":
+                    self._lease_lost = True
+                self._times.append((began, time.monotonic() - began))
 
     def finish(self, until: float) -> list[str]:
         """Probes until that time, and returns the probe's four cells."""

@@ -84,6 +84,12 @@ struct Set {
     bool plain() const {
         return !lease && !previous && !sequence && !keep_ttl && !keep_value && !existing;
     }
+    // Returns true if the request is small, and only gives an unchanged key a new time to live.
+    bool renews_lock() const {
+        constexpr std::size_t kBytesMax = 4 << 10;
+        return ttl_ms && condition.if_value == value && key.size() + value.size() <= kBytesMax &&
+               plain();
+    }
     std::uint32_t min_version() const {
         if (keep_value || existing || with_version || version_for_lease(lease))
             return kKnowsKeyVersions;

@@ -178,6 +178,32 @@ TEST(LargeWrites, LeaveABoundedRoomForTheSmallWritesOfOtherConnections) {
     EXPECT_EQ(node.sent<Propose>().count, 16U);
 }
 
+Json renewal_of_lock(const std::string& value, const std::string& if_value) {
+    return {
+        {"op", "SET"}, {"key", "lock/a"}, {"value", value}, {"if_value", if_value}, {"ttl_ms", 9}};
+}
+
+TEST_F(Appends, AreOvertakenOnlyByABoundedNumberOfLockRenewals) {
+    node.ask_all(appends(kWindow + 1));
+    node.sent<Propose>();
+    const std::string large(5'000, 'v');
+    Json permanent = renewal_of_lock("mine", "mine");
+    permanent.erase("ttl_ms");
+    node.ask_all({renewal_of_lock("new", "old"), renewal_of_lock(large, large), permanent});
+    EXPECT_EQ(node.count<Propose>(), 0U);
+    node.ask_all(std::vector(2 * WritePacer::kLockRenewalsMax, renewal_of_lock("mine", "mine")));
+    EXPECT_EQ(node.sent<Propose>().count, WritePacer::kLockRenewalsMax);
+}
+
+TEST(Renewals, OfLocksMayExceedTheLimitOnRequests) {
+    GatewayScene node({.requests_max = 64, .requests_per_client_max = 64});
+    node.ask_all(std::vector(64, testing::set(1, "k")));
+    node.ask(renewal_of_lock("mine", "mine"));
+    EXPECT_TRUE(node.take_replies().empty());
+    node.ask(renewal_of_lock("new", "old"));
+    testing::expect_failure(node.reply(), "BUSY", "no");
+}
+
 TEST(Renewals, CountByTheirLeasesAgainstTheBytesInFlight) {
     GatewayScene node({.bytes_max = 200'000});
     const Json renew{{"op", "RENEW"}, {"leases", std::vector(1'000, 1)}};

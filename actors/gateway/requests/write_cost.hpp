@@ -16,20 +16,23 @@ struct WriteCost {
     // These steps can take any time: a walk over a range of keys, or a command of a user's machine.
     std::uint64_t walks = 0;
     std::uint64_t small_bytes = 0;  // This part of `bytes` belongs to small writes.
+    std::uint64_t lock_renewals = 0;
 
     void operator+=(const WriteCost& other) {
         bytes += other.bytes;
         lookups += other.lookups;
         walks += other.walks;
         small_bytes += other.small_bytes;
+        lock_renewals += other.lock_renewals;
     }
     void operator-=(const WriteCost& other) {
         bytes -= other.bytes;
         lookups -= other.lookups;
         walks -= other.walks;
         small_bytes -= other.small_bytes;
+        lock_renewals -= other.lock_renewals;
     }
-    RAFTBUS_STATE(bytes, lookups, walks, small_bytes);
+    RAFTBUS_STATE(bytes, lookups, walks, small_bytes, lock_renewals);
 };
 
 }  // namespace raftbus

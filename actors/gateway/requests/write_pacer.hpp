@@ -38,6 +38,8 @@ public:
     // The window of bytes aims at no longer latency, because renewals of leases share the log.
     static constexpr Duration kLatencyMax = std::chrono::seconds(2);
     static constexpr Duration kAbandonedFor = std::chrono::seconds(10);
+    // Up to this many renewals of locks may be in the log, whatever else waits.
+    static constexpr std::uint64_t kLockRenewalsMax = 512;
 
     explicit WritePacer(const InFlight& in_flight) : in_flight_(in_flight) {}
 
@@ -54,6 +56,7 @@ public:
     // Returns true if a new write may be proposed at once. Otherwise, call hold(). One large write
     // can fill the window, so new small writes keep the least window for themselves.
     bool admits(RequestKey key, const WriteCost& cost) const {
+        if (cost.lock_renewals > 0 && sum_.lock_renewals < kLockRenewalsMax) return true;
         const bool reserved = cost.small_bytes > 0 && sum_.small_bytes < kLeastWindows.bytes;
         return (reserved ? steps_fit(cost) : fits(cost)) &&
                (waiting_.empty() ||
@@ -90,6 +93,9 @@ public:
     void on_leader_changed(Moment now);
 
 private:
+    // It stands for the unloaded latency as long as that cannot be measured.
+    static constexpr Duration kAssumedLatency = std::chrono::milliseconds(350);
+
     struct Proposed {
         BatchNumber batch;
         Moment at;
@@ -121,7 +127,7 @@ private:
     PaceWindow bytes_{kLeastWindows.bytes, kFirstWindows.bytes};
     PaceWindow lookups_{kLeastWindows.lookups, kFirstWindows.lookups};
     PaceWindow walks_{kLeastWindows.walks, kFirstWindows.walks};
-    Duration unloaded_latency_{};                 // The latency that no smaller window removes.
+    Duration unloaded_latency_ = kAssumedLatency;  // The latency that no smaller window removes.
     Duration waiting_timeout_ = 2 * kLatencyMax;  // The timeout of the last write that had to wait.
     std::uint64_t other_bytes_ = 0;               // All that other nodes have put into the log.
     ServiceTime time_in_log_;
