@@ -27,7 +27,7 @@ enum class Exit : int {
     sim_stuck = 11,      // no progress although all faults have healed
     sim_crashed = 12,    // a check inside an actor failed
     sim_undecided = 13,  // the history was too hard to judge
-    lock_lost = 74,      // `raftbus lock`: the lock was lost, and the command ended
+    lock_lost = 74,      // `raftbus lock`: the lock was lost while the command ran
     fatal = 70,          // `raftbus node`: a failed disk or a bug
     interrupted = 130,   // SIGINT
     terminated = 143,    // SIGTERM

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "toolkit/client/held_lock.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "clients/cpp/core/lock_holder.hpp"
@@ -12,15 +13,18 @@ namespace raftbus::cli {
 // where exceptions and further calls are allowed.
 class HeldLock::Holding final : public core::LockHolder::Listener {
 public:
-    Holding(Client& through, const std::string& name, Duration ttl, std::optional<Duration> wait)
+    Holding(Client& through, const std::string& name, std::optional<Duration> chosen_ttl,
+            std::optional<Duration> wait)
         : client(through), claim(core::LockClaim::draw(name)) {
         Core& core = *client.core_;
-        // A renewal gives up on a node early enough to try another one.
-        holder.emplace(core.loop, core.nodes, core.calls, *this, claim,
-                       core::LockHolder::Terms{ttl / std::chrono::milliseconds(1),
-                                               wait,
-                                               {client.timeout(), client.outlasts_failover()},
-                                               ttl / 8});
+        core::LockHolder::Terms terms{.wait = wait,
+                                      .timeout = {client.timeout(), client.outlasts_failover()}};
+        if (chosen_ttl) {
+            terms.ttl_ms = *chosen_ttl / std::chrono::milliseconds(1);
+            // A renewal gives up on a node early enough to try another one.
+            terms.renewal_patience = std::min(*chosen_ttl / 8, core::kQuickPatience);
+        }
+        holder.emplace(core.loop, core.nodes, core.calls, *this, claim, terms);
     }
 
     // Returns the reply to the last attempt, or throws the Failure for its absence.
@@ -45,11 +49,13 @@ public:
     std::optional<Client::Fate> attempt;  // The attempt whose reply has not been taken yet.
     std::optional<v1::Failure> failure;
     std::optional<std::uint64_t> token;
+    Duration ttl{};
     Moment certain_until;
     bool removed = false;
 
 private:
     void on_request(NativeRequest& request) override {
+        ttl = holder->ttl();
         if (client.observer_ != nullptr) client.observer_->prepare(request);
     }
     void on_outcome(const Outcome<core::Reply>& outcome, const core::Attempt& last) override {
@@ -62,7 +68,7 @@ private:
     void on_lost(core::Renewal::Loss loss) override { removed = loss == core::Renewal::Loss::gone; }
 };
 
-HeldLock::HeldLock(Client& client, const std::string& name, Duration ttl,
+HeldLock::HeldLock(Client& client, const std::string& name, std::optional<Duration> ttl,
                    std::optional<Duration> wait)
     : holding_(std::make_unique<Holding>(client, name, ttl, wait)) {}
 
@@ -102,7 +108,7 @@ HeldLock::Release HeldLock::release() try {
     const Client& like = holding_->client;
     like.core_->calls.close();
     Client releasing(like.endpoints(), kReleaseTimeout, like.key(), like.context());
-    const Reply reply = releasing.call(holding_->claim.release_request(), Effect::reads);
+    const Reply reply = releasing.call(holding_->claim.release_request(), Effect::writes_once);
     if (reply.ok()) return Release::done;
     return reply.error() == ErrorCode::condition_failed ? Release::not_held : Release::failed;
 } catch (const Failure&) {
@@ -111,6 +117,10 @@ HeldLock::Release HeldLock::release() try {
 
 const std::string& HeldLock::key() const {
     return holding_->claim.key;
+}
+
+Duration HeldLock::ttl() const {
+    return holding_->ttl;
 }
 
 std::uint64_t HeldLock::token() const {

@@ -12,8 +12,10 @@ namespace raftbus::cli {
 // The lock is renewed only during keep(). Destroying the object does not release it.
 class HeldLock {
 public:
-    // Sends nothing yet. `wait` limits the wait for another holder; nullopt means no limit.
-    HeldLock(Client& client, const std::string& name, Duration ttl, std::optional<Duration> wait);
+    // Sends nothing yet. Without `ttl`, the lock outlasts a failover of this cluster. `wait` limits
+    // the wait for another holder; nullopt means no limit.
+    HeldLock(Client& client, const std::string& name, std::optional<Duration> ttl,
+             std::optional<Duration> wait);
     ~HeldLock();
 
     // Returns false if another holder has the lock until the wait is over. Calls `on_held` whenever
@@ -25,15 +27,15 @@ public:
     void keep(Duration at_most, int descriptor);
     enum class Release {
         done,
-        // The key was gone or had another holder. An earlier attempt of this release, whose reply
-        // was lost, may also have deleted it.
-        not_held,
-        failed,  // The lock is left to expire.
+        not_held,  // The key was gone or had another holder.
+        failed,    // The lock is left to expire.
     };
     // Ends the renewals, and tries to release the lock.
     Release release();
 
     const std::string& key() const;
+    // Returns zero if no attempt to take the lock has begun.
+    Duration ttl() const;
     // The fencing token is greater than that of every earlier holder.
     std::uint64_t token() const;
     // The lock is held at least until then, unless it was removed.

@@ -1,8 +1,8 @@
 # The core of every client in C++: connections, retries, sessions, watches and locks.
 # libraftbus gives it a thread and types; the command (toolkit/client/) turns its loop itself.
 add_library(raftbus_core OBJECT
- body.cpp calls.cpp endpoints.cpp link.cpp lock_holder.cpp loop.cpp nodes.cpp renewal.cpp
- user_files.cpp watch.cpp)
+ body.cpp calls.cpp cluster_identity.cpp endpoints.cpp link.cpp lock_holder.cpp loop.cpp nodes.cpp
+ renewal.cpp user_files.cpp watch.cpp)
 if(NOT DEFINED CMAKE_UNITY_BUILD)
     set_target_properties(raftbus_core PROPERTIES UNITY_BUILD ON)
 endif()

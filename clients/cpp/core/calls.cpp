@@ -13,7 +13,7 @@ namespace {
 constexpr std::size_t kRequestBytesMax = kMessageBytesMax - 100;  // room for an attempt's numbers
 constexpr Duration kSlack = 250ms;  // for the reply that a node sends at the deadline
 constexpr Duration kFirstPause = 2ms, kLongestPause = 200ms;
-constexpr Duration kQuickPatience = 1s, kLongestPatience = 10min;
+constexpr Duration kLongestPatience = 10min;
 
 const Value* field_of(const Value::Map& fields, std::string_view name) {
     for (const auto& [field, value] : fields)
@@ -25,6 +25,7 @@ Request::Kind kind_of(std::string_view op) {
     if (op == client::kInfo<client::QueryMachine>.name) return Request::Kind::query;
     if (op == client::kInfo<client::Scan>.name || op == client::kInfo<client::Count>.name)
         return Request::Kind::scan;
+    if (op == client::kInfo<client::Renew>.name) return Request::Kind::renewal;
     if (op == "NOOP") return Request::Kind::write;  // A node accepts this spelling too.
     const auto& rows = client::kOperations.rows;
     const auto* row = std::ranges::find(rows, op, &client::OpInfo::name);
@@ -116,7 +117,7 @@ Calls::Pending::Pending(Calls& calls, Request&& asked, Finish&& then)
       search(steady_now()),
       began(search),
       deadline(began + request.timeout.time),
-      patience(kQuickPatience),
+      patience(request.patience),
       pause(kFirstPause),
       exchange(calls.loop_, Exchange::Replies::one,
                [this, &calls](Outcome<Reply>&& reply) { calls.on_reply(*this, std::move(reply)); }),
@@ -133,8 +134,7 @@ void Calls::start(Request&& request, Finish&& finish) {
         call.patience = kLongestPatience;  // and it would hold up a window
         return attempt(call);
     }
-    const bool scans = call.request.kind == Request::Kind::scan;
-    Window& window = scans ? scans_ : call.request.reads() ? reads_ : writes_;
+    Window& window = window_for(call.request.kind);
     call.window = &window;
     call.in_window.bytes = bytes;
     call.in_window.began = call.began;
@@ -145,6 +145,12 @@ void Calls::start(Request&& request, Finish&& finish) {
         attempt(call);
     };
     await_admission(call);
+}
+
+Window& Calls::window_for(Request::Kind kind) {
+    if (kind == Request::Kind::write) return writes_;
+    if (kind == Request::Kind::scan) return scans_;
+    return kind == Request::Kind::renewal ? renewals_ : reads_;
 }
 
 // Extends the deadline first. Only a call that is delayed needs this.
@@ -180,6 +186,7 @@ void Calls::close() {
     writes_.clear();
     reads_.clear();
     scans_.clear();
+    renewals_.clear();
     opener_ = nullptr;
 }
 
@@ -254,6 +261,9 @@ void Calls::on_reply(Pending& call, Outcome<Reply>&& reply) {
     if (reply && !opening) return finish(call, std::move(reply));
     if (reply) {
         session_ = reply.value()[Field::session].number();
+        // A restore ends all sessions. The client must notice it before a lock is taken in a new
+        // one.
+        call.exchange.link().refresh_status();
         if (session_ != 0) return attempt(call);
         return finish(call, Failure{Code::other, "the reply to SESSION contains no session ID"});
     }

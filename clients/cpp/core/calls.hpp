@@ -15,6 +15,9 @@ namespace raftbus::v1::detail {
 // A node closes the connection on a longer message (docs/reference/protocol.md, Limits).
 inline constexpr std::size_t kMessageBytesMax = 16 << 20;
 
+// A node usually gets this long for a first attempt.
+inline constexpr Duration kQuickPatience = 1s;
+
 // What a call has sent last.
 struct Attempt {
     std::string endpoint;
@@ -29,8 +32,9 @@ struct Request {
     enum class Kind {
         write,
         read,
-        scan,        // a read of many keys, which must not delay other reads such as renewals
-        query,       // a read that runs the user's code, which may be slow or crash its node
+        scan,     // a read of many keys, which must not delay other reads
+        renewal,  // of a lease or a lock; it is repeated like a read, and waits for no other kind
+        query,    // a read that runs the user's code, which may be slow or crash its node
         repeatable,  // a second execution does no harm, and one may take long
         once         // sent again only if it certainly was not executed
     };
@@ -43,13 +47,17 @@ struct Request {
     // A user has written the fields. `endpoint` is in ZeroMQ's form; empty: any node.
     Request(Value::Map fields, TimeLimit timeout, std::string endpoint = {});
 
-    bool reads() const { return kind == Kind::read || kind == Kind::scan || kind == Kind::query; }
+    bool reads() const {
+        return kind == Kind::read || kind == Kind::scan || kind == Kind::renewal ||
+               kind == Kind::query;
+    }
 
     Kind kind;
     bool in_session;              // false for a write, too, if its caller numbers it
     bool has_timeout_ms = false;  // its caller has set the field
     Body body;
     TimeLimit timeout;
+    Duration patience = kQuickPatience;  // The time for the first attempt.
     std::string at;
     // The endpoint that is asked first; it becomes that of the node that answers. May be null.
     std::shared_ptr<std::string> favourite;
@@ -97,6 +105,7 @@ private:
         Timer timer;
     };
 
+    Window& window_for(Request::Kind kind);
     Duration time_left(Pending& call) const;
     void await_admission(Pending& call);
     void attempt(Pending& call);
@@ -113,7 +122,7 @@ private:
 
     Loop& loop_;
     Nodes& nodes_;
-    Window writes_, reads_, scans_;
+    Window writes_, reads_, scans_, renewals_;
     std::pmr::list<Pending> pending_{loop_.memory()};
     std::uint64_t session_ = 0;
     const Pending* opener_ = nullptr;  // its exchange asks for a session

@@ -240,6 +240,7 @@ void Link::open_socket() {
 void Link::disconnect() {
     state_ = State::down;
     status_ = {};
+    unauthorized_ = false;
     takes_parcels_ = false;
     next_.stop();
     delayed_.stop();
@@ -253,6 +254,12 @@ void Link::disconnect() {
         if (*socket) loop_.remove_reader(socket->get(zmq::sockopt::fd));
         socket->close();
     }
+}
+
+void Link::give_up_exchanges() {
+    asking_.close();
+    while (!exchanges_.empty()) exchanges_.begin()->second->give_up();
+    next_.start(kStatusEvery, [this] { ask_status(); });
 }
 
 void Link::fail(std::string reason, bool refused) {
@@ -374,6 +381,10 @@ void Link::ask_status() {
                   kSilence);
 }
 
+void Link::refresh_status() {
+    if (rules_.standing && up()) ask_status();
+}
+
 void Link::ask_status_if_delayed() {
     if (rules_.standing || !status_.empty() || delayed_.running()) return;
     delayed_.start(kDelayedAfter, [this] {
@@ -389,7 +400,8 @@ void Link::on_status(const Outcome<Reply>& reply) {
     if (!reply && reply.failure().reply.empty()) return fail("the node does not respond");
     if (!reply && reply.failure().code == Code::bad_request) return fail(reply.failure().message);
     next_.start(kStatusEvery, [this] { ask_status(); });
-    if (!reply) return;
+    unauthorized_ = !reply && reply.failure().code == Code::unauthorized;
+    if (!reply) return loop_.tell_news();
     status_ = reply->whole();
     takes_parcels_ = status_[Field::parcel_max].number() >= kParcelBodiesMax;
     on_status_(*this);

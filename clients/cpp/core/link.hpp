@@ -96,6 +96,8 @@ public:
     // Makes status() available on a link that is not standing, but only if a reply is still
     // missing after a moment. A request that is answered in time costs no further request.
     void ask_status_if_delayed();
+    // A standing link asks for the status now, instead of within a second.
+    void refresh_status();
 
     const std::string& endpoint() const { return endpoint_; }
     bool up() const { return state_ == State::up; }
@@ -106,6 +108,10 @@ public:
     const Trouble& trouble();
     // The node's last reply to STATUS on this connection; empty before the first one.
     const Value& status() const { return status_; }
+    // Returns true if the node has refused the last STATUS because of this client's credential.
+    bool unauthorized() const { return unauthorized_; }
+    // Ends all requests as if the connection had broken, but keeps the connection.
+    void give_up_exchanges();
 
 private:
     friend class Exchange;
@@ -149,6 +155,7 @@ private:
     Trouble trouble_{"no answer"};
     bool keys_suspected_ = false;  // the node's greeting may tell more than `trouble_`
     Value status_;
+    bool unauthorized_ = false;
     std::uint64_t last_id_ = 0;
     std::pmr::map<std::uint64_t, Exchange*> exchanges_{loop_.memory()};
     std::vector<zmq::message_t> unsent_;

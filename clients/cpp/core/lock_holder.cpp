@@ -11,9 +11,10 @@ namespace {
 
 constexpr Duration kTakeAgainAfter = 100ms;
 
-Duration lock_ttl(std::int64_t ms) {
-    return std::clamp<std::chrono::milliseconds>(std::chrono::milliseconds(ms), 0ms,
-                                                 std::chrono::days(365));
+// The lock of a healthy holder must outlast a failover. Up to a third of the time to live has
+// passed when the failover begins, and `raftbus lock` needs the last third to end its command.
+std::int64_t default_ttl_ms(Duration failover_wait) {
+    return std::max<Duration>(10s, 3 * failover_wait) / 1ms;
 }
 
 }  // namespace
@@ -37,9 +38,6 @@ LockHolder::LockHolder(Loop& loop, Nodes& nodes, Calls& calls, Listener& listene
       claim_(std::move(claim)),
       terms_(terms),
       wait_until_(terms.wait ? std::optional(steady_now() + *terms.wait) : std::nullopt),
-      renewal_(loop, calls, listener,
-               {set_request({.if_value = claim_.value}), Code::condition_failed,
-                lock_ttl(terms.ttl_ms), terms.renewal_timeout}),
       next_(loop),
       limit_(loop) {}
 
@@ -48,7 +46,23 @@ Body LockHolder::set_request(const client::Condition& condition) const {
         .key = claim_.key, .value = claim_.value, .condition = condition, .ttl_ms = terms_.ttl_ms};
 }
 
+Duration LockHolder::ttl() const {
+    return std::clamp<std::chrono::milliseconds>(std::chrono::milliseconds(terms_.ttl_ms), 0ms,
+                                                 std::chrono::days(365));
+}
+
+void LockHolder::ask_for_failover_time() {
+    calls_.start({client::Status{}, terms_.timeout},
+                 while_alive(alive_, [this](Outcome<Reply>&& status) {
+                     if (!status) return listener_.on_not_taken(status.failure());
+                     terms_.ttl_ms = default_ttl_ms(failover_wait_of(status->whole()));
+                     take_after({});
+                 }));
+}
+
 void LockHolder::take() {
+    if (terms_.ttl_ms == 0 && nodes_.failover_wait() == 0s) return ask_for_failover_time();
+    if (terms_.ttl_ms == 0) terms_.ttl_ms = default_ttl_ms(nodes_.failover_wait());
     limit_.stop();
     watch_.reset();
     Body body = set_request({.if_revision = 0});
@@ -68,7 +82,18 @@ void LockHolder::on_tried(const Outcome<Reply>& reply, Moment sent) {
     if (!reply && reply.failure().code == Code::condition_failed)
         return wait_for(reply.failure().reply[Field::revision].number());
     if (!reply) return listener_.on_not_taken(reply.failure());
-    if (renewal_.begin(sent)) return listener_.on_taken(reply.value()[Field::revision].number());
+    // A restore can bring the key back, although another holder has had the lock since.
+    const auto restored = [this, timeline = nodes_.timeline()] {
+        return nodes_.timeline() != timeline;
+    };
+    renewal_.emplace(loop_, calls_, listener_,
+                     Renewal::Terms{.request = set_request({.if_value = claim_.value}),
+                                    .gone = Code::condition_failed,
+                                    .ttl = ttl(),
+                                    .timeout = ttl(),
+                                    .patience = terms_.renewal_patience,
+                                    .superseded = restored});
+    if (renewal_->begin(sent)) return listener_.on_taken(reply.value()[Field::revision].number());
     listener_.on_not_taken(
         {Code::lock_lost, "taking " + claim_.key + " took longer than it lasts: raise its ttl"});
 }

@@ -24,11 +24,12 @@ struct LockClaim {
 class LockHolder final : Watch::Listener {
 public:
     struct Terms {
+        // Zero selects the default: ten seconds, or more if a failover needs that.
         std::int64_t ttl_ms = 0;
-        std::optional<Duration>
-            wait;  // The longest wait for another holder; nullopt means no limit.
+        // The longest wait for another holder; nullopt means no limit.
+        std::optional<Duration> wait;
         TimeLimit timeout = Duration();  // The time limit of one attempt to take the lock.
-        Duration renewal_timeout{};
+        Duration renewal_patience = kQuickPatience;  // See Renewal::Terms.
     };
 
     class Listener : public Renewal::Listener {
@@ -51,8 +52,11 @@ public:
 
     // Call it once, and not from a callback of Calls.
     void take();
+    // Returns the lock's time to live. The default is known before the first attempt begins.
+    Duration ttl() const;
 
 private:
+    void ask_for_failover_time();
     Body set_request(const client::Condition& condition) const;
     void on_tried(const Outcome<Reply>& reply, Moment sent);
     void wait_for(std::uint64_t revision);
@@ -65,11 +69,11 @@ private:
     Calls& calls_;
     Listener& listener_;
     const LockClaim claim_;
-    const Terms terms_;
+    Terms terms_;
     const std::optional<Moment> wait_until_;
-    std::optional<Watch> watch_;  // It exists only while another holder has the lock.
-    Renewal renewal_;
-    Timer next_;   // It fires when the next step is due.
+    std::optional<Watch> watch_;      // It exists only while another holder has the lock.
+    std::optional<Renewal> renewal_;  // It exists once the lock is taken.
+    Timer next_;                      // It fires when the next step is due.
     Timer limit_;  // It fires when the wait is over, but never during an attempt.
     std::shared_ptr<void> alive_ = std::make_shared<char>();
 };

@@ -9,6 +9,8 @@
 namespace raftbus::v1::detail {
 namespace {
 
+constexpr Duration kSilentSeedsPatience = 200ms;
+
 // Returns MAX of the option election-timeout, which has a form such as "5110ms-6s". Returns zero
 // if the node does not report the option.
 Duration longest_election_timeout(const Value& status) {
@@ -26,10 +28,21 @@ Duration longest_election_timeout(const Value& status) {
     return {};
 }
 
+const char* why_unused(const Link& link) {
+    if (link.status().empty()) return "the node has not reported its status";
+    return cluster_id_in(link.status()).empty() ? "the node has not joined a cluster yet"
+                                                : "the node belongs to another cluster";
+}
+
 }  // namespace
 
+Duration failover_wait_of(const Value& status) {
+    const Duration longest = longest_election_timeout(status);
+    return longest > 0s ? 2 * longest + 1s : 0s;
+}
+
 Nodes::Nodes(Loop& loop, Cluster cluster)
-    : loop_(loop), cluster_(std::move(cluster)), update_(loop) {
+    : loop_(loop), cluster_(std::move(cluster)), update_(loop), first_choice_(loop) {
     connect_to(cluster_.seeds);
 }
 
@@ -63,8 +76,8 @@ bool Nodes::exhausted(Moment since) const {
 Duration Nodes::failover_wait() const {
     Duration longest{};
     for (const Link& link : links_)
-        if (works(link)) longest = std::max(longest, longest_election_timeout(link.status()));
-    return longest > 0s ? 2 * longest + 1s : 0s;
+        if (works(link)) longest = std::max(longest, failover_wait_of(link.status()));
+    return longest;
 }
 
 bool Nodes::can_lose_another(const std::vector<std::uint64_t>& lost) const {
@@ -98,8 +111,7 @@ Trouble Nodes::trouble(std::string_view at) {
     };
     for (Link& link : links_)
         if ((at.empty() || at == link.endpoint()) && (link.opened() || cluster_.rules.standing))
-            add(link.endpoint(),
-                link.up() ? Trouble{"the node belongs to another cluster"} : link.trouble());
+            add(link.endpoint(), link.up() ? Trouble{why_unused(link)} : link.trouble());
     if (all.reason.empty()) add(at, {"no known member has this address"});
     return all;
 }
@@ -119,11 +131,13 @@ bool Nodes::is_seed(const Link& link) const {
     return std::ranges::contains(cluster_.seeds, link.endpoint());
 }
 
-// From here, as through a tunnel, a member's address may lead to another cluster.
+// Any address may lead to another cluster. A node that refuses this client's credential is used
+// nevertheless, so that the caller gets its explanation.
 bool Nodes::works(const Link& link) const {
     if (!link.up()) return false;
-    return is_seed(link) ||
-           (!cluster_id_.empty() && link.status()[Field::cluster].text() == cluster_id_);
+    if (!cluster_.rules.standing || (link.unauthorized() && is_seed(link))) return true;
+    return !link.status().empty() && cluster_id_in(link.status()) == identity_.id() &&
+           (!identity_.id().empty() || is_seed(link));
 }
 
 std::list<Link>::iterator Nodes::place_of(const Link& link) {
@@ -132,19 +146,45 @@ std::list<Link>::iterator Nodes::place_of(const Link& link) {
 
 void Nodes::on_status(Link& link) {
     const Value& status = link.status();
-    if (is_seed(link)) cluster_id_ = status[Field::cluster].text();
+    if (is_seed(link)) choose_cluster(/*may_wait=*/true);
+    identity_.note(status);
     if (status[Field::role].text() == "leader")
         links_.splice(links_.begin(), links_, place_of(link));
-    if (!is_seed(link)) loop_.tell_news();  // it works once its cluster is known
-    if (!cluster_.discover || &link != pick()) return;
+    loop_.tell_news();  // The link may work now.
+    if (const Link* best = pick(); best != nullptr && cluster_.discover) discover(best->status());
+}
 
+void Nodes::discover(const Value& status) {
     std::vector<std::string> wanted = cluster_.seeds;
     for (const Value& member : status[Field::members].list())
         wanted.emplace_back(member[Field::client].text());
     // A node that does not know all addresses yet is no reason to drop a link.
     if (std::erase(wanted, "") > 0 || status[Field::members].list().empty())
         for (const Link& other : links_) wanted.push_back(other.endpoint());
-    update_.start({}, [this, wanted] { connect_to(wanted); });  // it may destroy `link`
+    update_.start({}, [this, wanted] { connect_to(wanted); });  // It may destroy the caller's link.
+}
+
+void Nodes::choose_cluster(bool may_wait) {
+    std::vector<std::string_view> reported;
+    bool awaited = false;
+    for (const std::string& seed : cluster_.seeds) {
+        const Link& link = *std::ranges::find(links_, seed, &Link::endpoint);
+        reported.push_back(cluster_id_in(link.status()));
+        awaited = awaited || (!link.down() && link.status().empty());
+    }
+    const std::string before = identity_.id();
+    identity_.choose(reported, /*awaits_more=*/may_wait && awaited);
+    if (identity_.id().empty() && may_wait && awaited && !first_choice_.running())
+        first_choice_.start(kSilentSeedsPatience, [this] {
+            choose_cluster(/*may_wait=*/false);
+            loop_.tell_news();
+        });
+    if (before.empty() || before == identity_.id()) return;
+    // Watches must not go on in the former cluster. Ending them reorders the links.
+    std::vector<Link*> former;
+    for (Link& link : links_)
+        if (cluster_id_in(link.status()) == before) former.push_back(&link);
+    for (Link* link : former) link->give_up_exchanges();
 }
 
 void Nodes::connect_to(const std::vector<std::string>& endpoints) {

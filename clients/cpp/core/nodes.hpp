@@ -7,6 +7,7 @@
 #include <list>
 #include <set>
 
+#include "clients/cpp/core/cluster_identity.hpp"
 #include "clients/cpp/core/link.hpp"
 
 namespace raftbus::v1::detail {
@@ -20,6 +21,10 @@ struct Cluster {
 
 // If a node has not accepted a connection by then, the next one is tried as well.
 inline constexpr Duration kNextNodeAfter = 50ms;
+
+// Returns the time that a call needs to outlast a failover: two of the node's longest election
+// timeouts, because a vote can be split, and a second. Returns zero if the status lacks them.
+Duration failover_wait_of(const Value& status);
 
 // With standing links it prefers the leader, and then the nodes that have not failed. Other links
 // are opened as they are needed, in the order of the seeds; it prefers the last one that has
@@ -39,9 +44,10 @@ public:
     zmq::context_t& context() const { return *cluster_.rules.context; }
     const std::string& preferred() const { return links_.front().endpoint(); }
 
-    // The time that a call needs to outlast a failover: two of the longest election timeouts that
-    // the connected nodes report, because a vote can be split, and a second. Zero if none is known.
+    // Returns the greatest failover_wait_of() among the connected nodes.
     Duration failover_wait() const;
+    // See ClusterIdentity. Only standing links notice a change.
+    std::uint64_t timeline() const { return identity_.timeline(); }
 
     // Returns true if a quorum would survive one more crash, without the `lost` nodes (0: an
     // unknown one) and the unreachable ones. Returns false if no node has reported the members.
@@ -58,13 +64,16 @@ private:
     bool works(const Link& link) const;
     std::list<Link>::iterator place_of(const Link& link);
     void on_status(Link& link);
+    void discover(const Value& status);
+    void choose_cluster(bool may_wait);
     void connect_to(const std::vector<std::string>& endpoints);
 
     Loop& loop_;
     const Cluster cluster_;
-    std::string cluster_id_;
+    ClusterIdentity identity_;
     std::list<Link> links_;  // the best one first
     Timer update_;
+    Timer first_choice_;  // It ends the wait for seeds that have not reported their cluster.
 };
 
 }  // namespace raftbus::v1::detail

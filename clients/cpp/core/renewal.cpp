@@ -13,8 +13,13 @@ Calls::Finish while_alive(const std::shared_ptr<void>& alive, Calls::Finish fini
 
 bool Renewal::begin(Moment sent) {
     if (steady_now() >= sent + terms_.ttl) return false;
+    if (terms_.superseded) await_news();
     extend(sent);
     return true;
+}
+
+void Renewal::await_news() {
+    news_.await_news(terms_.ttl, [this] { terms_.superseded() ? lose(Loss::gone) : await_news(); });
 }
 
 void Renewal::extend(Moment sent) {
@@ -29,8 +34,9 @@ void Renewal::renew_after(Duration delay) {
         const auto finish = [this, sent = steady_now()](Outcome<Reply>&& reply) {
             on_reply(reply, sent);
         };
-        calls_.start({Request::Kind::read, terms_.request, terms_.timeout},
-                     while_alive(alive_, finish));
+        Request request(Request::Kind::renewal, terms_.request, terms_.timeout);
+        request.patience = terms_.patience;
+        calls_.start(std::move(request), while_alive(alive_, finish));
     });
 }
 
@@ -45,6 +51,7 @@ void Renewal::on_reply(const Outcome<Reply>& reply, Moment sent) {
 void Renewal::lose(Loss loss) {
     next_.stop();
     limit_.stop();
+    news_.stop();
     alive_.reset();
     listener_.on_lost(loss);
 }

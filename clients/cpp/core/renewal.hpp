@@ -21,7 +21,10 @@ public:
         Body request;  // Its success starts the time to live anew. It may be executed twice.
         Code gone;     // The request fails with this code if the lease or lock no longer exists.
         Duration ttl;
-        Duration timeout;  // The time limit of one renewal.
+        Duration timeout;                    // The time limit of one renewal.
+        Duration patience = kQuickPatience;  // The time for its first attempt.
+        // Unless it is empty, it is called at the loop's news. True means that the claim is gone.
+        std::function<bool()> superseded = {};
     };
     enum class Loss { gone, unconfirmed };
 
@@ -36,13 +39,19 @@ public:
     };
 
     Renewal(Loop& loop, Calls& calls, Listener& listener, Terms terms)
-        : calls_(calls), listener_(listener), terms_(std::move(terms)), next_(loop), limit_(loop) {}
+        : calls_(calls),
+          listener_(listener),
+          terms_(std::move(terms)),
+          next_(loop),
+          limit_(loop),
+          news_(loop) {}
 
     // `sent` is when the acquiring request was sent. Returns false, and does nothing, if the time
     // to live is over already.
     bool begin(Moment sent);
 
 private:
+    void await_news();
     void extend(Moment sent);
     void renew_after(Duration delay);
     void on_reply(const Outcome<Reply>& reply, Moment sent);
@@ -54,6 +63,7 @@ private:
     Moment certain_until_;
     Timer next_;   // It fires when the next renewal is due.
     Timer limit_;  // It fires when the time to live is over.
+    Timer news_;   // It fires when the client has learnt something about its nodes.
     std::shared_ptr<void> alive_ = std::make_shared<char>();
 };
 

@@ -69,7 +69,8 @@ enum { RAFTBUS_NO_DISCOVERY = 1 }; /* use only the endpoints that are given, as 
 /* Begins to connect, and does not wait for a node. `endpoints` is "host:port,…"; NULL:
  * $RAFTBUS_ENDPOINTS, or the local cluster. `key_file` is a path or "none"; NULL: $RAFTBUS_KEY, or
  * ~/.config/raftbus/key if it exists. `timeout_ms` is for a call with all its attempts; 0: 10 s.
- * A limit of 10 s, and no other, is extended if the nodes report that a failover can take longer. */
+ * A limit of 10 s, and no other, is extended if the nodes report that a failover can take longer.
+ */
 raftbus_code raftbus_open(const char* endpoints, const char* key_file, uint32_t timeout_ms,
                           unsigned flags, raftbus_client** client, raftbus_error* error);
 /* Runs all callbacks that are left, with RAFTBUS_CLOSED if they have no outcome yet, and frees the
@@ -83,6 +84,10 @@ void raftbus_close(raftbus_client* client);
 raftbus_code raftbus_set(raftbus_client* client, const void* key, size_t key_size,
                          const void* value, size_t value_size, uint64_t* revision,
                          raftbus_error* error);
+/* As raftbus_set, but an existing key fails with RAFTBUS_CONDITION_FAILED. */
+raftbus_code raftbus_set_if_absent(raftbus_client* client, const void* key, size_t key_size,
+                                   const void* value, size_t value_size, uint64_t* revision,
+                                   raftbus_error* error);
 /* As raftbus_set, but the key keeps its TTL or lease. */
 raftbus_code raftbus_set_keep_ttl(raftbus_client* client, const void* key, size_t key_size,
                                   const void* value, size_t value_size, uint64_t* revision,
@@ -296,6 +301,10 @@ raftbus_code raftbus_scan_keys(raftbus_client* client, raftbus_range keys, unsig
                                uint64_t at, raftbus_stream** stream, raftbus_error* error);
 raftbus_code raftbus_pages_keys(raftbus_client* client, raftbus_range keys, unsigned flags,
                                 uint64_t at, raftbus_stream** stream, raftbus_error* error);
+/* As raftbus_scan_keys without RAFTBUS_WITH_VERSION, but the stream ends after `limit` keys. */
+raftbus_code raftbus_scan_first(raftbus_client* client, raftbus_range keys, uint64_t limit,
+                                unsigned flags, uint64_t at, raftbus_stream** stream,
+                                raftbus_error* error);
 /* As raftbus_watch, for any range. The flag RAFTBUS_PREFIX is not allowed. */
 raftbus_code raftbus_watch_keys(raftbus_client* client, raftbus_range keys, unsigned flags,
                                 uint64_t after, raftbus_stream** stream, raftbus_error* error);
@@ -376,8 +385,9 @@ raftbus_code raftbus_lease_keys(raftbus_client* client, uint64_t id, raftbus_ran
 
 /* ---- locks (docs/clients/coordination.md) */
 
-/* Takes a lock, which is renewed in the background and outlasts a dead holder by `ttl_ms`. Blocks
- * for `wait_ms` at most while another holder has it; negative: without a limit. */
+/* Takes a lock, which is renewed in the background and outlasts a dead holder by `ttl_ms`; 0: 10 s,
+ * or more for a slow failover. Blocks for `wait_ms` at most while another holder has it; negative:
+ * without a limit. */
 raftbus_code raftbus_lock_take(raftbus_client* client, const char* name, uint32_t ttl_ms,
                                int64_t wait_ms, raftbus_lock** lock, raftbus_error* error);
 /* The fencing token: a later holder has a greater one. */

@@ -8,9 +8,10 @@
 
 namespace raftbus::v1::detail {
 
-// T is KeyValue, Page, VersionedKey or VersionedPage.
+// T is KeyValue, Page, VersionedKey or VersionedPage. The scan ends after `limit` keys.
 template <class T>
-Stream<T> scan(const SharedEngine& engine, const KeyRange& keys, const ScanOptions& options);
+Stream<T> scan(const SharedEngine& engine, const KeyRange& keys, const ScanOptions& options,
+               std::uint64_t limit = UINT64_MAX);
 
 // T is Change or VersionedChange. `keys` has only the fields that select the keys.
 template <class T>

@@ -391,6 +391,16 @@ raftbus_code raftbus_set(raftbus_client* client, const void* key, size_t key_siz
     });
 }
 
+raftbus_code raftbus_set_if_absent(raftbus_client* client, const void* key, size_t key_size,
+                                   const void* value, size_t value_size, uint64_t* revision,
+                                   raftbus_error* error) {
+    return c::guarded(error, [&] {
+        const raftbus::Client& cluster = c::given(client, "client").client;
+        c::wait_into(revision, cluster.set_if_absent(c::view(key, key_size, "key"),
+                                                     c::view(value, value_size, "value")));
+    });
+}
+
 raftbus_code raftbus_set_keep_ttl(raftbus_client* client, const void* key, size_t key_size,
                                   const void* value, size_t value_size, uint64_t* revision,
                                   raftbus_error* error) {
@@ -653,6 +663,17 @@ raftbus_code raftbus_scan_keys(raftbus_client* client, raftbus_range keys, unsig
             *stream = new raftbus_stream{client->outbox, cluster.scan_versioned(range, options)};
         else
             *stream = new raftbus_stream{client->outbox, cluster.scan_range(range, options)};
+    });
+}
+
+raftbus_code raftbus_scan_first(raftbus_client* client, raftbus_range keys, uint64_t limit,
+                                unsigned flags, uint64_t at, raftbus_stream** stream,
+                                raftbus_error* error) {
+    return c::guarded(error, [&] {
+        c::given(stream, "stream") = nullptr;
+        const raftbus::Client& cluster = c::given(client, "client").client;
+        auto items = cluster.scan_first(c::key_range_of(keys), limit, c::scan_options(flags, at));
+        *stream = new raftbus_stream{client->outbox, std::move(items)};
     });
 }
 

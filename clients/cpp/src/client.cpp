@@ -90,8 +90,9 @@ SortBy sort_of(SortOptions::By by) {
     return by == SortOptions::By::created ? SortBy::created : SortBy::version;
 }
 
-Call<Value> refused(const SharedEngine& engine, const std::string& why) {
-    return Call<Value>([=](Call<Value>::Callback callback) {
+template <class T = Value>
+Call<T> refused(const SharedEngine& engine, const std::string& why) {
+    return Call<T>([=](Call<T>::Callback callback) {
         engine->post([=](Core*) { callback(Failure{Code::bad_call, why}); });
     });
 }
@@ -205,6 +206,15 @@ Call<Written> Client::swap(std::string_view key, std::string_view value,
 Call<VersionedWritten> Client::swap_versioned(std::string_view key, std::string_view value,
                                               const WriteOptions& options) const {
     return detail::versioned_written(engine_, detail::write_of(key, value, options), options);
+}
+
+Call<Revision> Client::set_if_absent(std::string_view key, std::string_view value,
+                                     const WriteOptions& options) const {
+    if (options.if_revision || options.if_value)
+        return detail::refused<Revision>(engine_, "set_if_absent takes no other condition");
+    WriteOptions if_absent = options;
+    if_absent.if_revision = 0;
+    return set(key, value, if_absent);
 }
 
 Call<Revision> Client::set_existing(std::string_view key, std::string_view value,
@@ -333,6 +343,11 @@ Call<DeletedKeys> Client::erase_range(std::string_view start, std::string_view e
 
 Stream<KeyValue> Client::scan_range(const KeyRange& keys, const ScanOptions& options) const {
     return detail::scan<KeyValue>(engine_, keys, options);
+}
+
+Stream<KeyValue> Client::scan_first(const KeyRange& keys, std::uint64_t limit,
+                                    const ScanOptions& options) const {
+    return detail::scan<KeyValue>(engine_, keys, options, limit);
 }
 
 Stream<Page> Client::pages_range(const KeyRange& keys, const ScanOptions& options) const {

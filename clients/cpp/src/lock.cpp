@@ -18,8 +18,7 @@ public:
     LockRenewer(Core& core, const std::shared_ptr<LockState>& state, const LockOptions& options,
                 Callback taken)
         : Renewer(core, state, std::move(taken)), state_(*state) {
-        const TimeLimit timeout = state->engine->time_for({});
-        LockHolder::Terms terms{options.ttl.count(), std::nullopt, timeout, timeout.time};
+        LockHolder::Terms terms{options.ttl.count(), std::nullopt, state->engine->time_for({})};
         if (options.wait) terms.wait = bounded(*options.wait);
         holder_.emplace(core.loop, core.nodes, core.calls,
                         static_cast<LockHolder::Listener&>(*this), state->claim, terms);
@@ -32,7 +31,21 @@ private:
         state_.token = token;
         acquired();
     }
-    void on_not_taken(const Failure& failure) override { stop(failure); }
+    void on_not_taken(const Failure& failure) override {
+        if (failure.code != Code::lock_held) return stop(failure);
+        call(state_.engine, {client::Get{state_.claim.key}, state_.engine->time_for({})},
+             [](const Reply& held) { return std::string(held[Field::value].text()); })
+            .then([this, alive = weak_from_this(), failure](const Outcome<std::string>& holder) {
+                if (const auto self = alive.lock()) stop(naming_holder(failure, holder));
+            });
+    }
+    // The holder is unknown if the lock has just been released, or if no node has answered.
+    Failure naming_holder(Failure held, const Outcome<std::string>& holder) const {
+        constexpr std::size_t kHolderBytesMax = 200;
+        if (holder && !holder->empty())
+            held.message = state_.claim.key + " is held by " + holder->substr(0, kHolderBytesMax);
+        return held;
+    }
     void on_extended(Moment certain_until) override { state_.certain_until = certain_until; }
     void on_lost(Renewal::Loss) override { stop({}); }
     void end_requests() override { holder_.reset(); }

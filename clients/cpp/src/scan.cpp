@@ -30,11 +30,12 @@ template <class T>
 class Scanner final : public Producer {
 public:
     Scanner(Core& core, SharedEngine engine, std::shared_ptr<Feed<T>> feed, const KeyRange& keys,
-            const ScanOptions& options)
+            const ScanOptions& options, std::uint64_t limit)
         : Producer(core),
           engine_(std::move(engine)),
           feed_(std::move(feed)),
           options_(options),
+          keys_left_(limit),
           start_(keys.start()),
           end_(end_of(keys)),
           as_prefix_(keys.is_prefix() && !end_) {}
@@ -42,7 +43,7 @@ public:
     void produce() override {
         if (std::exchange(fetching_, true)) return;
         client::Scan scan{.keys = client::Range{start_, end_},
-                          .limit = options_.page_size,
+                          .limit = std::min(options_.page_size, keys_left_),
                           .keys_only = options_.keys_only,
                           .consistency = on_wire(options_.consistency),
                           .reverse = options_.reverse,
@@ -81,7 +82,8 @@ private:
             return retry_with_end();
         if (!page) return stop(page.failure());
         as_prefix_ = false;
-        const bool more = page->more && !page->items.empty();
+        keys_left_ -= std::min<std::uint64_t>(keys_left_, page->items.size());
+        const bool more = page->more && !page->items.empty() && keys_left_ > 0;
         if (more && options_.reverse) end_ = key_of(page->items.back());
         if (more && !options_.reverse) start_ = key_of(page->items.back()) + '\0';
         if (options_.one_revision) options_.at = page->at;
@@ -109,6 +111,7 @@ private:
     const SharedEngine engine_;
     const std::shared_ptr<Feed<T>> feed_;
     ScanOptions options_;
+    std::uint64_t keys_left_;
     std::string start_;
     std::optional<std::string> end_;
     bool as_prefix_;  // The first page of a prefix without an end, which older nodes accept too.
@@ -120,17 +123,22 @@ private:
 }  // namespace
 
 template <class T>
-Stream<T> scan(const SharedEngine& engine, const KeyRange& keys, const ScanOptions& options) {
+Stream<T> scan(const SharedEngine& engine, const KeyRange& keys, const ScanOptions& options,
+               std::uint64_t limit) {
     const auto feed = std::make_shared<Feed<T>>(engine);
     engine->post([=](Core* core) {
-        if (core != nullptr) feed->producer = core->begin<Scanner<T>>(engine, feed, keys, options);
+        if (core != nullptr)
+            feed->producer = core->begin<Scanner<T>>(engine, feed, keys, options, limit);
     });
     return Stream<T>(feed);
 }
 
-template Stream<KeyValue> scan(const SharedEngine&, const KeyRange&, const ScanOptions&);
-template Stream<Page> scan(const SharedEngine&, const KeyRange&, const ScanOptions&);
-template Stream<VersionedKey> scan(const SharedEngine&, const KeyRange&, const ScanOptions&);
-template Stream<VersionedPage> scan(const SharedEngine&, const KeyRange&, const ScanOptions&);
+template Stream<KeyValue> scan(const SharedEngine&, const KeyRange&, const ScanOptions&,
+                               std::uint64_t);
+template Stream<Page> scan(const SharedEngine&, const KeyRange&, const ScanOptions&, std::uint64_t);
+template Stream<VersionedKey> scan(const SharedEngine&, const KeyRange&, const ScanOptions&,
+                                   std::uint64_t);
+template Stream<VersionedPage> scan(const SharedEngine&, const KeyRange&, const ScanOptions&,
+                                    std::uint64_t);
 
 }  // namespace raftbus::v1::detail

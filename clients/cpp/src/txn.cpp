@@ -22,6 +22,17 @@ Op step_of(const detail::Body& step) {
     return {step.to_value()};
 }
 
+// Values compare as bytes. A number is therefore written in digits for a test of equality, but
+// stays a number for an ordering, which the node refuses: as text, 9 is not less than 10.
+Value operand_for(std::string_view property, std::string_view relation, Value operand) {
+    if (property != "value" || relation == "<" || relation == ">") return operand;
+    if (const auto* number = std::get_if<std::int64_t>(&operand.data))
+        return blob(std::to_string(*number));
+    if (const auto* number = std::get_if<std::uint64_t>(&operand.data))
+        return blob(std::to_string(*number));
+    return operand;
+}
+
 When when_of(const client::TxnCondition& condition) {
     return {detail::Body(condition).to_value()};
 }
@@ -54,8 +65,10 @@ When When::alive(LeaseId lease) {
 
 When When::compare(std::string_view key, std::string_view property, std::string_view relation,
                    Value operand) {
-    return {Value::Map{
-        {"key", blob(key)}, {"compare", property}, {"is", relation}, {"to", std::move(operand)}}};
+    return {Value::Map{{"key", blob(key)},
+                       {"compare", property},
+                       {"is", relation},
+                       {"to", operand_for(property, relation, std::move(operand))}}};
 }
 
 When When::compare_range(std::string_view start, std::string_view end, std::string_view property,
@@ -68,7 +81,7 @@ When When::compare_range(const KeyRange& keys, std::string_view property, std::s
     Value::Map fields = detail::bound_fields(keys);
     fields.emplace_back("compare", property);
     fields.emplace_back("is", relation);
-    fields.emplace_back("to", std::move(operand));
+    fields.emplace_back("to", operand_for(property, relation, std::move(operand)));
     return {std::move(fields)};
 }
 

@@ -165,19 +165,22 @@ class Scenarios:
 
     # ---- A natural mistake is an error, or gives the natural result.
 
-    @except_in(js="every object is truthy")
+    @except_in(js="every object is truthy", cpp="a result does not convert to bool", c="a result is a number")
     def test_absent_results_are_false(self):
         """Use as a condition the results of take, delete, count and the deletion of a range, for the key or prefix
         `job`, and print `true` or `false` for each. Repeat this, but set `job` before each of the four calls."""
         with self.scenario(self.one_node()[1]) as program:
             program.expect(*4 * ["false"], *4 * ["true"])
 
+    @except_in(c="a value compares only with bytes")
     def test_ordering_refuses_number(self):
         """Set `n` to `9`. Print the outcomes of transactions with the conditions that its value is less than the
         number 10, and greater than that number. Print `true` or `false` for whether the value equals the number 9,
         and for whether it is less than the text `10`."""
         with self.scenario(self.one_node()[1]) as program:
-            program.expect("refused", "refused", "true", "false")
+            for _ in "<>":
+                self.assertIn(program.line(), ("refused", "BAD_REQUEST"))
+            program.expect("true", "false")
 
     @except_in(c="a condition is named by passing its value")
     def test_condition_without_value(self):
@@ -204,7 +207,8 @@ class Scenarios:
             self.form(other)
             own.node(1).kill()  # The other cluster has all reachable endpoints, but only half of the listed ones.
             program.resume()
-            self.assertRegex(program.line(), rf"^UNREACHABLE .*{other.node(1).client} \([^)]*another cluster")
+            address = other.node(1).client.removeprefix("tcp://")
+            self.assertRegex(program.line(), rf"^UNREACHABLE .*{address} \([^)]*another cluster")
             own.start()
             program.resume()
             program.expect("mine")

@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <type_traits>
 
 #include "raftbus/call.hpp"
 #include "raftbus/data.hpp"
@@ -46,11 +47,22 @@ struct ReadOptions {
     Revision at = 0;  // read as of it, or fail with Code::compacted; 0: the newest
 };
 
+// The operand of a write's condition. It cannot be given as a std::optional, because an empty one
+// would silently drop the condition.
+template <class T>
+struct Expected : std::optional<T> {
+    Expected() = default;
+    Expected(T value) : std::optional<T>(value) {}
+    template <class Text>
+        requires std::is_class_v<T> && std::is_convertible_v<const Text&, T>
+    Expected(const Text& text) : std::optional<T>(text) {}
+};
+
 // If a condition does not hold, the write fails with Code::condition_failed.
 struct WriteOptions {
-    std::optional<Revision> if_revision = {};       // of the key's last write; 0: the key is absent
-    std::optional<std::string_view> if_value = {};  // the key exists with this value
-    std::optional<Milliseconds> ttl = {};           // the key that is set expires after it
+    Expected<Revision> if_revision = {};       // of the key's last write; 0: the key is absent
+    Expected<std::string_view> if_value = {};  // the key exists with this value
+    std::optional<Milliseconds> ttl = {};      // the key that is set expires after it
     Timeout timeout = {};
     LeaseId lease = 0;  // instead of `ttl`: the key ends with this lease
 };
@@ -103,7 +115,8 @@ struct WatchOptions {
 };
 
 struct LockOptions {
-    Milliseconds ttl{10'000};               // the lock outlasts a dead holder by this time
+    // The lock outlasts a dead holder by this time. 0: ten seconds, or more for a slow failover.
+    Milliseconds ttl{0};
     std::optional<Milliseconds> wait = {};  // for another holder; nullopt: without a limit
 };
 
@@ -154,6 +167,9 @@ public:
     // As swap(), with the versions of the previous value. The setting key-versions must be on.
     Call<VersionedWritten> swap_versioned(std::string_view key, std::string_view value,
                                           const WriteOptions& options = {}) const;
+    // As set(), but an existing key fails with Code::condition_failed. It takes no other condition.
+    Call<Revision> set_if_absent(std::string_view key, std::string_view value,
+                                 const WriteOptions& options = {}) const;
     // As set(), but an absent key fails with Code::condition_failed.
     Call<Revision> set_existing(std::string_view key, std::string_view value,
                                 const WriteOptions& options = {}) const;
@@ -210,6 +226,9 @@ public:
     Stream<Page> pages_range(const KeyRange& keys, const ScanOptions& options = {}) const;
     Call<Counted> count_range(const KeyRange& keys, const ReadOptions& options = {}) const;
     Call<DeletedKeys> erase_range(const KeyRange& keys, Timeout timeout = {}) const;
+    // As scan_range(), but it ends after `limit` keys.
+    Stream<KeyValue> scan_first(const KeyRange& keys, std::uint64_t limit,
+                                const ScanOptions& options = {}) const;
     // As scan_range() and pages_range(), with key versions. The setting key-versions must be on.
     Stream<VersionedKey> scan_versioned(const KeyRange& keys,
                                         const ScanOptions& options = {}) const;

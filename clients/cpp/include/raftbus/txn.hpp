@@ -30,8 +30,8 @@ struct When {
     // The lease has neither expired nor been revoked.
     RAFTBUS_EXPORT static When alive(LeaseId lease);
     // The key's `property` ("value", "revision", "lease", "created" or "version") has the
-    // `relation`
-    // ("=", "!=", "<" or ">") to the operand. An absent key has no value, and its numbers are 0.
+    // `relation` ("=", "!=", "<" or ">") to the operand. An absent key has no value, and its
+    // numbers are 0. Values compare as bytes, so "<" and ">" refuse a number for them.
     RAFTBUS_EXPORT static When compare(std::string_view key, std::string_view property,
                                        std::string_view relation, Value operand);
     // The comparison holds for every key from `start` to before `end`.
