@@ -1,11 +1,8 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "cli/data/guarded_command.hpp"
 
-#include <fcntl.h>
-#include <poll.h>
 #include <signal.h>
-#include <sys/prctl.h>
-#include <sys/syscall.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -13,6 +10,7 @@
 #include <cerrno>
 #include <cstring>
 
+#include "cli/data/descendants.hpp"
 #include "toolkit/child.hpp"
 #include "toolkit/display.hpp"
 #include "toolkit/failure.hpp"
@@ -36,72 +34,59 @@ std::vector<std::string> environment_with(const GuardedCommand::Variables& varia
     return all;
 }
 
-// Runs in the child, so it calls only what is safe between fork and exec. Writes errno to `errors`
-// if exec fails.
-[[noreturn]] void become(char* const* words, char* const* variables, pid_t parent, int errors) {
-    prctl(PR_SET_PDEATHSIG, SIGKILL);
-    if (getppid() == parent) execvpe(words[0], words, variables);
-    const int error = errno;
-    (void)!::write(errors, &error, sizeof error);
-    _exit(kNotFound);
+Failure not_started(const std::string& program, int error) {
+    return {static_cast<Exit>(error == ENOENT ? kNotFound : kNotExecutable),
+            in_quotes(program) + " cannot be run: " + std::strerror(error)};
 }
 
 }  // namespace
 
-GuardedCommand::GuardedCommand(const std::vector<std::string>& words, const Variables& variables) {
+GuardedCommand::GuardedCommand(const std::vector<std::string>& words, const Variables& variables,
+                               CommandDeadlines deadlines)
+    : program_(words.at(0)), deadlines_(deadlines) {
     std::vector<std::string> own_words = words;
     std::vector<std::string> own_variables = environment_with(variables);
     const std::vector<char*> arguments = exec_array(own_words);
     const std::vector<char*> environment = exec_array(own_variables);
-    int errors[2];
-    if (pipe2(errors, O_CLOEXEC) != 0) throw Failure(Exit::refused, std::strerror(errno));
-    const pid_t parent = getpid();
-    child_ = fork();
-    if (child_ == 0) become(arguments.data(), environment.data(), parent, errors[1]);
-    close(errors[1]);
-    int error = errno;
-    if (child_ > 0) {
-        ssize_t got;
-        do got = read(errors[0], &error, sizeof error);
-        while (got < 0 && errno == EINTR);
-        if (got == 0) error = 0;  // the pipe was closed by exec
-    }
-    close(errors[0]);
-    if (error != 0) {
-        if (child_ > 0) waitpid(child_, nullptr, 0);
-        child_ = 0;
-        const int exit = error == ENOENT ? kNotFound : kNotExecutable;
-        throw Failure(static_cast<Exit>(exit),
-                      in_quotes(words[0]) + " cannot be run: " + std::strerror(error));
-    }
-    ended_ = static_cast<int>(syscall(SYS_pidfd_open, child_, 0));
+    adopt_orphans();
+    int ends[2];
+    if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0)
+        throw not_started(program_, errno);
+    socket_ = ends[0];
+    reaper_ = fork();
+    if (reaper_ == 0) become_reaper(ends[1], arguments.data(), environment.data(), deadlines);
+    const int error = errno;
+    close(ends[1]);
+    if (reaper_ > 0) return;
+    close(socket_);
+    throw not_started(program_, error);
 }
 
 GuardedCommand::~GuardedCommand() {
-    if (child_ > 0) {
-        kill(child_, SIGKILL);
-        waitpid(child_, nullptr, 0);
-    }
-    if (ended_ >= 0) close(ended_);
+    close(socket_);
+    TEMP_FAILURE_RETRY(waitpid(reaper_, nullptr, 0));
 }
 
-std::optional<int> GuardedCommand::wait(Clock::time_point until) {
-    if (status_) return status_;
-    const auto left = std::chrono::ceil<std::chrono::milliseconds>(until - Clock::now());
-    // Without a descriptor to wait for, look often.
-    const std::int64_t longest = ended_ >= 0 ? 60'000 : 20;
-    pollfd item{ended_, POLLIN, 0};
-    poll(&item, ended_ >= 0 ? 1 : 0,
-         static_cast<int>(std::clamp<std::int64_t>(left.count(), 0, longest)));
-    int status = 0;
-    if (waitpid(child_, &status, WNOHANG) != child_) return std::nullopt;
-    child_ = 0;
-    status_ = WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
-    return status_;
+void GuardedCommand::extend(CommandDeadlines deadlines) {
+    if (std::exchange(deadlines_, deadlines) != deadlines) give({.deadlines = deadlines});
 }
 
-void GuardedCommand::send(int signal) {
-    if (child_ > 0) kill(child_, signal);
+// A failure means that the reaper has ended, which ending() reports.
+void GuardedCommand::give(const ReaperOrder& order) const {
+    ::send(socket_, &order, sizeof order, MSG_DONTWAIT | MSG_NOSIGNAL);
+}
+
+std::optional<CommandEnding> GuardedCommand::ending() const {
+    CommandEnding ending;
+    ssize_t received = recv(socket_, &ending, sizeof ending, MSG_DONTWAIT);
+    // If the reaper has left an order unread, the kernel reports that first, and only once.
+    if (received < 0 && errno == ECONNRESET)
+        received = recv(socket_, &ending, sizeof ending, MSG_DONTWAIT);
+    if (received < 0) return std::nullopt;
+    if (ending.start_error != 0) throw not_started(program_, ending.start_error);
+    if (received == sizeof ending) return ending;
+    kill_descendants();  // The reaper was killed.
+    return CommandEnding{.status = 128 + SIGKILL};
 }
 
 }  // namespace raftbus::cli

@@ -1,47 +1,51 @@
 // SPDX-License-Identifier: MPL-2.0
-// guarded_command: a child process that does not outlive this one.
+// guarded_command: a command whose processes all end by a deadline, or with this process.
 //
-// Owns: its start, its signals and its end. Must not know: why it may run.
+// Owns: the reaper, which runs the command, and the socket to it. If the reaper is killed, this
+// process ends the command's processes itself. Must not know: why the command may run.
 #pragma once
 
 #include <sys/types.h>
 
-#include <chrono>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "os/clock.hpp"
+#include "cli/data/reaper.hpp"
 
 namespace raftbus::cli {
 
 class GuardedCommand {
 public:
-    using Clock = BootClock;
     using Variables = std::vector<std::pair<std::string, std::string>>;
 
-    // Starts the command with these variables in addition to the environment. If this process dies
-    // for any reason, the kernel kills the command. Throws Failure if it cannot be started: exit
-    // status 127 if there is no such command, 126 if it is not executable.
-    GuardedCommand(const std::vector<std::string>& words, const Variables& variables);
-    // Kills it if it still runs.
+    // Starts the command with these variables in addition to the environment. Throws Failure.
+    GuardedCommand(const std::vector<std::string>& words, const Variables& variables,
+                   CommandDeadlines deadlines);
+    // Terminates the processes that still run, and waits for them.
     ~GuardedCommand();
     GuardedCommand(const GuardedCommand&) = delete;
     GuardedCommand& operator=(const GuardedCommand&) = delete;
 
-    // Waits until the command has ended, `until` is reached, or this process gets a signal. Returns
-    // the exit status, or 128 + the signal's number if a signal ended the command; nullopt while it
-    // runs.
-    std::optional<int> wait(Clock::time_point until);
-    void send(int signal);
-    // It becomes readable when the command has ended. It is -1 on a kernel without pidfd.
-    int descriptor() const { return ended_; }
+    void extend(CommandDeadlines deadlines);
+    // Sends the signal only to the command itself.
+    void send(int signal) const { give({.deadlines = deadlines_, .signal = signal}); }
+    void terminate() const { give({.deadlines = deadlines_, .terminate = true}); }
+
+    // Returns nullopt while a process runs, and does not wait. Throws Failure if the command could
+    // not be started: with exit status 127 if there is no such command, and with 126 otherwise.
+    std::optional<CommandEnding> ending() const;
+    // It becomes readable when ending() has a result.
+    int descriptor() const { return socket_; }
 
 private:
-    pid_t child_ = 0;  // 0: it has ended, and its pid may be reused
-    int ended_ = -1;   // a pidfd, to be polled; -1: none
-    std::optional<int> status_;
+    void give(const ReaperOrder& order) const;
+
+    const std::string program_;
+    CommandDeadlines deadlines_;  // The reaper has been sent these.
+    pid_t reaper_ = 0;
+    int socket_ = -1;
 };
 
 }  // namespace raftbus::cli

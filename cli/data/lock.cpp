@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 #include <signal.h>
 
-#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <optional>
@@ -26,17 +25,15 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr auto kTtlDefault = 10s;
 constexpr auto kTtlMin = 2s;         // a renewal takes time, and so does ending a command
-constexpr auto kTermPatience = 5s;   // from SIGTERM to SIGKILL if the lock is already lost
 constexpr int kReleaseAttempts = 3;  // if signals interrupt them
 
-std::chrono::microseconds ttl_from(const Options& options) {
-    const auto ttl = options.duration("ttl", 1s).value_or(kTtlDefault);
-    if (ttl < kTtlMin)
+std::optional<Duration> ttl_from(const Options& options) {
+    const std::optional<Duration> ttl = options.duration("ttl", 1s);
+    if (ttl && *ttl < kTtlMin)
         throw Failure(Exit::refused,
                       fmt::format("--ttl {} is too short: the minimum is 2s", options.text("ttl")),
-                      "the lock needs time to be renewed; the default is 10s");
+                      "the lock needs time to be renewed; the default is at least 10s");
     return ttl;
 }
 
@@ -44,31 +41,29 @@ std::optional<Duration> wait_from(const Options& options) {
     return options.on("no-wait") ? Duration() : options.duration("wait", 1s);
 }
 
-BootClock::time_point on_boot_clock(Moment moment) {
-    return BootClock::time_point(moment.time_since_epoch());
-}
-
 class LockedRun {
 public:
     explicit LockedRun(Session& session)
         : session_(session),
-          ttl_(ttl_from(session.options)),
           words_(session.options.words.begin() + 1, session.options.words.end()),
-          lock_(*session.client, session.options.words[0], ttl_, wait_from(session.options)) {}
+          lock_(*session.client, session.options.words[0], ttl_from(session.options),
+                wait_from(session.options)) {}
 
     Exit run() {
         if (!acquire()) return refuse();
-        try {
-            GuardedCommand command(words_,
-                                   {{"RAFTBUS_LOCK", session_.options.words[0]},
-                                    {"RAFTBUS_FENCING_TOKEN", std::to_string(lock_.token())}});
-            const int status = guard(command);
-            if (release() == HeldLock::Release::not_held) warn_of_loss();
-            return static_cast<Exit>(status);
-        } catch (const Failure& failure) {
-            if (failure.exit != Exit::lock_lost) release();
-            throw;
-        }
+        const CommandEnding ending = run_command();
+        if (ending.has_survivors)
+            session_.output.note(
+                "some processes of the command still run, because this user may not signal them");
+        if (lock_.removed()) throw_lost("its key was deleted or replaced", ending);
+        if (ending.cut_short) throw_lost("it could not be renewed in time", ending);
+        const bool may_have_expired = steady_now() >= lock_.certain_until();
+        const HeldLock::Release released = release();
+        if (released == HeldLock::Release::not_held)
+            throw_lost("its key had expired, or was deleted or replaced", ending);
+        if (released == HeldLock::Release::failed && may_have_expired)
+            throw_lost("it could not be renewed in time", ending);
+        return static_cast<Exit>(ending.status);
     }
 
 private:
@@ -80,7 +75,8 @@ private:
                 if (session_.output.err_terminal) announce_wait();
             });
         } catch (const Failure& failure) {
-            if (failure.exit == Exit::unknown || interrupt_pending() != 0) release();
+            const bool attempted = lock_.ttl() > 0s;
+            if (attempted && (failure.exit == Exit::unknown || interrupt_pending() != 0)) release();
             throw;
         }
     }
@@ -108,22 +104,31 @@ private:
         return Exit::not_executed;
     }
 
-    // Returns the command's exit status once it has ended. Throws lock_lost.
-    int guard(GuardedCommand& command) {
-        // A signal that comes just before a wait is noticed only after it.
-        const Duration turn_max = command.descriptor() >= 0 ? 200ms : 20ms;
+    // Returns when all processes of the command have ended.
+    CommandEnding run_command() try {
+        GuardedCommand command(words_,
+                               {{"RAFTBUS_LOCK", session_.options.words[0]},
+                                {"RAFTBUS_FENCING_TOKEN", std::to_string(lock_.token())}},
+                               deadlines());
         for (;;) {
-            // The command gets the last third of the time to live to end.
-            const auto time_left = [&] { return lock_.certain_until() - ttl_ / 3 - steady_now(); };
-            lock_.keep(std::min(turn_max, time_left()), command.descriptor());
-            if (const auto status = command.wait(BootClock::now())) return *status;
+            // A signal that comes just before a wait is noticed only after it.
+            lock_.keep(200ms, command.descriptor());
+            if (const std::optional<CommandEnding> ending = command.ending()) return *ending;
             forward_signals(command);
             if (lock_.removed())
-                end(command, BootClock::now() + kTermPatience, "its key was deleted or replaced");
-            if (time_left() <= 0s)
-                end(command, on_boot_clock(lock_.certain_until()),
-                    "it could not be renewed in time");
+                command.terminate();
+            else
+                command.extend(deadlines());
         }
+    } catch (const Failure&) {
+        release();
+        throw;
+    }
+
+    // The command gets the last third of the time to live to end. Killing takes a moment too.
+    CommandDeadlines deadlines() const {
+        return {.terminate = lock_.certain_until() - lock_.ttl() / 3,
+                .kill = lock_.certain_until() - lock_.ttl() / 30};
     }
 
     void forward_signals(GuardedCommand& command) {
@@ -132,24 +137,17 @@ private:
         while (const int signal = take_signal_to_forward()) command.send(signal);
     }
 
-    [[noreturn]] void end(GuardedCommand& command, BootClock::time_point at_most, const char* why) {
-        command.send(SIGTERM);
-        while (!command.wait(at_most) && BootClock::now() < at_most) {
-        }
-        command.send(SIGKILL);
-        while (!command.wait(BootClock::time_point::max())) {
-        }
+    [[noreturn]] void throw_lost(std::string_view why, const CommandEnding& ending) const {
+        const std::string fate =
+            ending.cut_short
+                ? "the command was terminated"
+                : fmt::format(
+                      "the command exited with {}, but another holder may have run beside it",
+                      ending.status);
         throw Failure(Exit::lock_lost,
-                      fmt::format("the lock {} was lost: {}; the command was terminated",
-                                  in_quotes(session_.options.words[0]), why),
+                      fmt::format("the lock {} was lost: {}; {}",
+                                  in_quotes(session_.options.words[0]), why, fate),
                       "see `raftbus status`; a longer --ttl tolerates longer outages");
-    }
-
-    void warn_of_loss() {
-        session_.output.note(fmt::format(
-            "the key of the lock {} was already deleted or replaced when the lock was released, so "
-            "another holder may have run beside the command",
-            in_quotes(session_.options.words[0])));
     }
 
     HeldLock::Release release() {
@@ -162,12 +160,11 @@ private:
         }
         session_.output.note(
             fmt::format("the lock could not be released: its key lock/{} expires within {}",
-                        session_.options.words[0], in_words(ttl_)));
+                        session_.options.words[0], in_words(lock_.ttl())));
         return HeldLock::Release::failed;
     }
 
     Session& session_;
-    const std::chrono::microseconds ttl_;
     const std::vector<std::string> words_;
     HeldLock lock_;
     std::string announced_holder_;  // the last result of holder() that the user was shown
@@ -184,46 +181,50 @@ Exit run_lock(Session& session) {
 }  // namespace
 
 Verb lock_verb() {
-    return {.name = "lock",
-            .group = "Data",
-            .synopsis = "NAME -- COMMAND [ARGUMENT...]",
-            .summary = "run a command while holding an exclusive lock",
-            .details =
-                "Waits for the lock, runs the command, and releases the lock. On a terminal, "
-                "raftbus reports the holder while it waits. The lock is the key "
-                "lock/NAME, whose value identifies the holder, and is renewed while the command "
-                "runs. If the raftbus process dies, the command is killed and the lock expires "
-                "after --ttl. For leader election, take the same lock on several machines; "
-                "`raftbus get lock/NAME` shows the holder.\n\n"
-                "The command receives a fencing token in RAFTBUS_FENCING_TOKEN: a number greater "
-                "than the token of every earlier holder. A resource that rejects tokens lower than "
-                "the highest it has seen is safe even from a holder that was paused for longer "
-                "than --ttl.\n\n"
-                "Terminating signals (HUP, INT, QUIT, TERM, USR1, USR2 and others) are forwarded "
-                "to the command. While raftbus is waiting for the lock, these signals terminate "
-                "raftbus.\n\n"
-                "Exits with the command's exit code, or with 128 + the signal number if a signal "
-                "terminated the command. Other exit codes: 3 no node answered, 4 the lock was held "
-                "or the cluster had no leader, and the command was not run, 74 the lock was lost "
-                "and the command was terminated (SIGTERM, then "
-                "SIGKILL), 126 the command cannot be executed, 127 the command was not found.",
-            .options = {{.name = "ttl",
-                         .value = "TIME",
-                         .help = "time after which the lock expires unless it is renewed (default "
-                                 "10s, minimum 2s)"},
-                        {.name = "wait",
-                         .value = "TIME",
-                         .help = "how long to wait for the lock (default: forever)"},
-                        {.name = "no-wait", .help = "fail immediately if the lock is held"}},
-            .examples = {{{"raftbus lock nightly -- ./backup.sh", "run one backup at a time"},
-                          {"raftbus lock leader --ttl 5s -- ./serve",
-                           "elect a leader: one process serves while the others wait"},
-                          {"raftbus lock nightly --no-wait -- ./backup.sh",
-                           "exit with 4 if another process holds the lock"}}},
-            .words_min = 2,
-            .words_max = 10'000,
-            .in_shell = false,
-            .run = run_lock};
+    return {
+        .name = "lock",
+        .group = "Data",
+        .synopsis = "NAME -- COMMAND [ARGUMENT...]",
+        .summary = "run a command while holding an exclusive lock",
+        .details =
+            "Waits for the lock, runs the command, and releases the lock. On a terminal, "
+            "raftbus reports the holder while it waits. The lock is the key "
+            "lock/NAME, whose value identifies the holder, and is renewed while the command "
+            "runs. For leader election, take the same lock on several machines; "
+            "`raftbus get lock/NAME` shows the holder.\n\n"
+            "No work of the command outlasts the lock. When the command exits, the lock is lost "
+            "or the raftbus process dies, all remaining processes of the command get SIGTERM, "
+            "and SIGKILL at most five seconds later. If the cluster does not answer, they get "
+            "SIGTERM after two thirds of --ttl, and SIGKILL before the lock expires.\n\n"
+            "The command receives a fencing token in RAFTBUS_FENCING_TOKEN: a number greater "
+            "than the token of every earlier holder. A resource that rejects tokens lower than "
+            "the highest it has seen is safe even from a holder that was paused for longer "
+            "than --ttl.\n\n"
+            "Terminating signals (HUP, INT, QUIT, TERM, USR1, USR2 and others) are forwarded "
+            "to the command. While raftbus is waiting for the lock, these signals terminate "
+            "raftbus.\n\n"
+            "Exits with the command's exit code, or with 128 + the signal number if a signal "
+            "terminated the command. Other exit codes: 3 no node answered, 4 the lock was held "
+            "or the cluster had no leader, and the command was not run, 74 the lock was lost "
+            "while the command ran, 126 the command cannot be executed, 127 the command was not "
+            "found.",
+        .options = {{.name = "ttl",
+                     .value = "TIME",
+                     .help = "time after which the lock expires unless it is renewed (default "
+                             "10s, or more if the cluster's failover is slow; minimum 2s)"},
+                    {.name = "wait",
+                     .value = "TIME",
+                     .help = "how long to wait for the lock (default: forever)"},
+                    {.name = "no-wait", .help = "fail immediately if the lock is held"}},
+        .examples = {{{"raftbus lock nightly -- ./backup.sh", "run one backup at a time"},
+                      {"raftbus lock leader --ttl 5s -- ./serve",
+                       "elect a leader: one process serves while the others wait"},
+                      {"raftbus lock nightly --no-wait -- ./backup.sh",
+                       "exit with 4 if another process holds the lock"}}},
+        .words_min = 2,
+        .words_max = 10'000,
+        .in_shell = false,
+        .run = run_lock};
 }
 
 }  // namespace raftbus::cli

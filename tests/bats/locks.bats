@@ -167,10 +167,10 @@ END
     grep -q "was lost" "$out"
 }
 
-@test "a loss that only the release notices is reported" {
+@test "a loss that only the release notices: exit 74" {
     local out=$BATS_TEST_TMPDIR/out
-    "$RAFTBUS_BIN" lock brief --ttl 1h -- "$RAFTBUS_BIN" delete lock/brief >"$out" 2>&1 3>&-
-    grep -q "another holder may have run" "$out"
+    run -74 locked brief --ttl 1h -- "$RAFTBUS_BIN" delete lock/brief
+    says "exited with 0, but another holder may have run"
     "$RAFTBUS_BIN" lock brief -- true >"$out" 2>&1 3>&-
     [ ! -s "$out" ]
 }
