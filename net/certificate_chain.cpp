@@ -54,6 +54,27 @@ bool has_unknown_critical_extension(const X509* certificate) {
     return false;
 }
 
+// OpenSSL compares a wildcard with the excluded names as text, although *.example.com covers
+// db.example.com.
+bool has_wildcard_for_excluded_name(const X509* leaf, const X509* authority) {
+    const std::unique_ptr<NAME_CONSTRAINTS, decltype(&NAME_CONSTRAINTS_free)> constraints(
+        static_cast<NAME_CONSTRAINTS*>(
+            X509_get_ext_d2i(authority, NID_name_constraints, nullptr, nullptr)),
+        NAME_CONSTRAINTS_free);
+    if (!constraints) return false;
+    const std::vector<std::string> domains = alternative_names_in(leaf).domains;
+    for (int i = 0; i < sk_GENERAL_SUBTREE_num(constraints->excludedSubtrees); ++i) {
+        const GENERAL_NAME& name =
+            *sk_GENERAL_SUBTREE_value(constraints->excludedSubtrees, i)->base;
+        if (name.type != GEN_DNS) continue;
+        const std::string excluded = domain_in(name);
+        const std::size_t dot = excluded.find('.');
+        if (dot != std::string::npos && std::ranges::contains(domains, "*" + excluded.substr(dot)))
+            return true;
+    }
+    return false;
+}
+
 // Applies the rules that Go has beyond those of OpenSSL. The chain ends with its trusted link.
 ChainVerdict judge_as_go(const std::vector<X509*>& chain, Purpose purpose) {
     for (X509* const link : chain)
@@ -67,6 +88,8 @@ ChainVerdict judge_as_go(const std::vector<X509*>& chain, Purpose purpose) {
         if (link != chain.front() &&
             (X509_get_extension_flags(link) & (EXFLAG_CA | EXFLAG_V1)) == 0)
             return {X509_V_ERR_INVALID_CA, true};
+        if (link != chain.front() && has_wildcard_for_excluded_name(chain.front(), link))
+            return {X509_V_ERR_EXCLUDED_VIOLATION};
     }
     return {X509_V_OK};
 }
@@ -80,8 +103,9 @@ bool is_signed_by_trusted_namesake(X509_STORE_CTX* check, Purpose purpose) {
     const std::unique_ptr<X509, decltype(&X509_free)> issuer(found, X509_free);
     const X509_VERIFY_PARAM* const rules = X509_STORE_CTX_get0_param(check);
     const auto is_current_and_strong = [&](const X509* link) {
-        return X509_cmp_timeframe(rules, X509_get0_notBefore(link), X509_get0_notAfter(link)) ==
-                   0 &&
+        // The result is 0 for a time that cannot be compared.
+        return X509_cmp_current_time(X509_get0_notBefore(link)) < 0 &&
+               X509_cmp_current_time(X509_get0_notAfter(link)) > 0 &&
                EVP_PKEY_get_security_bits(X509_get0_pubkey(link)) >=
                    security_bits_at(X509_VERIFY_PARAM_get_auth_level(rules));
     };
@@ -114,6 +138,10 @@ ChainVerdict verify_chain(X509_STORE_CTX* check, Purpose purpose) {
     X509_VERIFY_PARAM_set_purpose(rules, X509_PURPOSE_ANY);
     // Name constraints then ignore the common name.
     X509_VERIFY_PARAM_set_hostflags(rules, X509_CHECK_FLAG_NEVER_CHECK_SUBJECT);
+    // An authority may require that the certificates below it have some policy.
+    X509_VERIFY_PARAM_set_flags(rules, X509_V_FLAG_POLICY_CHECK);
+    if (X509_VERIFY_PARAM_add0_policy(rules, OBJ_nid2obj(NID_any_policy)) != 1)
+        return {X509_V_ERR_OUT_OF_MEM};
     if (X509_verify_cert(check) != 1) {
         const int fault = X509_STORE_CTX_get_error(check);
         if (fault == X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT &&

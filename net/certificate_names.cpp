@@ -10,6 +10,23 @@
 
 namespace raftbus::net {
 
+namespace {
+
+std::string lower_case_of(std::string_view name) {
+    std::string lower(name);
+    for (char& letter : lower)
+        if (letter >= 'A' && letter <= 'Z') letter = static_cast<char>(letter - 'A' + 'a');
+    return lower;
+}
+
+}  // namespace
+
+// A final dot stays. Such a name escapes name constraints, so it must not match a host either.
+std::string domain_in(const GENERAL_NAME& name) {
+    return lower_case_of({reinterpret_cast<const char*>(ASN1_STRING_get0_data(name.d.dNSName)),
+                          static_cast<std::size_t>(ASN1_STRING_length(name.d.dNSName))});
+}
+
 AlternativeNames alternative_names_in(const X509* certificate) {
     const std::unique_ptr<GENERAL_NAMES, decltype(&GENERAL_NAMES_free)> all(
         static_cast<GENERAL_NAMES*>(
@@ -20,9 +37,7 @@ AlternativeNames alternative_names_in(const X509* certificate) {
         const GENERAL_NAME* const name = sk_GENERAL_NAME_value(all.get(), i);
         if (name->type == GEN_IPADD) names.has_addresses = true;
         if (name->type != GEN_DNS) continue;
-        names.domains.push_back(
-            canonical_domain({reinterpret_cast<const char*>(ASN1_STRING_get0_data(name->d.dNSName)),
-                              static_cast<std::size_t>(ASN1_STRING_length(name->d.dNSName))}));
+        names.domains.push_back(domain_in(*name));
     }
     return names;
 }
@@ -70,10 +85,7 @@ std::string numeric_address_of(const std::string& host) {
 
 std::string canonical_domain(std::string_view name) {
     if (name.ends_with('.')) name.remove_suffix(1);
-    std::string lower(name);
-    for (char& letter : lower)
-        if (letter >= 'A' && letter <= 'Z') letter = static_cast<char>(letter - 'A' + 'a');
-    return lower;
+    return lower_case_of(name);
 }
 
 }  // namespace raftbus::net

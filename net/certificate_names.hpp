@@ -4,7 +4,7 @@
 // As in Go, only the alternative names count for a host, and a wildcard must be a whole label.
 #pragma once
 
-#include <openssl/types.h>
+#include <openssl/x509v3.h>
 
 #include <string>
 #include <string_view>
@@ -17,6 +17,8 @@ struct AlternativeNames {
     bool has_addresses = false;
 };
 
+// Returns a name of the type GEN_DNS in lower case.
+std::string domain_in(const GENERAL_NAME& name);
 AlternativeNames alternative_names_in(const X509* certificate);
 // Returns them in the order of the subject. Go uses the last one.
 std::vector<std::string> common_names_in(const X509* certificate);

@@ -8,6 +8,12 @@
 #include "etcd/translator/methods.hpp"
 #include "etcd/transport/output_queue.hpp"
 #include "etcd/transport/session.hpp"
+#include "messages/auth/credential.hpp"
+
+// This function is new in libnghttp2 1.67, which may replace an older library after the build.
+extern "C" [[gnu::weak]] void
+nghttp2_option_set_glitch_rate_limit(  // NOLINT(*-redundant-declaration)
+    nghttp2_option* option, std::uint64_t burst, std::uint64_t rate);
 
 namespace raftbus::etcd {
 namespace {
@@ -68,6 +74,9 @@ public:
         if (name == "grpc-timeout") call_.timeout = timeout_from(value);
         if (name == "token" || name == "authorization") call_.token = token_from(value);
         if (name == "hasleader") call_.needs_leader = value == "true";
+        // A gRPC gateway sends this header, and must not lend its certificate's user to its
+        // callers.
+        if (name == "grpcgateway-accept") call_.route.credential = auth::client_credential({});
     }
 
     void on_headers_end() {
@@ -284,6 +293,9 @@ public:
         // one, and its native requests count against the same limits until they are answered.
         nghttp2_option_set_stream_reset_rate_limit(options, UINT32_MAX, UINT32_MAX);
 #endif
+        // The rest of a request that was refused early would count against the connection.
+        if (nghttp2_option_set_glitch_rate_limit != nullptr)
+            nghttp2_option_set_glitch_rate_limit(options, UINT32_MAX, UINT32_MAX);
         const int error = nghttp2_session_server_new2(&connection_.http2, callbacks, this, options);
         nghttp2_session_callbacks_del(callbacks);
         nghttp2_option_del(options);

@@ -12,7 +12,7 @@ import subprocess
 import tempfile
 import unittest
 
-from harness.certificates import ACCEPTED, HOSTS, REFUSED, WEAK, Certificates
+from harness.certificates import ACCEPTED, EVADING, HOSTS, OF_ONE_HOST, REFUSED, WEAK, Certificates
 from harness.cluster import PATIENCE, eventually, free_ports
 from etcd_api.etcd_differential_test import etcd_program
 from etcd_api.grpc_client import DATA, END_HEADERS, END_STREAM, HEADERS, RESET, SETTINGS, encode
@@ -28,9 +28,9 @@ def frame(kind, flags, stream, payload=b""):
     return len(payload).to_bytes(3) + bytes([kind, flags]) + stream.to_bytes(4) + payload
 
 
-def grpc_put(link):
+def grpc_put(link, more_headers=()):
     headers = {b":method": b"POST", b":scheme": b"http", b":authority": b"etcd", b":path": b"/etcdserverpb.KV/Put",
-               b"content-type": b"application/grpc", b"te": b"trailers"}
+               b"content-type": b"application/grpc", b"te": b"trailers", **dict(more_headers)}
     block = b"".join(bytes([0, len(name), *name, len(text), *text]) for name, text in headers.items())
     message = encode({1: b"key"})
     link.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(SETTINGS, 0, 0) + frame(HEADERS, END_HEADERS, 1, block)
@@ -41,6 +41,10 @@ def grpc_put(link):
             if kind in (DATA, RESET) or (kind == HEADERS and flags & END_STREAM):
                 return kind == DATA and payload.startswith(b"\0")
     return False
+
+
+def put_through_a_gateway(link):
+    return grpc_put(link, {b"grpcgateway-accept": b"*/*"})
 
 
 def json_put(link):
@@ -83,7 +87,7 @@ class Access(unittest.TestCase):
                 if credential in SUITES:
                     context.maximum_version = ssl.TLSVersion.TLSv1_2
                     context.set_ciphers(credential)
-                context.set_alpn_protocols(["h2"] if protocol is grpc_put else [])
+                context.set_alpn_protocols(["h2"] if protocol in (grpc_put, put_through_a_gateway) else [])
                 link = stack.enter_context(context.wrap_socket(link))
             return protocol(link)
         return False
@@ -167,6 +171,26 @@ class Access(unittest.TestCase):
         admitted = self.compare([*self.usual.server_flags(), "--bcrypt-cost=4"], commands=commands)
         self.assertEqual({triple[1:] for triple in admitted if triple[1].endswith("put")},
                          {("grpc_put", "usual"), ("grpc_put", "two-common-names")})
+
+    def test_a_grpc_gateway_does_not_lend_its_user(self):
+        for program in RAFTBUS, self.etcd:
+            with Members(scheme="https") as members:
+                members.client_flags = self.usual.client_flags()
+                members.start(program, flags=[*self.usual.server_flags(), "--bcrypt-cost=4"])
+                for command in ("user add root:top", "user grant-role root root", "user add usual:x",
+                                "user grant-role usual root", "auth enable"):
+                    members.ctl(*command.split())
+                self.assertEqual([self.succeeds(members.all[0].client, protocol, "usual")
+                                  for protocol in (grpc_put, put_through_a_gateway)], [True, False])
+
+    def test_no_certificate_evades_the_constraints_of_its_authority(self):
+        flags = [*self.usual.server_flags(), "--client-cert-allowed-hostname=db.shop.test"]
+        with Members(scheme="https") as members:
+            [member] = members.all
+            members.launch(RAFTBUS, flags=flags)
+            eventually(lambda: self.succeeds(member.client, probe, "the-host"), member.said)
+            admitted = {kind for kind in OF_ONE_HOST | EVADING if self.succeeds(member.client, probe, kind)}
+        self.assertEqual(admitted, set(OF_ONE_HOST))
 
     def test_separate_urls_for_http(self):
         server_only = self.certificates.make("server-only").server_flags()

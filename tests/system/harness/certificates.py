@@ -47,6 +47,8 @@ AUTHORITIES = {
     "server-ca": Kind({"extendedKeyUsage": "serverAuth"}),
     "list-signing-ca": Kind({"keyUsage": "cRLSign"}),
     "constrained-ca": Kind({"nameConstraints": "critical,permitted;IP:127.0.0.0/255.255.255.252"}),
+    "excluding-ca": Kind({"nameConstraints": "critical,excluded;DNS:db.shop.test"}),
+    "policy-ca": Kind({"policyConstraints": "critical,requireExplicitPolicy:0", "certificatePolicies": "1.2.3.5"}),
 }
 ACCEPTED = {
     "usual": Kind(),
@@ -94,13 +96,27 @@ REFUSED = {
     "sha224": Kind(options=("-sha224",)),
     "ed448": Kind(key="ed448"),
 }
+# These kinds are for a member that admits only db.shop.test. Older versions of Go lack some of the checks.
+NAMED = "IP:127.0.0.1,DNS:"
+OF_ONE_HOST = {
+    "the-host": Kind({"subjectAltName": NAMED + "db.shop.test"}),
+    "wildcard-for-the-host": Kind({"subjectAltName": NAMED + "*.shop.test"}),
+    "the-host-with-its-policy": Kind({"subjectAltName": NAMED + "db.shop.test", "certificatePolicies": "1.2.3.5"},
+                                     "policy-ca"),
+}
+EVADING = {
+    "excluded-host": Kind({"subjectAltName": NAMED + "db.shop.test"}, "excluding-ca"),
+    "excluded-host-with-a-dot": Kind({"subjectAltName": NAMED + "db.shop.test."}, "excluding-ca"),
+    "wildcard-for-an-excluded-host": Kind({"subjectAltName": NAMED + "*.shop.test"}, "excluding-ca"),
+    "the-host-without-its-policy": Kind({"subjectAltName": NAMED + "db.shop.test"}, "policy-ca"),
+}
 HOSTS = {
     "another-address": Kind({"subjectAltName": "IP:127.0.0.9"}),
     "another-domain": Kind({"subjectAltName": "DNS:*.shop.test"}),
     "local-name": Kind({"subjectAltName": "IP:127.0.0.9,DNS:localhost"}),
     "no-host": Kind({"subjectAltName": None}),
 }
-KINDS = AUTHORITIES | ACCEPTED | WEAK | REFUSED | HOSTS
+KINDS = AUTHORITIES | ACCEPTED | WEAK | REFUSED | OF_ONE_HOST | EVADING | HOSTS
 
 
 @dataclasses.dataclass(frozen=True)
