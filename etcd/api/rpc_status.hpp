@@ -37,9 +37,13 @@ inline std::string_view name_of(Code code) {
     return kNames[static_cast<std::size_t>(code)];
 }
 
+// The best form of an error with one of these causes depends on the method (client_errors.hpp).
+enum class ErrorCause : std::uint8_t { other, load, no_leader };
+
 struct RpcStatus {
     Code code = Code::ok;
     std::string message = {};
+    ErrorCause cause = ErrorCause::other;
 };
 
 // Clients recognize such an error by its exact text.
@@ -50,10 +54,9 @@ inline RpcStatus etcd_error(Code code, std::string_view text) {
 inline RpcStatus own_error(Code code, std::string_view text) {
     return {code, "raftbus: " + std::string(text)};
 }
-// etcd's client repeats only calls that are unavailable. It takes the code of an error from etcd's
-// text if it knows that text, and etcd's "too many requests" is final.
+// The call has had no effect, and may be repeated.
 inline RpcStatus too_many_requests() {
-    return own_error(Code::unavailable, "too many requests: try again");
+    return {Code::unavailable, "raftbus: too many requests: try again", ErrorCause::load};
 }
 inline RpcStatus server_stopped() {
     return etcd_error(Code::unavailable, "server stopped");

@@ -173,7 +173,7 @@ RpcStatus retryable_login_failure(const RpcStatus& status) {
 
 // A client that requires a leader wants its watch to end without one, but for no other reason.
 RpcStatus retryable_unless_leaderless(const RpcStatus& status) {
-    return status.message == no_leader().message ? status : retryable_login_failure(status);
+    return status.cause == ErrorCause::no_leader ? status : retryable_login_failure(status);
 }
 
 // Returns false, and ends the call, if a name is empty. No user and no role has such a name.

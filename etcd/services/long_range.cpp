@@ -20,7 +20,7 @@ public:
     void measure() {
         exchange_.leave_lists();
         const auto self = shared_from_this();
-        const auto add = [self](const std::vector<KeyView>& keys) {
+        const auto add = [self](const std::vector<KeyView>& keys, bool /*last*/) {
             self->bytes_ +=
                 self->is_json() ? self->json_of(keys).size() : EncodedKeys::size_of(keys);
             if (self->bytes_ > kGrpcMessageBytesMax) self->refuse();
@@ -51,7 +51,7 @@ private:
                    {.on_keys = std::bind_front(&LongRange::send_keys, self), .pinned = true});
     }
 
-    void send_keys(const std::vector<KeyView>& keys) {
+    void send_keys(const std::vector<KeyView>& keys, bool /*last*/) {
         if (is_json()) return exchange_.send_part(json_of(keys), bytes_);
         EncodedKeys encoded(exchange_.translator().blocks());
         encoded.add(keys);

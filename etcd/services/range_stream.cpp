@@ -14,35 +14,51 @@ constexpr std::uint64_t kChunkBytesMax = 1 << 20;
 
 constexpr std::uint32_t kRangeResponseField = 1;
 
-struct RangeStreamResponse {
-    RangeChunk range_response = {};
-    static void fields(auto& self, auto&& use) {
-        use(kRangeResponseField, "range_response", self.range_response);
-    }
-};
+// Sends keys in chunks. Kubernetes stops reading at its limit, so the chunk with the last keys must
+// have the header, `more` and `count`. It is therefore held back until those are known.
+class ChunkSender {
+public:
+    explicit ChunkSender(Exchange& exchange)
+        : exchange_(exchange),
+          chunk_(exchange.translator().blocks()),
+          memory_(exchange.translator().budget()) {}
 
-void send_chunk(Exchange& exchange, std::span<const KeyView> keys) {
-    EncodedKeys chunk(exchange.translator().blocks());
-    chunk.add(keys);
-    std::string head(2 * std::size_t{protozero::max_varint_length}, '\0');
-    protobuf::Filler out{head.data()};
-    protobuf::write_head(out, kRangeResponseField, protozero::pbf_wire_type::length_delimited,
-                         chunk.size());
-    head.resize(static_cast<std::size_t>(out.at - head.data()));
-    exchange.send_parts(chunk.take(std::move(head)));
-}
-
-void send_chunks(Exchange& exchange, std::span<const KeyView> keys) {
-    while (!keys.empty()) {
-        std::size_t count = 1;
-        for (std::uint64_t bytes = bytes_of(keys[0]); count < keys.size(); ++count) {
-            bytes += bytes_of(keys[count]);
-            if (bytes > kChunkBytesMax) break;
+    // Unless these are the `last` keys, all of them are sent at once.
+    void add(std::span<const KeyView> keys, bool last) {
+        while (!keys.empty()) {
+            std::size_t count = 1;
+            for (std::uint64_t bytes = bytes_of(keys[0]); count < keys.size(); ++count) {
+                bytes += bytes_of(keys[count]);
+                if (bytes > kChunkBytesMax) break;
+            }
+            chunk_.add(keys.first(count));
+            keys = keys.subspan(count);
+            if (!last || !keys.empty()) send({}, {});
         }
-        send_chunk(exchange, keys.first(count));
-        keys = keys.subspan(count);
+        memory_.set(chunk_.size());
     }
-}
+
+    void finish(const ResponseHeader& header, bool more, std::int64_t count) {
+        send(protobuf::encode(RangeResponse{header}),
+             protobuf::encode(RangeResponse{.more = more, .count = count}));
+        exchange_.finish();
+    }
+
+private:
+    // The fields of a RangeResponse in `before` and `after` surround the keys.
+    void send(const std::string& before, std::string after) {
+        std::string head(2 * std::size_t{protozero::max_varint_length}, '\0');
+        protobuf::Filler out{head.data()};
+        protobuf::write_head(out, kRangeResponseField, protozero::pbf_wire_type::length_delimited,
+                             before.size() + chunk_.size() + after.size());
+        head.resize(static_cast<std::size_t>(out.at - head.data()));
+        exchange_.send_parts(chunk_.take(head + before, std::move(after)));
+    }
+
+    Exchange& exchange_;
+    EncodedKeys chunk_;
+    Charge memory_;
+};
 
 std::vector<KeyView> views_of(const std::vector<KeyValue>& keys) {
     std::vector<KeyView> views;
@@ -68,16 +84,15 @@ std::optional<RpcStatus> fault_in_streamed(const RangeRequest& request) {
 
 void serve_range_stream(Exchange& exchange, RangeRequest request) {
     if (const auto fault = fault_in_streamed(request)) return exchange.finish(*fault);
-    const auto end = [&exchange, revision = request.revision](const RangeResponse& read) {
-        send_chunks(exchange, views_of(read.kvs));
-        exchange.reply(RangeStreamResponse{{.header = store_header(exchange, revision, read.header),
-                                            .more = read.more,
-                                            .count = read.count}});
+    const auto chunks = std::make_shared<ChunkSender>(exchange);
+    const auto end = [&exchange, chunks, revision = request.revision](const RangeResponse& read) {
+        chunks->add(views_of(read.kvs), /*last=*/true);
+        chunks->finish(store_header(exchange, revision, read.header), read.more, read.count);
     };
     // etcd accepts a sort target without an order. Those keys are sorted in memory, as for Range.
     RangeHooks hooks{.pinned = request.revision <= 0};
     if (Selection(request).arrives_in_order())
-        hooks.on_keys = std::bind_front(send_chunks, std::ref(exchange));
+        hooks.on_keys = std::bind_front(&ChunkSender::add, chunks);
     read_range(exchange, std::move(request), end, std::move(hooks));
 }
 

@@ -93,6 +93,9 @@ private:
     }
 
     bool stops_at_limit() const { return request_.limit > 0 && selection_.follows_keys(); }
+    bool has_reached_limit() const {
+        return stops_at_limit() && selection_.count() >= request_.limit;
+    }
 
     // A large list that has to wait discards its keys. While others wait, a read therefore begins
     // with small pages, which show cheaply whether the list is large.
@@ -125,7 +128,7 @@ private:
             rest_.range_end = last;
         else
             rest_.key = last + '\0';
-        if (stops_at_limit() && selection_.count() >= request_.limit) return count_rest();
+        if (has_reached_limit()) return count_rest();
         if (memory_.bytes() > exchange_.translator().budget().share()) return on_too_large();
         if (!hooks_.on_keys) return ask_page();
         if (is_streamed()) return ask_page_with_room();
@@ -168,7 +171,7 @@ private:
             encoded_.add(keys);
             return keep_keys(complete);
         }
-        hooks_.on_keys(std::move(keys));
+        hooks_.on_keys(std::move(keys), complete || has_reached_limit());
         return exchange_.open();
     }
 

@@ -16,7 +16,8 @@ using OnRange = std::function<void(RangeResponse response)>;
 struct RangeHooks {
     // Takes the keys page by page, as fast as the client reads, and leaves none for the response.
     // The views end with the function's call. The keys must arrive in the order of the response.
-    std::function<void(std::vector<KeyView> keys)> on_keys = {};
+    // `last` means that no further page follows.
+    std::function<void(std::vector<KeyView> keys, bool last)> on_keys = {};
     // Takes the response of a list whose keys need no sorting. Those keys are in `keys` instead of
     // the response.
     std::function<void(RangeResponse response, EncodedKeys& keys)> on_encoded = {};

@@ -139,7 +139,8 @@ private:
             response.succeeded = key->mod_revision > 0 ? holds_for(*key, compare) : holds_if_absent;
             return true;
         }
-        const auto check_keys = [&compare, &response](const std::vector<KeyView>& keys) {
+        const auto check_keys = [&compare, &response](const std::vector<KeyView>& keys,
+                                                      bool /*last*/) {
             for (const KeyView& key : keys)
                 response.succeeded = response.succeeded && holds_for(key, compare);
         };

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "etcd/translator/exchange.hpp"
 
+#include "etcd/translator/client_errors.hpp"
 #include "etcd/translator/failures.hpp"
 #include "etcd/translator/methods.hpp"
 
@@ -185,9 +186,10 @@ void Exchange::on_admitted(ListQueue::Ticket ticket) {
 
 void Exchange::finish(const RpcStatus& status) {
     if (!open()) return;
-    trace_end(status);
-    std::exchange(responder_, nullptr)->finish(reword ? reword(status) : status);
-    close(status.code);
+    const RpcStatus told = as_clients_need_it(call_, reword ? reword(status) : status);
+    trace_end(reword ? status : told);
+    std::exchange(responder_, nullptr)->finish(told);
+    close(told.code);
 }
 
 void Exchange::trace_failure(const RpcStatus& status) {

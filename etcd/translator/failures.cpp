@@ -57,7 +57,7 @@ RpcStatus status_of(const ValueView& failure) {
     if (error == ErrorCode::no_space || error == ErrorCode::quota_exceeded)
         return etcd_error(Code::resource_exhausted, "mvcc: database space exceeded");
     if (error == ErrorCode::damaged || sends_clients_away(failure)) return server_stopped();
-    if (failed_because(failure, Incident::Reason::scan_overload)) return too_many_lists();
+    if (failed_because(failure, Incident::Reason::scan_overload)) return final_too_many_requests();
     if (error == ErrorCode::busy) return too_many_requests();
     if (error == ErrorCode::too_large)
         return own_error(failed_because(failure, Incident::Reason::transaction_limit)

@@ -37,11 +37,11 @@ RpcStatus status_of(Incident::Reason reason);
 bool is_throttled(const ValueView& reply);
 
 inline RpcStatus no_leader() {
-    return etcd_error(Code::unavailable, "no leader");
+    return {Code::unavailable, "etcdserver: no leader", ErrorCause::no_leader};
 }
-// etcd's client treats this error as final. It would repeat an unavailable read until its deadline,
-// and so multiply the overload.
-inline RpcStatus too_many_lists() {
+// etcd's client treats this error as final. A list always gets it, because the client would repeat
+// an unavailable read until its deadline, and so multiply the overload.
+inline RpcStatus final_too_many_requests() {
     return etcd_error(Code::resource_exhausted, "too many requests");
 }
 inline RpcStatus permission_denied() {

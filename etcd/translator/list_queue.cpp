@@ -27,7 +27,7 @@ void ListQueue::admit_due(Moment now) {
         if (!exchange || !exchange->open()) continue;
         if (first.deadline && !waiting_.empty() &&
             list_time_.too_late(first.since, *first.deadline, now)) {
-            exchange->finish(too_many_lists());
+            exchange->finish(final_too_many_requests());
             continue;
         }
         last_route_ = route;

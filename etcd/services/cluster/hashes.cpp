@@ -29,7 +29,7 @@ void hash_keys(Exchange& exchange, std::int64_t revision, std::function<void(Has
     // The seed keeps the hash of an empty store from being 0, which would read as a missing field.
     const auto hash = std::make_shared<std::uint32_t>(crc32c("keys"));
     // A small buffer stays in the CPU's cache, unlike the encoding of a whole page.
-    const auto add = [hash](const std::vector<KeyView>& keys) {
+    const auto add = [hash](const std::vector<KeyView>& keys, bool /*last*/) {
         constexpr std::uint32_t kKvsField = 2;
         constexpr std::size_t kBufferBytes = 16 << 10;
         std::string buffer;

@@ -81,6 +81,8 @@ class LittleMemory(unittest.TestCase):
             chunks = self.chunks_of(grpc.call(RANGE_STREAM, request))
             whole = decode(grpc.call(RANGE, request)[0][0])
             self.assertTrue([key for chunk in chunks for key in chunk.get(KVS, [])] == whole.get(KVS, []), request)
+            # Kubernetes stops reading at the last key, so that chunk must be the final one.
+            self.assertEqual(KVS in chunks[-1], KVS in whole, request)
             for field in HEADER, MORE, COUNT:
                 self.assertEqual(chunks[-1].get(field), whole.get(field), request)
         for request, code, text in (({**few, SORT_ORDER: 2}, 12, "RangeStream does not support custom sort orders"),
