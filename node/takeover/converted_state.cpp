@@ -10,6 +10,7 @@
 #include "messages/crc32c.hpp"
 #include "messages/protocol/protocol.hpp"
 #include "messages/settings.hpp"
+#include "node/takeover/last_revision.hpp"
 #include "os/clock.hpp"
 #include "storage/kv/metadata/command_limits.hpp"
 #include "storage/kv/numbers.hpp"
@@ -65,7 +66,10 @@ public:
         hash_.add(hashed_);
     }
 
-    ConvertedState finish(std::uint64_t revision, const std::vector<Member>& members) {
+    void add_last_change(const ChangeRecord& change) { loader_.add_last_change(change); }
+
+    ConvertedState finish(std::uint64_t revision, bool changes_keys,
+                          const std::vector<Member>& members) {
         if (revision > kEtcdRevisionMax) refuse_revision();
         const LogIndex index(revision);
         Configuration configuration = configuration_of(members);
@@ -86,6 +90,7 @@ public:
             .configuration = {index, SharedBytes::own(encode_configuration(configuration))}};
         parts_.settings = {{"key-versions", 1, index}};
         parts_.floor = index;
+        parts_.applied_changes_keys = changes_keys;
         // This quota only counts, because the members' flags may differ. The first member that
         // starts sets its limit or removes it, and need not scan the keys.
         parts_.quotas.set_backend({.keys = result_.keys, .bytes = bytes_}, NodeId());
@@ -153,10 +158,16 @@ ConvertedState convert_state(EtcdDatabase& database, const std::string& director
         refuse_etcd_data(fmt::format("it has more than {} leases", most), "revoke some leases");
     StateConversion conversion(database.summary(), directory);
     KeyChecksummer checksummer(directory);
-    const std::uint64_t revision =
-        database.each_key(directory, std::bind_front(&StateConversion::add, &conversion),
-                          on_progress, std::bind_front(&KeyChecksummer::add, &checksummer));
-    ConvertedState state = conversion.finish(revision, members);
+    LastRevision last;
+    const auto on_change = [&](std::string_view key, std::string_view record, std::uint64_t at) {
+        checksummer.add(key, record, at);
+        last.note(key, at);
+    };
+    const std::uint64_t revision = database.each_key(
+        directory, std::bind_front(&StateConversion::add, &conversion), on_progress, on_change);
+    last.each_change(database, revision,
+                     std::bind_front(&StateConversion::add_last_change, &conversion), on_progress);
+    ConvertedState state = conversion.finish(revision, last.has_changes(revision), members);
     state.checksums =
         checksummer.finish(std::max<std::uint64_t>(database.summary().compacted, 1), revision);
     return state;

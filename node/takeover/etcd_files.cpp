@@ -272,6 +272,13 @@ std::vector<etcd::database::MemberRecord> EtcdDatabase::read_members(
             unusable_member_advice());
 }
 
+void EtcdDatabase::each_change(const etcd::database::DatabaseReader::Visit& visit,
+                               const OnProgress& on_progress) {
+    refusing_damage(name_, [&] {
+        return reader_->each_change(visit, std::bind_front(on_progress, "reading"));
+    });
+}
+
 std::uint64_t EtcdDatabase::each_key(
     const std::string& scratch_directory,
     const std::function<void(const etcd::database::KeyVersion&)>& visit,

@@ -70,6 +70,9 @@ public:
                            const std::function<void(const etcd::database::KeyVersion&)>& visit,
                            const OnProgress& on_progress,
                            const etcd::database::DatabaseReader::Visit& on_change = {});
+    // Visits every change that the database retains, the oldest first.
+    void each_change(const etcd::database::DatabaseReader::Visit& visit,
+                     const OnProgress& on_progress);
 
 private:
     const std::string path_, name_;

@@ -77,7 +77,9 @@ std::string StateView::name_of(std::uint64_t owner) const {
 
 Status StateView::go_back_to(LogIndex revision) {
     const LogIndex applied = parts_->progress.applied.index;
-    if (const LogIndex first = parts_->history.first(applied); revision < first)
+    const LogIndex compacted = parts_->floor ? parts_->floor.previous() : LogIndex();
+    if (const LogIndex first = std::max(compacted, parts_->history.first(applied));
+        revision < first)
         return Error{first == applied
                          ? "it has no history"
                          : "its history begins with revision " + std::to_string(first.value)};

@@ -368,7 +368,9 @@ std::optional<Answer> history_of(KvReading& state, const HistoryQuery& query, Sh
     const KeyInterval keys = KeyInterval::of_key(key);
     const LogIndex applied = state.applied().index, as_of = query.as_of ? query.as_of : applied;
     if (auto beyond = out_of_reach(state, keys, as_of, /*pinned=*/false)) return *beyond;
-    const LogIndex first = state.history().first(applied, keys);
+    const LogIndex floor = state.parts().floor;
+    const LogIndex first =
+        std::max(floor ? floor.previous() : floor, state.history().first(applied, keys));
 
     // A query without a revision reads the one at which its search began, while that is kept.
     if (!search || search->as_of < first)

@@ -64,7 +64,10 @@ WatchRegistry::News WatchRegistry::add(const Watch& watch, LogIndex applied, Log
     if (from > applied.next() && !watch.checked) return refuse(applied.next(), WatchEnd::ahead);
     known_from = std::max(floor, std::min(known_from, history_from(watched_key(watch), applied)));
     const bool has_past = from < (quiet_from ? quiet_from : applied.next());
-    if (has_past && from < known_from) return refuse(known_from, WatchEnd::compacted);
+    // Revisions have gaps, so the compacted ones may have had no change. The history can tell.
+    const bool may_be_in_gap = from < floor && history_from({"", true}, applied) <= from;
+    if (has_past && from < known_from && !may_be_in_gap)
+        return refuse(known_from, WatchEnd::compacted);
     State& state = watches_[watch.watch];
     state.key = watched_key(watch);
     state.with_version = watch.with_version;
@@ -75,7 +78,8 @@ WatchRegistry::News WatchRegistry::add(const Watch& watch, LogIndex applied, Log
     if (has_past) {
         state.where = Where::past;
         turns_.push_back(watch.watch);
-        state.begun = source_for(state, applied) == PastSource::history;
+        state.floor = floor;
+        state.begun = source_for(state, applied) == PastSource::history && !state.is_below_floor();
         if (state.begun) news.begun.push_back({watch.watch, from.previous(), incarnation_.id});
         return news;
     }
@@ -192,7 +196,7 @@ void WatchRegistry::gather(const Change& change, const WatchIndex& index, const 
         if (state.where != Where::present && !state.cursor.pass(at)) return;
         if (change.value_lost ||
             (state.with_version && change.event == KeyEvent::set && !change.origin))
-            return void(forgotten_[number] = at.revision);
+            return void(forgotten_[number] = std::max(forgotten_[number], at.revision));
         if (state.previous && !change.before) return void(forgotten_.try_emplace(number));
         if (full) return fall_behind(number, state, at.revision);
         std::optional<std::uint32_t>& place = places[state.previous][state.with_version];
@@ -308,6 +312,9 @@ const WatchRegistry::PastRequest* WatchRegistry::begin_read(LogIndex applied) {
         const State& state = watches_.at(number);
         reading.request.wanted.push_back({interval_of(state.key), state.cursor.next(),
                                           state.only != WatchOnly::deletes, state.previous});
+        if (state.is_below_floor())
+            reading.request.wanted.push_back(
+                {.keys = {}, .from = state.cursor.next(), .values = false, .previous = false});
     }
     return &reading.request;
 }
@@ -384,6 +391,7 @@ WatchRegistry::News WatchRegistry::read(const HistoryPiece& piece, LogIndex appl
     for (const WatchNumber number : readers)
         from = std::min(from, watches_.at(number).cursor.next());
 
+    check_floors(piece, readers);
     const WatchIndex index = begin_gathering(readers);
     const ChangePosition reached =
         piece.each(from, [&](const ChangeRecord& record, const ChangePosition& at) {
@@ -408,6 +416,18 @@ WatchRegistry::News WatchRegistry::read(const HistoryPiece& piece, LogIndex appl
     return news;
 }
 
+void WatchRegistry::check_floors(const HistoryPiece& piece,
+                                 const std::vector<WatchNumber>& readers) {
+    for (const WatchNumber number : readers) {
+        const State& state = watches_.at(number);
+        if (!state.is_below_floor()) continue;
+        const ChangePosition first_change = piece.each(
+            state.cursor.next(), [](const ChangeRecord&, const ChangePosition&) { return false; });
+        if (first_change < piece.end && first_change.revision < state.floor)
+            forgotten_[number] = state.floor.previous();
+    }
+}
+
 // Takes the readers whose next change is in the piece out of turns_. Ends those whose next revision
 // is in neither source.
 std::vector<WatchNumber> WatchRegistry::take_readers(const Reading& reading,
@@ -423,7 +443,9 @@ std::vector<WatchNumber> WatchRegistry::take_readers(const Reading& reading,
         if (asked && piece.begin <= next && next < piece.end)
             readers.push_back(number);
         else if (asked && next < piece.begin && source_for(state, applied) == PastSource::log)
-            end_compacted(number, std::min(piece.begin.revision, history_from(state.key, applied)),
+            end_compacted(number,
+                          std::max(state.floor, std::min(piece.begin.revision,
+                                                         history_from(state.key, applied))),
                           news);
         else
             turns_.push_back(number);

@@ -137,6 +137,10 @@ private:
         // whether another event follows.
         std::optional<WatchEvent> held = {};
         LogIndex overflow = {};  // the revision at which the bound stopped gathering; 0: it did not
+        // The watch began below this compaction floor, and ends if any key has changed in between.
+        LogIndex floor = {};
+
+        bool is_below_floor() const { return cursor.revision() < floor; }
     };
     struct Reading {
         PastRequest request;
@@ -159,6 +163,7 @@ private:
                 std::uint64_t bytes_max);
     std::uint32_t add_event(WatchEvent event);
     void share(WatchNumber number, State& state, std::uint32_t event);
+    void check_floors(const HistoryPiece& piece, const std::vector<WatchNumber>& readers);
     void end_forgotten(LogIndex applied, News& news);
     void return_to_the_past(WatchNumber number, State& state, WatchShare& share);
     std::vector<WatchNumber> take_readers(const Reading& reading, const HistoryPiece& piece,

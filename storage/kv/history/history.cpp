@@ -75,9 +75,14 @@ void KvHistory::trim(LogIndex applied, WallTime clock) {
     const WallTime oldest(clock.value - static_cast<std::int64_t>(limits_.time_ms * 1'000));
     if (limits_.time_ms) obsolete = std::max(obsolete, marks_.older_than(oldest));
     if (keeps_newest_ && log_.last()) obsolete = std::min(obsolete, log_.last().previous());
-    if (floor_) obsolete = std::max(obsolete, floor_.previous());
-    if (cut_.revision <= obsolete || (limits_.time_ms && cut_.clock < oldest)) cut_ = {};
+    const LogIndex compacted = floor_ ? floor_.previous() : LogIndex();
+    if (cut_.revision <= std::max(obsolete, compacted) || (limits_.time_ms && cut_.clock < oldest))
+        cut_ = {};
     begin_at(std::min(obsolete, oldest_held));
+    // The history begins no later than it must, so that it still shows whether a watch from below
+    // the floor has missed a change.
+    while (!log_.empty() && log_.oldest_ends_at() <= std::min(compacted, oldest_held))
+        begin_at(log_.oldest_ends_at());
     enforce_size();
 }
 

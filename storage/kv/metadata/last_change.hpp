@@ -71,8 +71,13 @@ public:
     void read_from(VarintReader& in) {
         if (!in.done()) current_ = {LogIndex(in.number()), LogIndex(in.number()), in.number()};
     }
-    // Completes the loading. A state that was converted from etcd has no stored revision, and its
-    // last entry is a configuration.
+    // Begins with the last revision of another store.
+    void take_over(LogIndex revision, bool changes_keys) {
+        begin_at(revision, changes_keys);
+        settled_ = current_;
+    }
+    // Completes the loading. A state that release 14 converted from etcd has no stored revision,
+    // and its last entry is a configuration.
     void loaded(LogIndex applied, bool tracked, bool at_configuration) {
         if (!tracked) current_ = {};
         if (tracked && !current_.revision) begin_at(applied, !at_configuration);

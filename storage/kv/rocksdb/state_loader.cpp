@@ -34,8 +34,12 @@ void require_space(const std::string& directory, std::uint64_t bytes) {
 // Writes ascending records into files, and adds each finished file to the database.
 class StateLoader::SortedFiles {
 public:
-    SortedFiles(rocksdb::DB& db, std::string directory, char name)
-        : db_(db), directory_(std::move(directory)), path_(directory_ + "/loading-" + name) {}
+    SortedFiles(rocksdb::DB& db, std::string directory, char name,
+                std::uint64_t file_bytes = kLoadedFileBytes)
+        : db_(db),
+          directory_(std::move(directory)),
+          path_(directory_ + "/loading-" + name),
+          file_bytes_(file_bytes) {}
 
     void put(std::string_view name, std::string_view content) {
         unchecked_bytes_ += name.size() + content.size();
@@ -47,7 +51,7 @@ public:
             require(directory_, writer_->Open(path_));
         }
         require(directory_, writer_->Put(slice(name), slice(content)));
-        if (writer_->FileSize() >= kLoadedFileBytes) end_file();
+        if (writer_->FileSize() >= file_bytes_) end_file();
     }
 
     void end_file() {
@@ -63,8 +67,29 @@ public:
 private:
     rocksdb::DB& db_;
     const std::string directory_, path_;
+    const std::uint64_t file_bytes_;
     std::optional<rocksdb::SstFileWriter> writer_;  // It exists while a file is unfinished.
     std::uint64_t unchecked_bytes_ = 0;
+};
+
+// Gives each segment of the history a file of its own. A new state has none to read or remove.
+class StateLoader::Segments final : public SegmentStore {
+public:
+    Segments(rocksdb::DB& db, const std::string& directory)
+        : files_(db, directory, kv::kSegmentPrefix, /*file_bytes=*/UINT64_MAX) {}
+
+    std::optional<std::string> read_block(std::uint64_t, std::uint64_t) override { return {}; }
+    bool has_space_for_history(std::uint64_t, std::uint64_t) override { return true; }
+    bool remove_segments(std::uint64_t, std::uint64_t) override { return true; }
+    bool write_segment(std::uint64_t segment, std::span<const std::string_view> blocks) override {
+        for (std::size_t block = 0; block < blocks.size(); ++block)
+            files_.put(kv::name_of_block(segment, block), blocks[block]);
+        files_.end_file();
+        return true;
+    }
+
+private:
+    SortedFiles files_;
 };
 
 StateLoader::StateLoader(std::string directory) : directory_(std::move(directory)) {
@@ -100,6 +125,19 @@ void StateLoader::add(std::string_view key, const KvFound& record) {
     leased_keys_->put(name_, content_);
 }
 
+void StateLoader::add_last_change(const ChangeRecord& change) {
+    if (!history_.enabled()) history_.limit({.bytes = UINT64_MAX}, LogIndex(change.revision - 1));
+    history_.add(change);
+    write_history(history_.begin_write());
+}
+
+void StateLoader::write_history(const std::shared_ptr<HistoryWrite>& write) {
+    if (!write) return;
+    Segments segments(*db_, directory_);
+    write->run(segments);
+    history_.end_write(*write);
+}
+
 void StateLoader::finish(InitialParts initial) {
     KvParts parts;
     parts.progress = std::move(initial.progress);
@@ -112,7 +150,10 @@ void StateLoader::finish(InitialParts initial) {
     leased_keys_->end_file();
     KvTable notes;
     parts.read_configuration();
+    parts.last_change.take_over(parts.progress.applied.index, initial.applied_changes_keys);
     parts.note_whole(notes);
+    history_.freeze(notes, parts.progress.applied.index);
+    write_history(history_.begin_flush());
     parts.leases.freeze()(notes);
     sample_.note_changes(notes, parts.progress.applied.index);
     if (parts.keyring.changed())

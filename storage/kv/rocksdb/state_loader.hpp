@@ -15,6 +15,7 @@
 #include "messages/auth/keyring.hpp"
 #include "messages/settings.hpp"
 #include "storage/kv/commands/changes.hpp"
+#include "storage/kv/history/history.hpp"
 #include "storage/kv/key_count/key_sample.hpp"
 #include "storage/kv/metadata/leases.hpp"
 #include "storage/kv/metadata/quotas.hpp"
@@ -31,6 +32,7 @@ struct InitialParts {
     KvProgress progress;
     std::vector<SettingValue> settings;
     LogIndex floor;
+    bool applied_changes_keys = false;  // The entry `progress.applied` has changed a key.
     auth::Keyring keyring;
     Quotas quotas;
     Leases leases;  // They have no keys, because the records name their leases.
@@ -44,16 +46,22 @@ public:
 
     // The keys ascend. The record's lease is 0, or one of the leases that finish() receives.
     void add(std::string_view key, const KvFound& record);
+    // Adds a change of the state's last revision, for the watches that have not seen it yet.
+    void add_last_change(const ChangeRecord& change);
     void finish(InitialParts initial);
 
 private:
     class SortedFiles;
+    class Segments;
+
+    void write_history(const std::shared_ptr<HistoryWrite>& write);
 
     const std::string directory_;
     std::unique_ptr<rocksdb::DB> db_;
     // The records of keys and those of their leases have separate ranges of names.
     std::unique_ptr<SortedFiles> keys_, leased_keys_;
     KeySample sample_;
+    KvHistory history_;
     std::string name_, content_;  // They are kept to reuse their memory.
 };
 
