@@ -13,6 +13,11 @@ mark_as_etcd() {
     : >"$home/as-etcd"
 }
 
+# The launcher checks a member's options with `raftbus node`, which has other defaults than etcd.
+export_timeouts_of_etcd() {
+    export RAFTBUS_ELECTION_TIMEOUT=${RAFTBUS_ELECTION_TIMEOUT:-1s-2s} RAFTBUS_HEARTBEAT=${RAFTBUS_HEARTBEAT:-100ms}
+}
+
 # exec_as_etcd I: the end of exec_node, whose arrays `options` and `paths` it uses. The command takes
 # raftbus's options only as variables.
 exec_as_etcd() {
@@ -23,8 +28,7 @@ exec_as_etcd() {
         export "RAFTBUS_${name^^}=${paths[at + 1]}"
     done
     [[ ! -e $home/n$1.ran ]] || export RAFTBUS_EXPECT_EXISTING=true
-    export RAFTBUS_ALLOW_FAULTS=true RAFTBUS_ELECTION_TIMEOUT RAFTBUS_HEARTBEAT=${RAFTBUS_HEARTBEAT:-50ms}
-    RAFTBUS_ELECTION_TIMEOUT=$(election_timeout)
+    export RAFTBUS_ALLOW_FAULTS=true
     unset "${!ETCD_@}"
     for ((i = 1; i <= size; i++)); do
         founders+=("n$i=http://127.0.0.1:$(peer_port "$i")")

@@ -21,6 +21,7 @@ need_program() {
 exec_node() {
     local i=$1 options=() paths=() cluster=()
     apply_options
+    ! is_as_etcd || export_timeouts_of_etcd
     (($# > 1)) || apply_memory_share
     add_path_options "$i"
     [[ ! -e $home/n$i.ran ]] || options+=(--expect-existing)

@@ -81,6 +81,7 @@ std::string_view colour_of_level(spdlog::level::level_enum level) {
 }
 
 std::string g_log_file;  // signal handlers can reach only globals
+std::optional<LogRotation> g_log_rotation;
 
 bool open_log_file(int flags) {
     const int fd = ::open(g_log_file.c_str(), O_WRONLY | O_CREAT | O_APPEND | flags, 0640);
@@ -90,10 +91,17 @@ bool open_log_file(int flags) {
     return true;
 }
 
+void rotate_log_file() try {
+    if (g_log_rotation && rotate_if_full(g_log_file, *g_log_rotation)) reopen_log_file();
+} catch (const std::filesystem::filesystem_error&) {
+    reopen_log_file();  // The file may have been renamed.
+}
+
 }  // namespace
 
-void log_to_file(const std::string& path) {
+void log_to_file(const std::string& path, const std::optional<LogRotation>& rotation) {
     g_log_file = path;
+    g_log_rotation = rotation;
     if (isatty(STDERR_FILENO)) fmt::print(stderr, "logging to {}, including all errors\n", path);
     if (!open_log_file(0))
         throw Failure(Exit::refused, with_reason("cannot write the log to " + path),
@@ -112,15 +120,18 @@ class StderrSink final : public spdlog::sinks::sink {
 public:
     explicit StderrSink(const std::string& format)
         : formatter_(formatter_for(format)),
-          writer_(STDERR_FILENO, [own =
-                                      std::shared_ptr(formatter_for(format))](std::uint64_t lines) {
-              const std::string text = fmt::format(
-                  "dropped {} lines of the server log, because its output was blocked or failed",
-                  lines);
-              spdlog::memory_buf_t line;
-              own->format({"raftbus", spdlog::level::warn, text}, line);
-              return std::string(line.data(), line.size());
-          }) {}
+          writer_(
+              STDERR_FILENO,
+              [own = std::shared_ptr(formatter_for(format))](std::uint64_t lines) {
+                  const std::string text = fmt::format(
+                      "dropped {} lines of the server log, because its output was blocked or "
+                      "failed",
+                      lines);
+                  spdlog::memory_buf_t line;
+                  own->format({"raftbus", spdlog::level::warn, text}, line);
+                  return std::string(line.data(), line.size());
+              },
+              LogWriter::kBytesMax, rotate_log_file) {}
 
     void log(const spdlog::details::log_msg& message) override { writer_.write(line_of(message)); }
     void flush() override { writer_.flush(); }

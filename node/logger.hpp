@@ -6,8 +6,11 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
+
+#include "node/host/log_rotation.hpp"
 
 namespace raftbus::cli {
 
@@ -40,7 +43,7 @@ private:
 
 // Makes stderr append to the file, so that the last words of libraries are there, too. Throws
 // Failure if it cannot be opened.
-void log_to_file(const std::string& path);
+void log_to_file(const std::string& path, const std::optional<LogRotation>& rotation);
 // Opens that file anew, if there is one; on failure the old one stays. Safe in signal handlers.
 void reopen_log_file();
 

@@ -9,6 +9,7 @@
 #include "etcd/translator/member_startup.hpp"
 #include "net/certificates.hpp"
 #include "net/tls_context.hpp"
+#include "node/host/log_rotation.hpp"
 #include "toolkit/options.hpp"
 
 namespace raftbus::cli {
@@ -54,7 +55,9 @@ struct EtcdMemberSettings {
     // It is set with --force-new-cluster, and takes the directory of the stopped node.
     std::function<void(const std::string& data)> recover;
 
+    bool wants_api_v2 = false;
     bool logs_to_stdout = false;
+    std::optional<LogRotation> log_rotation;
     std::vector<std::string> notes, warnings;  // The node logs them at its start.
 
     etcd::PeerSchemes peer_schemes() const {

@@ -7,6 +7,7 @@
 
 #include "bus/open_files.hpp"
 #include "node/listen_addresses.hpp"
+#include "node/member_settings.hpp"
 #include "node/sd_notify.hpp"
 #include "node/signals.hpp"
 #include "node/startup/start_report.hpp"
@@ -32,7 +33,9 @@ NodeLogger prepare_process(const NodeSettings& settings) {
     ::umask(::umask(0) | S_IRWXO);  // RocksDB would create files that every user can read.
     economize_memory(settings.memory);
     survive_signals();
-    if (!settings.log_file.empty()) log_to_file(settings.log_file);
+    const auto& member = settings.ports.etcd.member;
+    if (!settings.log_file.empty())
+        log_to_file(settings.log_file, member ? member->log_rotation : std::nullopt);
     return NodeLogger(settings.log_level, settings.log_format);
 }
 

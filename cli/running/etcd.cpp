@@ -6,6 +6,7 @@
 #include "cli/running/node.hpp"
 #include "cli/verb.hpp"
 #include "node/drop_in/member_process.hpp"
+#include "node/drop_in/obstacles.hpp"
 #include "node/drop_in/rehearsal.hpp"
 #include "node/drop_in/translation.hpp"
 #include "node/logger.hpp"
@@ -16,6 +17,8 @@ namespace {
 
 Exit run_member_process(const drop_in::Translation& node) {
     NodeSettings settings = node.settings;
+    if (const auto obstacle = drop_in::obstacle_to_start(*settings.ports.etcd.member))
+        throw Failure(*obstacle);
     NodeProcess process(settings);
     drop_in::EtcdMemberProcess member(settings, process.log());
     const auto reread = [&node] { return node.options; };

@@ -23,7 +23,8 @@ Logins::Logins(const LoginOptions& options, std::function<void()> wake,
                std::function<void(const std::string&)> warn)
     : bcrypt_cost_(options.bcrypt_cost),
       warn_(std::move(warn)),
-      tokens_(options.token_ttl, options.token_expiry),
+      tokens_(options.token_ttl, options.token_expiry,
+              std::bind_front(&Logins::log_old_token, this)),
       hasher_(std::move(wake)) {}
 
 std::string Logins::issue_token(std::string_view user, std::uint32_t generation) {
@@ -74,6 +75,17 @@ void Logins::check_next() {
                     queue_.end_check(correct, steady_now());
                     check_next();
                 });
+}
+
+// Tokens also expire while all clocks agree, so one line in ten minutes is enough.
+void Logins::log_old_token(std::string_view user, Duration age) {
+    const Moment now = steady_now();
+    if (now < next_line_on_tokens_) return;
+    next_line_on_tokens_ = now + std::chrono::minutes(10);
+    warn_(fmt::format(
+        "refused a token of the user \"{}\" as expired, because it is {} s old by this machine's "
+        "clock; if the client has only just logged in, synchronize the clocks of the members",
+        client::printable(user), age / std::chrono::seconds(1)));
 }
 
 void Logins::log_failure(const LoginQueue::Login& login) {

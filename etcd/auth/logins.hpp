@@ -40,6 +40,7 @@ public:
 
 private:
     void check_next();
+    void log_old_token(std::string_view user, Duration age);
     void log_failure(const LoginQueue::Login& login);
 
     const unsigned bcrypt_cost_;
@@ -48,6 +49,7 @@ private:
     LoginQueue queue_;
     auth::Budget log_lines_;
     std::uint64_t unlogged_ = 0;  // The number of failures since the last line.
+    Moment next_line_on_tokens_;
     PasswordHasher hasher_;
 };
 

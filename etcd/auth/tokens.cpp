@@ -57,9 +57,10 @@ Number take_decimal(std::string_view& frames) {
 
 }  // namespace
 
-Tokens::Tokens(Duration ttl, Expiry expiry)
+Tokens::Tokens(Duration ttl, Expiry expiry, OnTooOld on_too_old)
     : ttl_(ttl),
       expiry_(expiry),
+      on_too_old_(std::move(on_too_old)),
       key_(EVP_PKEY_Q_keygen(nullptr, nullptr, "ED25519"), EVP_PKEY_free) {
     std::array<unsigned char, kPublicKeyBytes> raw{};
     std::size_t size = raw.size();
@@ -104,9 +105,12 @@ std::optional<Tokens::Content> Tokens::verified(std::string_view token, Moment n
     content.signer = take_frame(frames).value_or("");
     content.generation = take_decimal<std::uint32_t>(frames);
     const auto issued = take_decimal<std::int64_t>(frames);
-    if (issued <= time.value - ttl_.count() || !has_signed(content.signer, message, signature))
-        return std::nullopt;
+    if (issued < 0 || !has_signed(content.signer, message, signature)) return std::nullopt;
     const Duration age(time.value - std::min(issued, time.value));
+    if (age >= ttl_) {
+        if (on_too_old_ && content.signer != signer_) on_too_old_(content.user, age);
+        return std::nullopt;
+    }
     content.valid_from = expiry_ == Expiry::after_issue ? now - age : now;
     return content;
 }

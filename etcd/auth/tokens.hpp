@@ -10,6 +10,7 @@
 #include <openssl/types.h>
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -31,7 +32,10 @@ public:
     // expires one TTL after its issue.
     enum class Expiry : std::uint8_t { after_last_use, after_issue };
 
-    Tokens(Duration ttl, Expiry expiry);
+    // Is told of each token of another process that is refused for its age by this node's clock.
+    using OnTooOld = std::function<void(std::string_view user, Duration age)>;
+
+    Tokens(Duration ttl, Expiry expiry, OnTooOld on_too_old = {});
 
     const std::string& signer() const { return signer_; }
     std::string issue(std::string_view user, std::uint32_t generation, WallTime time) const;
@@ -50,6 +54,7 @@ private:
 
     const Duration ttl_;
     const Expiry expiry_;
+    const OnTooOld on_too_old_;
     std::shared_ptr<EVP_PKEY> key_;
     std::string signer_;  // The public key, in base64.
     std::unordered_map<std::string, Content> remembered_;

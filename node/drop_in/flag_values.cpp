@@ -219,6 +219,18 @@ void FlagValues::read_yaml(const std::string& path) {
     for (YamlEntry& entry : entries) {
         const std::string where = fmt::format("{} in {}, line {},", entry.key, path, entry.line);
         lower_case_of_key(entry, where);
+        if (entry.key == "ca-file" && entry.section.ends_with("-transport-security")) {
+            if (!entry.value.empty())
+                warnings_.push_back(
+                    where +
+                    " has no effect, as in etcd 3.5; to verify certificates, use trusted-ca-file");
+            continue;
+        }
+        // etcd 3.3's sample has this key, which etcd ignores. It must not turn a check off.
+        if (entry.key == "peer-client-cert-auth" && entry.section == "peer-transport-security") {
+            if (on("peer-client-cert-auth")) continue;
+            entry.key = "client-cert-auth";
+        }
         const std::string name = flag_name_of(entry);
         const Flag* const flag = find_flag(name);
         if (flag != nullptr && flag->is_typed() && entry.is_quoted && entry.value.empty())

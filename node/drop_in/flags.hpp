@@ -123,6 +123,9 @@ inline constexpr Flag kFlags[] = {
     {"log-format", "FORMAT", Use::honoured, "",
      "json or console (default: json, except on a terminal)"},
     {"log-outputs", "FILE", Use::honoured, "default", "a file for the log instead of stderr"},
+    {"enable-log-rotation", "", Use::honoured, "false", "begin a new file when that file is full"},
+    {"log-rotation-config-json", "JSON", Use::honoured, R"({"maxsize":100})",
+     "maxsize of a file in MiB; maxbackups and maxage in days limit the old files"},
     {"help", "", Use::honoured, "false", "show this help"},
     {"version", "", Use::honoured, "false", "show the version"},
 
@@ -156,7 +159,6 @@ inline constexpr Flag kFlags[] = {
     {"enable-distributed-tracing", ""},
     {"enable-lease-checkpoint", ""},
     {"enable-lease-checkpoint-persist", ""},
-    {"enable-log-rotation", ""},
     {"enable-pprof", ""},
     {"enable-v2", "", Use::ignored, "false",
      "this member serves neither version 2 of the API nor its keys; move such clients to version "
@@ -168,7 +170,6 @@ inline constexpr Flag kFlags[] = {
     {"initial-corrupt-check", ""},
     {"initial-election-tick-advance", ""},
     {"log-package-levels", "LEVELS"},
-    {"log-rotation-config-json", "JSON"},
     {"logger", "NAME"},
     {"max-learners", "N"},
     {"max-snapshots", "N"},

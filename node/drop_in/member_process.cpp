@@ -16,6 +16,7 @@
 #include "node/drop_in/damaged_member.hpp"
 #include "node/drop_in/first_start.hpp"
 #include "node/drop_in/live_quorum.hpp"
+#include "node/drop_in/obstacles.hpp"
 #include "node/drop_in/rehearsal_of_listeners.hpp"
 #include "node/drop_in/rehearsal_of_tls.hpp"
 #include "node/drop_in/switch_from_etcd.hpp"
@@ -141,6 +142,8 @@ NodeId EtcdMemberProcess::prepare_directory(const NodeSettings& settings) const 
     const EtcdDirectory directory{member_->directory, member_->wal_directory, settings.data};
     switch (content_of_directory(directory)) {
         case DirectoryContent::etcd_data:
+            if (const std::optional<Failure> obstacle = obstacle_to_switch(*member_))
+                throw Failure(*obstacle);
             refuse_unusable_client_urls(*member_);
             switch_from_etcd(directory, settings, peer_access(settings), log_);
             break;

@@ -11,6 +11,7 @@
 #include <filesystem>
 
 #include "node/drop_in/findings.hpp"
+#include "node/drop_in/obstacles.hpp"
 #include "node/drop_in/rehearsal_of_listeners.hpp"
 #include "node/drop_in/rehearsal_of_peers.hpp"
 #include "node/drop_in/rehearsal_of_tls.hpp"
@@ -72,6 +73,7 @@ public:
         rehearse_client_tls(member_, findings_);
         has_usable_peer_files_ = rehearse_peer_files(member_, findings_);
         check_outputs();
+        if (const std::optional<Failure> obstacle = obstacle_to_start(member_)) object(*obstacle);
         try {
             check_directory();
         } catch (const Failure& failure) {
@@ -157,6 +159,7 @@ private:
         if (content != DirectoryContent::etcd_data)
             throw Failure(Exit::refused, directory_.data + " has no data of etcd",
                           "pass the member's real flags and variables, above all --data-dir");
+        if (const std::optional<Failure> obstacle = obstacle_to_switch(member_)) object(*obstacle);
         const bool running = EtcdDatabase::is_in_use(directory_.database_path());
         is_etcd_stopped_ = !running;
         print("directory", fmt::format("{}, on which etcd is {}", directory_.data,

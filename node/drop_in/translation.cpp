@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <nlohmann/json.hpp>
 #include <ranges>
 #include <set>
 
@@ -216,6 +217,7 @@ private:
         member_.directory =
             flags_.given("data-dir") ? flags_["data-dir"].value : name.value + ".etcd";
         member_.wal_directory = flags_["wal-dir"].value;
+        member_.wants_api_v2 = flags_.on("enable-v2");
         options_.add("data",
                      {std::filesystem::path(member_.directory) / kNodeSubdirectory, "--data-dir"});
         member_.initial = {flags_["initial-cluster"], flags_["initial-cluster-token"].value,
@@ -589,6 +591,25 @@ private:
         if (outputs.size() > 1)
             member_.notes.push_back("the log goes only to " +
                                     (file != outputs.end() ? *file : stream));
+        if (flags_.on("enable-log-rotation")) read_log_rotation();
+    }
+
+    // As in etcd, zero selects the default size, and keeps any number of files for any time.
+    void read_log_rotation() {
+        const Setting setting = flags_["log-rotation-config-json"];
+        LogRotation& rotation = member_.log_rotation.emplace();
+        try {
+            const nlohmann::json json = nlohmann::json::parse(setting.value);
+            if (const std::uint64_t mib = json.value("maxsize", 0U); mib > 0)
+                rotation.file_bytes = mib << 20;
+            rotation.files_max = json.value("maxbackups", 0U);
+            rotation.age_max = std::chrono::days(std::min(json.value("maxage", 0U), 36'500U));
+            if (json.value("compress", false))
+                member_.warnings.push_back("compress in " + setting.where + " has no effect");
+        } catch (const nlohmann::json::exception&) {
+            refuse(setting, "is not a valid configuration",
+                   R"(use JSON such as {"maxsize":100,"maxbackups":5})");
+        }
     }
 
     static std::string choice_in(const Setting& setting,

@@ -41,8 +41,8 @@ bool write_whole_line(int fd, std::string_view line) {
 }  // namespace
 
 struct LogWriter::Queue {
-    Queue(int descriptor, DropNotice drop_notice, std::size_t limit)
-        : fd(descriptor), notice(std::move(drop_notice)), bytes_max(limit) {}
+    Queue(int descriptor, DropNotice drop_notice, std::size_t limit, void (*hook)())
+        : fd(descriptor), notice(std::move(drop_notice)), bytes_max(limit), after_line(hook) {}
 
     void drop_line() {
         ++dropped;
@@ -58,6 +58,7 @@ struct LogWriter::Queue {
             const std::string& line = lines.front();  // Other threads only append.
             lock.unlock();
             const bool written = write_whole_line(fd, line);
+            if (after_line != nullptr) after_line();
             lock.lock();
             if (!written) drop_line();
             if (written && lines.size() == 1 && unreported > 0) report_drops(lock);
@@ -78,6 +79,7 @@ struct LogWriter::Queue {
     const int fd;
     const DropNotice notice;
     const std::size_t bytes_max;
+    void (*const after_line)();
     std::atomic<std::uint64_t> dropped = 0;
 
     std::mutex mutex;  // It guards the remaining members, and is never held during a write.
@@ -89,8 +91,8 @@ struct LogWriter::Queue {
     bool stopping = false;
 };
 
-LogWriter::LogWriter(int fd, DropNotice notice, std::size_t bytes_max)
-    : queue_(std::make_shared<Queue>(fd, std::move(notice), bytes_max)),
+LogWriter::LogWriter(int fd, DropNotice notice, std::size_t bytes_max, void (*after_line)())
+    : queue_(std::make_shared<Queue>(fd, std::move(notice), bytes_max, after_line)),
       thread_([queue = queue_] { queue->run(); }) {}
 
 LogWriter::~LogWriter() {

@@ -20,7 +20,9 @@ public:
     using DropNotice = std::function<std::string(std::uint64_t lines)>;
 
     // The descriptor must stay open until the queue is empty or the process ends.
-    LogWriter(int fd, DropNotice notice, std::size_t bytes_max = kBytesMax);
+    // The thread calls `after_line` after each write, unless that is null.
+    LogWriter(int fd, DropNotice notice, std::size_t bytes_max = kBytesMax,
+              void (*after_line)() = nullptr);
     // Flushes, and abandons the thread if that is still blocked in a write.
     ~LogWriter();
     LogWriter(const LogWriter&) = delete;

@@ -80,6 +80,7 @@ setting_is() {
     says "takes neither"
     run -0 cluster up --as-etcd
     says "etcdctl put greeting hello"
+    says "Failover time: 1 s to 2 s"
     etcdctl --endpoints "127.0.0.1:$RAFTBUS_PORT" put greeting hello
     cluster kill 1
     cluster start 1

@@ -114,6 +114,30 @@ class Sources(WithMembers):
         with json_client(member) as client:
             eventually(lambda: client.done("maintenance/status").get("dbSizeQuota") == 2**33, "the quota counts")
 
+    def test_the_file_may_have_the_keys_of_the_sample_of_etcd_3_3(self):
+        member = self.with_file("peer-transport-security:\n  ca-file: ca.pem\n  peer-client-cert-auth: false\n")
+        member.wait().wait_for_line("has no effect, as in etcd 3.5")
+        member.stop()
+        for keys in "peer-client-cert-auth: true", "client-cert-auth: true, peer-client-cert-auth: false":
+            self.assertIn("cannot protect the peers without a certificate",
+                          self.with_file(f"peer-transport-security: {{{keys}}}\n").refusal())
+
+    def test_a_full_log_is_rotated(self):
+        log = self.directory / "etcd.log"
+        log.write_text("x" * (1 << 20))
+        older, oldest, other = (self.directory / f"etcd-{name}.log"
+                                for name in ("2021-01-01T00-00-00.000", "2020-01-01T00-00-00.000", "notes"))
+        for path in older, oldest, other:
+            path.touch()
+        self.one(f"--log-outputs={log}", "--enable-log-rotation",
+                 '--log-rotation-config-json={"maxsize": 1, "maxbackups": 2}')
+        eventually(lambda: not oldest.exists() and log.exists() and log.stat().st_size, "the log is rotated")
+        self.assertLess(log.stat().st_size, 1 << 20)
+        [newest] = set(self.directory.glob("etcd-*")) - {older, other}
+        self.assertEqual((newest.read_text()[:3], older.exists(), other.exists()), ("xxx", True, True))
+        self.assertIn("is not a valid configuration",
+                      self.refusal_of("--enable-log-rotation", "--log-rotation-config-json={maxsize: 1}"))
+
     def test_a_faulty_file_is_refused(self):
         for text, refusal in (("name: [a\n", "line 5"), ("name: a\n\tb: c\n", "line 5"),
                               ("name: &a [*a]\n", "expected a single value"), ("#" * 70_000, "exceeds 64 KiB"),

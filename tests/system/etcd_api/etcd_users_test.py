@@ -299,6 +299,14 @@ class Tokens(Scene):
         eventually(lambda: time.monotonic() > expired, "the TTL has passed")
         self.assertEqual(self.root.error("kv/range", key="k"), BAD_TOKEN)
 
+    def test_a_member_names_its_clock_when_the_token_of_another_is_too_old(self):
+        self.prepare(2, "--auth-token-ttl", "1")
+        self.enable()
+        expired = time.monotonic() + 1.1
+        eventually(lambda: time.monotonic() > expired, "the TTL has passed")
+        self.assertEqual(self.guest(2, self.shop.token).error("kv/range", key="notice"), BAD_TOKEN)
+        self.members[1].wait_for_line("synchronize the clocks of the members")
+
     def test_with_jwt_a_token_expires_although_it_is_used(self):
         self.prepare(1, "--auth-token", "jwt,priv-key=token.key,sign-method=RS256,ttl=2s")
         self.enable()
