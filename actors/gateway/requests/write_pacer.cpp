@@ -14,11 +14,11 @@ Incident::Reason WritePacer::bottleneck(Moment now) const {
 }
 
 // A distant leader or a slow sync also delays the smallest load, so neither counts as congestion.
-// That delay counts three times: a write may have to wait for a running sync before its own, and a
-// large write crosses a slow link twice, on its way to the leader and back.
+// That delay counts twice, because a write may have to wait for a running sync before its own. A
+// distant link also stays busy only if further writes are on their way during a round trip.
 Duration WritePacer::latency_target() const {
     const Duration most = std::clamp(waiting_timeout_ / 2, kWorkInLog, kLatencyMax);
-    return std::min(3 * unloaded_latency_ + kWorkInLog, most);
+    return std::min(2 * unloaded_latency_ + small_latency_ + kWorkInLog, most);
 }
 
 // Returns the part of a window that the write takes, in millionths.
@@ -96,10 +96,13 @@ void WritePacer::finish(const std::function<bool(BatchNumber)>& pending, Ended h
 // Beside many bytes of other nodes, the delay may be their backlog. If all of it counted, the
 // gateways would raise each other's targets without end.
 void WritePacer::measure_unloaded_latency(const Proposed& done, Duration took) {
+    constexpr Duration kBesideOthersMax = std::chrono::milliseconds(350);
     const bool alone = other_bytes_ - done.other_bytes <= kFirstWindows.bytes;
     if (done.unloaded)
-        unloaded_latency_ = alone ? took : std::max(unloaded_latency_, kAssumedLatency);
+        unloaded_latency_ = alone ? took : std::max(unloaded_latency_, kBesideOthersMax);
     unloaded_latency_ = std::min(unloaded_latency_, took);
+    const bool only_small = done.unloaded && alone && done.ahead.bytes == done.ahead.small_bytes;
+    small_latency_ = only_small ? took : std::min(small_latency_, took);
 }
 
 void WritePacer::adapt(const Proposed& done, Moment now) {

@@ -93,9 +93,6 @@ public:
     void on_leader_changed(Moment now);
 
 private:
-    // It stands for the unloaded latency as long as that cannot be measured.
-    static constexpr Duration kAssumedLatency = std::chrono::milliseconds(350);
-
     struct Proposed {
         BatchNumber batch;
         Moment at;
@@ -127,15 +124,16 @@ private:
     PaceWindow bytes_{kLeastWindows.bytes, kFirstWindows.bytes};
     PaceWindow lookups_{kLeastWindows.lookups, kFirstWindows.lookups};
     PaceWindow walks_{kLeastWindows.walks, kFirstWindows.walks};
-    Duration unloaded_latency_ = kAssumedLatency;  // The latency that no smaller window removes.
+    Duration unloaded_latency_{};                 // The latency that no smaller window removes.
+    Duration small_latency_{};                    // The same, but measured only with small writes.
     Duration waiting_timeout_ = 2 * kLatencyMax;  // The timeout of the last write that had to wait.
     std::uint64_t other_bytes_ = 0;               // All that other nodes have put into the log.
     ServiceTime time_in_log_;
     Moment last_applied_;
     bool commit_dominates_ = false;  // The last batch has mostly waited for its commit.
     RAFTBUS_STATE(waiting_, may_release_, proposed_, sum_, bytes_, lookups_, walks_,
-                  unloaded_latency_, waiting_timeout_, other_bytes_, time_in_log_, last_applied_,
-                  commit_dominates_);
+                  unloaded_latency_, small_latency_, waiting_timeout_, other_bytes_, time_in_log_,
+                  last_applied_, commit_dominates_);
 };
 
 }  // namespace raftbus
