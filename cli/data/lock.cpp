@@ -159,7 +159,8 @@ private:
             if (interrupt_pending() == 0) break;
         }
         session_.output.note(
-            fmt::format("the lock could not be released: its key lock/{} expires within {}",
+            fmt::format("the cluster did not confirm the release of the lock: its key lock/{} "
+                        "expires within {}",
                         session_.options.words[0], in_words(lock_.ttl())));
         return HeldLock::Release::failed;
     }
@@ -192,10 +193,10 @@ Verb lock_verb() {
             "lock/NAME, whose value identifies the holder, and is renewed while the command "
             "runs. For leader election, take the same lock on several machines; "
             "`raftbus get lock/NAME` shows the holder.\n\n"
-            "No work of the command outlasts the lock. When the command exits, the lock is lost "
-            "or the raftbus process dies, all remaining processes of the command get SIGTERM, "
-            "and SIGKILL at most five seconds later. If the cluster does not answer, they get "
-            "SIGTERM after two thirds of --ttl, and SIGKILL before the lock expires.\n\n"
+            "When the command exits or the raftbus process dies, all remaining processes of the "
+            "command get SIGTERM, and SIGKILL at most five seconds later. If the cluster does not "
+            "answer, they get SIGTERM after two thirds of --ttl, and SIGKILL before the lock "
+            "expires. If somebody deletes the lock's key, they end only after the next renewal.\n\n"
             "The command receives a fencing token in RAFTBUS_FENCING_TOKEN: a number greater "
             "than the token of every earlier holder. A resource that rejects tokens lower than "
             "the highest it has seen is safe even from a holder that was paused for longer "
@@ -217,7 +218,7 @@ Verb lock_verb() {
                      .help = "how long to wait for the lock (default: forever)"},
                     {.name = "no-wait", .help = "fail immediately if the lock is held"}},
         .examples = {{{"raftbus lock nightly -- ./backup.sh", "run one backup at a time"},
-                      {"raftbus lock leader --ttl 5s -- ./serve",
+                      {"raftbus lock leader -- ./serve",
                        "elect a leader: one process serves while the others wait"},
                       {"raftbus lock nightly --no-wait -- ./backup.sh",
                        "exit with 4 if another process holds the lock"}}},

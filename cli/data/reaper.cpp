@@ -20,6 +20,8 @@
 namespace raftbus::cli {
 namespace {
 
+using namespace std::chrono_literals;
+
 // The longest time from SIGTERM to SIGKILL, unless the deadlines have caused the SIGTERM.
 constexpr Duration kTermPatience = 5s;
 // The timeout of poll() pauses while the machine is suspended, but the deadlines do not.

@@ -103,11 +103,13 @@ void HeldLock::keep(Duration at_most, int descriptor) {
 }
 
 HeldLock::Release HeldLock::release() try {
-    constexpr Duration kReleaseTimeout = std::chrono::seconds(2);
+    // A third of the default time to live outlasts a failover.
+    const Duration timeout =
+        std::clamp<Duration>(ttl() / 3, std::chrono::seconds(2), std::chrono::seconds(30));
     holding_->holder.reset();
     const Client& like = holding_->client;
     like.core_->calls.close();
-    Client releasing(like.endpoints(), kReleaseTimeout, like.key(), like.context());
+    Client releasing(like.endpoints(), timeout, like.key(), like.context());
     const Reply reply = releasing.call(holding_->claim.release_request(), Effect::writes_once);
     if (reply.ok()) return Release::done;
     return reply.error() == ErrorCode::condition_failed ? Release::not_held : Release::failed;

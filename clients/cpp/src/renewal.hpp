@@ -90,10 +90,13 @@ Call<Nothing> give_back(const std::shared_ptr<RenewalState>& state, Removal remo
         state->engine->post([=](Core* core) {
             if (core == nullptr || state->released.exchange(true)) return callback(state->end());
             state->intact = state->valid();
+            const Moment certain_until = state->certain_until;
             if (const auto renewer = state->renewer.lock()) renewer->stop({});
             removal().then([=](auto done) {
-                // After any other failure, the lease or lock is left to expire.
-                if (!done && done.failure().code == state->gone) state->intact = false;
+                // After any other failure, the lease or lock is left to expire. The renewals have
+                // ended, so a request that has waited beyond the time to live proves no loss.
+                if (!done && done.failure().code == state->gone && steady_now() < certain_until)
+                    state->intact = false;
                 callback(state->end());
             });
         });

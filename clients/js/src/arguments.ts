@@ -11,7 +11,7 @@ export const CALL = ["timeoutMs", "signal"];
 
 const DURATIONS = new Set(["timeoutMs", "ttlMs", "waitMs", "expiresMs", "graceMs"]);
 const NUMBERS = new Set(["after", "ifRevision", "limit"]);
-const CONDITIONS = ["ifRevision", "ifValue"];
+const CONDITIONS = ["ifRevision", "ifValue", "ifAbsent"];
 const FLAGS = new Set(["discover", "oneRevision", "ifAbsent"]); // the node checks all others
 const HINTS = new Map([["nx", "ifAbsent"], ["hosts", "endpoints"], ["host", "endpoints"],
   ["url", "endpoints"], ["keyfile", "key"]]);

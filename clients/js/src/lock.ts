@@ -96,8 +96,11 @@ export class Lock {
     return this.#claim.end();
   }
 
-  /** Releases the lock, if it was acquired, at the end of the scope of `await using`. */
-  [Symbol.asyncDispose](): Promise<void> {
+  /** Releases the lock at the end of the scope of `await using`. Throws if acquire() was forgotten. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    if (!this.#claim.attempted) {
+      throw new TypeError("the block has run without its lock: write await client.createLock(name).acquire()");
+    }
     return this.#claim.dispose();
   }
 

@@ -54,6 +54,11 @@ export class Claim {
     return this.#age() >= this.ttlMs / 3;
   }
 
+  /** Whether begin() was ever called. */
+  get attempted(): boolean {
+    return this.#taking !== undefined;
+  }
+
   async begin(): Promise<void> {
     const { terms } = this;
     if (this.#state !== "new") throw new TypeError(`${terms.name()} is used once: create another`);

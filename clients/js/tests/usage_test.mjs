@@ -166,6 +166,17 @@ test("await using ignores what was never taken or is already given back", async 
   await holder.release();
 });
 
+test("await using reports a lock whose acquire() was forgotten", async (client) => {
+  await rejects(async () => {
+    await using lock = client.createLock("forgotten");
+    equal(lock.held, false);
+  }, /without its lock/);
+});
+
+test("a condition ifAbsent needs a value", async (client) => {
+  await rejects(client.set("refused", "v", { ifAbsent: undefined }), /no condition/);
+});
+
 test("await using aborts an acquire or a grant that is still waiting", async (client) => {
   await using holder = await client.createLock("awaited").acquire();
   const aborted = [];

@@ -46,6 +46,8 @@ def conditions(if_revision: int | Omitted, if_value: Value | Omitted, if_absent:
         fields["if_revision"] = if_revision
     if if_value is not OMITTED:
         fields["if_value"] = to_value(if_value)
+    if if_absent is None:
+        raise TypeError("if_absent is None, so the write would have no condition: pass True or False")
     if if_absent and fields:
         raise TypeError("if_absent excludes if_revision and if_value: pass only one condition")
     return {"if_revision": 0} if if_absent else fields

@@ -90,6 +90,7 @@ class Arguments(WithClient):
                      lambda: client.ttl("compared") == -1, lambda: client.txn(Txn()) == 1,
                      lambda: bool(client.lock("untaken")), lambda: client.lock("untaken")(coroutine),
                      lambda: client.set("refused", "v", if_absent=True, if_value="v"),
+                     lambda: client.set("refused", "v", if_absent=None),
                      lambda: client.request("SET", key="refused", value="v", if_revision=None)):
             self.assertRaises(TypeError, call)
         self.assertRaises(ValueError, list, client.scan("", limit=0))
