@@ -17,7 +17,7 @@ const OTHER_TIMELINE = failure("BAD_REVISION", "the cluster was restored or repl
 /** After these failures of a watch, its keys have to be read again. */
 export const HISTORY_GONE = ["COMPACTED", "BAD_REVISION"];
 
-// A watch that nobody can read any more must not occupy a node.
+// A watch that is no longer reachable must not occupy a node.
 const dropped = new FinalizationRegistry<AbortController>((end) => end.abort());
 
 /**

@@ -76,11 +76,11 @@ test("results are valid arguments", async (client) => {
   equal(await client.elect((await client.members())[0]), 1);
 });
 
-test("a result stands for its number or text", async (client) => {
-  await client.set("stands/a", "41");
-  equal(Number(await client.get("stands/a")), 41);
-  ok(await client.increment("stands/a") > 41 && await client.count("stands/") > 0);
-  deepEqual([+await client.deleteRange("stands/"), +await client.delete("stands/a")], [1, 0]);
+test("a result converts to its number or text", async (client) => {
+  await client.set("converts/a", "41");
+  equal(Number(await client.get("converts/a")), 41);
+  ok(await client.increment("converts/a") > 41 && await client.count("converts/") > 0);
+  deepEqual([+await client.deleteRange("converts/"), +await client.delete("converts/a")], [1, 0]);
 });
 
 test("a read may omit one bound", async (client) => {

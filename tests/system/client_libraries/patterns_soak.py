@@ -118,7 +118,7 @@ class Writer(threading.Thread):
         self._addresses = [node.client for node in cluster.nodes.values()]
         self._marker = 0
         self.digests = {0: digest_of([])}  # by the revision from which they hold
-        self.turn = threading.Lock()  # Whoever holds it keeps the prefix unchanged.
+        self.turn = threading.Lock()  # Its holder keeps the prefix unchanged.
         self.stopping = threading.Event()
 
     def run(self):
