@@ -21,32 +21,47 @@ std::string name_of_revision(std::uint64_t revision, std::uint64_t change = 0) {
 
 }  // namespace
 
+std::size_t record_bytes(const KeyView& key, std::size_t value_bytes) {
+    CHECK(key.value.empty());
+    constexpr std::uint32_t kValueField = 5;
+    protobuf::SizeCounter counter{protobuf::encoded_size(key) + value_bytes};
+    if (value_bytes > 0)
+        protobuf::write_head(counter, kValueField, protozero::pbf_wire_type::length_delimited,
+                             value_bytes);
+    return counter.size;
+}
+
 DatabaseWriter::DatabaseWriter(std::uint64_t revision, WriterMode mode)
     : revision_(revision), bolt_(mode) {
     bolt_.begin_bucket(kKeyBucket);
 }
 
 void DatabaseWriter::add_key(const KeyView& key) {
-    CHECK(!keys_ended_, "the keys come first");
     const std::size_t size = protobuf::encoded_size(key);
-    bolt_.add(name_of_revision(revision_, keys_++), size, [&](std::string& content) {
+    bolt_.add(name_of_change(key.mod_revision), size, [&](std::string& content) {
         protobuf::append(content, size, [&](auto& out) { protobuf::write_fields(out, key); });
     });
 }
 
-void DatabaseWriter::measure_key(const KeyView& key, std::size_t value_bytes) {
-    CHECK(!keys_ended_ && key.value.empty());
-    constexpr std::uint32_t kValueField = 5;
-    protobuf::SizeCounter counter{protobuf::encoded_size(key) + value_bytes};
-    if (value_bytes > 0)
-        protobuf::write_head(counter, kValueField, protozero::pbf_wire_type::length_delimited,
-                             value_bytes);
-    bolt_.add(name_of_revision(revision_, keys_++), counter.size,
+void DatabaseWriter::measure_key(std::int64_t mod_revision, std::size_t record_bytes) {
+    bolt_.add(name_of_change(mod_revision), record_bytes,
               [](std::string&) { CHECK(false, "a written key needs its value"); });
 }
 
+std::string DatabaseWriter::name_of_change(std::uint64_t revision) {
+    CHECK(!keys_ended_, "the keys come first");
+    CHECK(revision >= last_revision_, "the keys are sorted by revision");
+    last_revision_ = revision;
+    return name_of_revision(revision, keys_++);
+}
+
+// etcdutl takes the last record's revision for the snapshot's. Its own --bump-revision uses such
+// an empty record too.
 void DatabaseWriter::end_keys() {
-    if (!std::exchange(keys_ended_, true)) bolt_.begin_bucket(kLeaseBucket);
+    if (keys_ended_) return;
+    if (last_revision_ < revision_) bolt_.add(name_of_change(revision_), "");
+    keys_ended_ = true;
+    bolt_.begin_bucket(kLeaseBucket);
 }
 
 void DatabaseWriter::add_lease(const LeaseRecord& lease) {

@@ -4,7 +4,7 @@
 #include <absl/container/btree_map.h>
 
 #include <algorithm>
-#include <deque>
+#include <vector>
 
 #include "etcd/database/accounts.hpp"
 #include "etcd/database/database_writer.hpp"
@@ -12,6 +12,7 @@
 #include "etcd/services/auth.hpp"
 #include "etcd/services/keys.hpp"
 #include "etcd/services/revision_pin.hpp"
+#include "etcd/services/revision_window.hpp"
 #include "etcd/translator/exchange.hpp"
 #include "etcd/translator/failures.hpp"
 
@@ -29,26 +30,18 @@ struct SnapshotResponse {
     }
 };
 
-// The keys of one reply to a SCAN.
-struct SnapshotPage {
-    SharedBytes reply;  // The keys are views into these bytes.
-    std::vector<KeyView> keys = {};
-    bool more = false;
-
-    std::uint64_t memory() const { return reply.size() + keys.size() * sizeof(KeyView); }
-};
-
 // The start of the file depends on its end, so the stream makes two passes: the first one measures
-// the file from the sizes of its entries, and the second one sends it. The first pages of keys stay
-// in memory between the passes, as far as the port's budget allows; for the others, the first pass
-// reads only the sizes of the values. Each step handles one page of keys or leases, and waits for
-// the reader and for that budget. The waiting functions keep the stream alive.
+// the file, and the second one sends it. A pass scans the keys without their values into a window,
+// which sorts them; if they exceed the port's budget, it scans them again for each further window.
+// Only the second pass reads values, and it reuses a window that has all keys. Each step handles
+// one page of keys or leases, and waits for the reader and for that budget. The waiting functions
+// keep the stream alive.
 class SnapshotStream : public std::enable_shared_from_this<SnapshotStream> {
 public:
     explicit SnapshotStream(Exchange& exchange)
         : exchange_(exchange),
           memory_(exchange.translator().budget()),
-          kept_memory_(exchange.translator().budget()) {}
+          window_memory_(exchange.translator().budget()) {}
 
     // Only root may list the users, so this request also authorizes the call.
     void start() {
@@ -61,7 +54,7 @@ private:
     static constexpr std::uint64_t kPageItems = 4'096;
     // A page waits in memory until its reader takes it, so pages of large values have fewer keys.
     static constexpr std::uint64_t kPageBytes = 1 << 20;
-    static constexpr std::uint64_t kFirstPageKeys = 16;
+    static constexpr std::uint64_t kWindowBytesMin = 1 << 20;
     static constexpr std::size_t kBlobBytes = 32 << 10;
     // The file is hashed and sent in parts that are still in the CPU's cache.
     static constexpr std::size_t kSendBytes = 4 * kBlobBytes;
@@ -173,36 +166,25 @@ private:
     void begin_pass() {
         writer_ = std::make_unique<database::DatabaseWriter>(
             revision_, layout_ ? database::WriterMode::write : database::WriterMode::measure);
-        next_key_.clear();
         last_lease_ = 0;
-        next(&SnapshotStream::continue_keys);
+        layout_&& window_.has_all_keys() ? use_window() : fill_window({});
     }
 
-    // The node reads the page after the last kept one while this thread hashes and sends that one.
-    void continue_keys() {
-        if (!layout_ || kept_.empty()) return ask_keys();
-        const SnapshotPage page = std::move(kept_.front());
-        kept_.pop_front();
-        kept_memory_.set(kept_memory_.bytes() - page.memory());
-        move_past(page);
-        const bool reads_ahead = kept_.empty() && page.more;
-        if (reads_ahead) {
-            ask_keys();
-            exchange_.translator().native().flush();
-        }
-        if (write_keys(page) && !reads_ahead) end_page(page.more);
+    void fill_window(RevisionWindow::Place start) {
+        window_ = RevisionWindow(std::move(start));
+        next_key_.clear();
+        next(&SnapshotStream::ask_sizes);
     }
-    void ask_keys() {
-        const bool sizes_only = !layout_ && !keeps_pages_;
+    void ask_sizes() {
         ask(client::Scan{.keys = client::Range{next_key_},
-                         .limit = sizes_only ? kPageItems : page_keys_,
-                         .keys_only = sizes_only,
+                         .limit = kPageItems,
+                         .keys_only = true,
                          .consistency = client::Consistency::local,
                          .as_of = LogIndex(revision_),
                          .with_version = true,
                          .pin = true,
-                         .with_size = sizes_only},
-            sizes_only ? &SnapshotStream::on_sizes : &SnapshotStream::on_keys);
+                         .with_size = true},
+            &SnapshotStream::on_sizes);
     }
     void on_sizes(const ValueView& reply) {
         constexpr int kSizePosition = 6;
@@ -210,32 +192,21 @@ private:
         for (const ValueView& item : items) {
             const KeyView key = key_value_of<std::string_view>(item);
             note_lease_of(key);
-            writer_->measure_key(key, item[kSizePosition].number());
+            window_.offer({key.mod_revision, Bytes(key.key)},
+                          database::record_bytes(key, item[kSizePosition].number()));
         }
         if (!items.empty()) next_key_ = Bytes(items.back()[0].text()) + '\0';
-        end_page(reply[Field::more].is_true());
+        charge_window();
+        if (!charge_leases()) return;
+        reply[Field::more].is_true() ? next(&SnapshotStream::ask_sizes) : use_window();
     }
-    void on_keys(const ValueView& reply) {
-        SnapshotPage page{exchange_.translator().native().current_reply()};
-        page.more = reply[Field::more].is_true();
-        page.keys.reserve(reply[Field::items].list().size());
-        for (const ValueView& item : reply[Field::items].list())
-            page.keys.push_back(key_value_of<std::string_view>(item));
-        // A slow reader holds the pages for a long time, so they must leave room for other calls.
+    // A slow reader holds the window for a long time, so it must leave room for other calls.
+    void charge_window() {
         const Budget& budget = exchange_.translator().budget();
-        const bool fits = budget.used(Pool::calls) + page.memory() <= budget.share() / 2;
-        if (layout_ && fits) {
-            keep(std::move(page));
-            return next(&SnapshotStream::continue_keys);
-        }
-        move_past(page);
-        if (write_keys(page)) end_page(page.more);
-        keeps_pages_ = fits;
-        if (fits) keep(std::move(page));
-    }
-    void keep(SnapshotPage page) {
-        kept_memory_.add(page.memory());
-        kept_.push_back(std::move(page));
+        const std::uint64_t others = budget.used(Pool::calls) - window_memory_.bytes();
+        const std::uint64_t room = budget.share() / 2 - std::min(others, budget.share() / 2);
+        window_.shrink_to(std::max(room, kWindowBytesMin));
+        window_memory_.set(window_.memory());
     }
     // The leases were listed after the revision. A key whose lease had ended by then gets a lease
     // that expires at once, because etcd would otherwise keep the key for ever.
@@ -243,24 +214,47 @@ private:
         if (key.lease != 0)
             leases_.try_emplace(static_cast<std::uint64_t>(key.lease), kTtlOfEndedLease);
     }
-    void move_past(const SnapshotPage& page) {
-        if (page.keys.empty()) return;
-        next_key_ = Bytes(page.keys.back().key) + '\0';
-        page_keys_ = std::clamp<std::uint64_t>(page.keys.size() * kPageBytes / page.reply.size(), 1,
-                                               kPageItems);
+
+    void use_window() {
+        record_ = window_.records().begin();
+        continue_window();
     }
-    // Returns false if the call has ended.
-    bool write_keys(const SnapshotPage& page) {
-        for (const KeyView& key : page.keys) {
-            note_lease_of(key);
-            writer_->add_key(key);
-            if (writer_->finished_bytes() >= kSendBytes && !send_finished()) return false;
+    void continue_window() {
+        if (record_ != window_.records().end())
+            return next(layout_ ? &SnapshotStream::ask_values : &SnapshotStream::measure_keys);
+        window_.end() ? fill_window(*window_.end()) : next(&SnapshotStream::write_leases);
+    }
+    void measure_keys() {
+        for (std::uint64_t count = 0; record_ != window_.records().end() && count < kPageItems;
+             ++record_, ++count)
+            writer_->measure_key(record_->first.revision, record_->second);
+        continue_window();
+    }
+    void ask_values() {
+        std::vector<std::string_view> keys;
+        std::uint64_t bytes = 0;
+        for (auto record = record_; record != window_.records().end(); ++record) {
+            keys.push_back(record->first.key);
+            bytes += record->second;
+            if (keys.size() == client::kListItemsMax || bytes >= kPageBytes) break;
         }
-        return send_finished();
+        const client::Get options{.key = {},
+                                  .consistency = client::Consistency::local,
+                                  .as_of = LogIndex(revision_),
+                                  .with_version = true,
+                                  .pin = true};
+        ask(client::GetMany{keys, options}, &SnapshotStream::on_values);
     }
-    void end_page(bool more) {
-        if (charge_leases())
-            next(more ? &SnapshotStream::continue_keys : &SnapshotStream::write_leases);
+    // The reply may have only the first of the keys.
+    void on_values(const ValueView& reply) {
+        for (const ValueView& item : reply[Field::items].list()) {
+            const KeyView key = key_value_of<std::string_view>(item);
+            if (key.mod_revision != record_->first.revision) return fail_as_changed();
+            writer_->add_key(key);
+            ++record_;
+            if (writer_->finished_bytes() >= kSendBytes && !send_finished()) return;
+        }
+        if (send_finished()) continue_window();
     }
 
     void write_leases() {
@@ -317,14 +311,14 @@ private:
     database::AuthRecords auth_;
     absl::btree_map<std::uint64_t, std::int64_t> leases_;  // The TTL in seconds, by the id.
     Charge memory_;                                        // The memory of the leases.
-    std::deque<SnapshotPage> kept_;  // The second pass writes these pages next.
-    Charge kept_memory_;
-    bool keeps_pages_ = true;           // The first pass has kept every page so far.
-    std::shared_ptr<RevisionPin> pin_;  // It is set together with revision_.
+    std::shared_ptr<RevisionPin> pin_;                     // It is set together with revision_.
+
+    RevisionWindow window_;
+    Charge window_memory_;
+    Bytes next_key_;  // The scan that fills the window continues at this key.
+    RevisionWindow::Records::const_iterator record_;  // The pass continues with this record.
 
     std::unique_ptr<database::DatabaseWriter> writer_;  // Each pass has its own writer.
-    Bytes next_key_;                                    // The pass continues at this key.
-    std::uint64_t page_keys_ = kFirstPageKeys;          // The limit of the next page.
     std::uint64_t last_lease_ = 0;                      // The pass has written this lease.
     std::string finished_;  // The writer gets this memory back after its bytes were sent.
 

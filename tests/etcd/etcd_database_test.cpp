@@ -6,6 +6,7 @@
 #include <map>
 
 #include "etcd/api/decoding.hpp"
+#include "etcd/api/protobuf.hpp"
 #include "etcd/database/bolt_reader.hpp"
 #include "etcd/database/database_reader.hpp"
 #include "etcd/database/raft_members.hpp"
@@ -109,14 +110,14 @@ TEST(BoltFile, DamageToThePagesNeverLosesAKeySilently) {
 TEST(EtcdDatabase, KeepsKeysLeasesAndUsersAndIsCompactedAfterItsRevision) {
     const AuthRecords auth{true, {{"shop", "hash", {"b", "a"}}}, {{"a", {{2, "k", "l"}}}}};
     const MemoryFile file(
-        etcd_database(50, {{"a", 7, 40, 3, "new", -5}, {"b", 2, 2, 1}}, {{9, 60}, {-5, 2}}, auth));
+        etcd_database(50, {{"b", 2, 2, 1}, {"a", 7, 40, 3, "new", -5}}, {{9, 60}, {-5, 2}}, auth));
     DatabaseReader reader(file);
     std::vector<std::string> records;
     EXPECT_EQ(
         reader.each_change([&](auto, auto one, auto) { records.emplace_back(one); }, no_progress),
         51U);
     ASSERT_EQ(records.size(), 2U);
-    const KeyVersion key = decode_key_version(records[0]);
+    const KeyVersion key = decode_key_version(records[1]);
     EXPECT_EQ(std::tie(key.key, key.value, key.create_revision, key.mod_revision, key.version),
               std::tuple("a", "new", 7U, 40U, 3U));
     const Summary& summary = reader.summary();
@@ -128,7 +129,13 @@ TEST(EtcdDatabase, KeepsKeysLeasesAndUsersAndIsCompactedAfterItsRevision) {
 }
 
 TEST(EtcdDatabase, AKeyFromTheFutureIsRefused) {
-    const MemoryFile file(etcd_database(50, {{"a", 7, 51, 3}}));
+    const std::string revision_50 = std::string(7, '\0') + "\x32_" + std::string(8, '\0');
+    BoltWriter writer;
+    writer.begin_bucket("key");
+    writer.add(revision_50, protobuf::encode(KeyValue{"a", 7, 51, 3}));
+    writer.begin_bucket("meta");
+    const std::string head = BoltWriter::head(writer.finish());
+    const MemoryFile file(head + writer.take());
     EXPECT_THROW(DatabaseReader(file).each_change([](auto, auto, auto) {}, no_progress), Malformed);
 }
 

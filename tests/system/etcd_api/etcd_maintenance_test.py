@@ -4,6 +4,7 @@
 import base64
 import hashlib
 import json
+import re
 import shutil
 import subprocess
 
@@ -42,6 +43,26 @@ class Maintenance(WithMembers):
                 self.assertEqual(client.done("SCAN", at=revision, **scan)["items"], items)
             for wrong in {"keys_only": False}, {"with_version": False}, {"sort": "revision"}:
                 self.assertIn("'with_size' needs", client.ask("SCAN", **scan | wrong)["message"])
+
+    def test_a_snapshot_stores_each_key_under_its_own_revision(self):
+        """etcd 3.7 takes the revisions of a keys-only Range from the names of the records."""
+        for padding in 1, 3000:  # The longer keys exceed the memory in which the member sorts them.
+            with self.subTest(padding=padding), EtcdCluster(1, ["--memory", "256MiB"]) as cluster, \
+                    JsonClient(cluster.nodes[1].etcd) as client:
+                revisions = {}
+                for group in reversed(range(60)):
+                    names = [f"k/{number:03}/{group:02}" for number in range(100)]
+                    puts = [{"request_put": {"key": name + "." * padding, "value": name}} for name in names]
+                    revisions |= dict.fromkeys(names, client.done("kv/txn", success=puts)["header"]["revision"])
+                client.put("gone")
+                newest = client.done("kv/deleterange", key="gone")["header"]["revision"]
+                client.connection.request("POST", "/v3/maintenance/snapshot", "{}")
+                saved = b"".join(base64.b64decode(json.loads(line)["result"]["blob"])
+                                 for line in client.connection.getresponse())
+                records = re.findall(rb"(.{8})_.{8}\n.{1,2}(k/\d{3}/\d\d)\.", saved, re.DOTALL)
+                self.assertEqual(len(records), len(revisions))
+                self.assertTrue(all(int.from_bytes(name) == revisions[key.decode()] for name, key in records))
+                self.assertIn(newest.to_bytes(8) + b"_", saved)
 
     def test_a_snapshot_beyond_the_budget_outlasts_a_deletion_and_a_compaction(self):
         sizes = [0, 1, 127, 128, 1000, 3000, 16_383, 16_384, 60_000] * 10
