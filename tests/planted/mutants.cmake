@@ -348,6 +348,6 @@ mutate(nested_fails_outer storage/kv/commands/transaction_execution.cpp
 mutate(sort_keeps_first_keys storage/kv/past_reads.cpp
     REPLACE [[sorted.cut && place == first.end()]] BY sorted.cut)
 mutate(floor_ignored storage/kv/past_reads.cpp
-    REPLACE [[LogIndex() : state.parts().floor]] BY [[LogIndex() : LogIndex()]])
+    AFTER [[pinned ? LogIndex() :]] REPLACE [[state.parts().floor]] BY [[LogIndex()]])
 mutate(lease_id_reused storage/kv/commands/store_commands.cpp
     AFTER [[grant_chosen(std::uint64_t id) { if (]] REPLACE [[parts_.leases.find(id)]] BY nullptr)
