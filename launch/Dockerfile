@@ -23,6 +23,8 @@ COPY --from=build /build/raftbus_*.deb /tmp/
 RUN apt-get update && apt-get install -y --no-install-recommends \
         systemd-standalone-sysusers systemd-standalone-tmpfiles /tmp/raftbus_*.deb \
     && rm -rf /var/lib/apt/lists/* /tmp/*.deb
+# With this link, a container of etcd needs no other command.
+RUN ln -s /usr/bin/raftbus /usr/local/bin/etcd
 USER raftbus
 VOLUME /var/lib/raftbus
 EXPOSE 7238 7239 7241 7242

@@ -23,6 +23,7 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
        tests/soak.sh watches [N]
        tests/soak.sh robustness [SEEDS]
        tests/soak.sh etcd-switch [OBJECTS]
+       tests/soak.sh kubeadm
        tests/soak.sh etcd-histories SEEDS FOLDER...
        tests/soak.sh etcd-advice
        tests/soak.sh node-advice
@@ -68,6 +69,8 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
   etcd-switch takes three members with TLS from etcd to raftbus and back, under a kube-apiserver with
               OBJECTS objects (default 2000). PATH needs etcd, etcdctl and etcdutl 3.5, as in Debian 13;
               micromamba installs conda-forge's kubernetes-server in build/
+  kubeadm     follows the manual's page on kubeadm, with its real manifests and an API server. Needs
+              root, iproute2, python3-yaml, and the programs of etcd-switch
   etcd-histories
               builds a cluster for each of SEEDS (50, or 7..9) with the etcd in each FOLDER, through
               learners, replacements, restores, users and compactions. It rehearses the switch, stops
@@ -205,7 +208,7 @@ if [[ ${1:-} == robustness ]]; then
         exec "$python" tests/system/run.py robustness_test
 fi
 
-if [[ ${1:-} == etcd-switch ]]; then
+if [[ ${1:-} == etcd-switch || ${1:-} == kubeadm ]]; then
     if ! command -v etcd >/dev/null || ! command -v etcdutl >/dev/null; then
         echo "tests/soak.sh: put etcd, etcdctl and etcdutl 3.5 or later into PATH" >&2
         exit 1
@@ -213,7 +216,9 @@ if [[ ${1:-} == etcd-switch ]]; then
     cd "$top"
     [[ -d build/kubernetes ]] ||
         micromamba create -y -q -p "$PWD/build/kubernetes" -c conda-forge kubernetes-server
-    RAFTBUS_KUBE_BIN=$PWD/build/kubernetes/bin RAFTBUS_KUBE_OBJECTS=${2:-2000} \
+    export RAFTBUS_KUBE_BIN=$PWD/build/kubernetes/bin
+    [[ $1 == etcd-switch ]] || exec "$python" tests/system/run.py kubeadm_soak
+    RAFTBUS_KUBE_OBJECTS=${2:-2000} \
         exec "$python" tests/system/run.py etcd_access_test etcd_rehearsal_test etcd_takeover_test etcd_switch_soak
 fi
 

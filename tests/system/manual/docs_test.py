@@ -33,6 +33,7 @@ RUN_ELSEWHERE = [
     *((f"docs/operations/{page}.md", "system/manual/runbooks_test.py", "sh")
       for page in ("deploy", "membership", "recovery", "credentials", "backup", "etcd")),
     ("docs/operations/kubernetes.md", "system/k8s/kubernetes_soak.py", "sh"),
+    ("docs/start/migrate/kubeadm.md", "system/k8s/kubeadm_soak.py", "sh"),
     ("docs/start/tutorials/machine.md", "system/user_machine/machine_examples_test.py", "cmake cpp diff console"),
     ("docs/reference/protocol.md", "messages/protocol_page_test.cpp", "hex"),
 ]
