@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "clients/cpp/core/calls.hpp"
+#include "clients/cpp/core/cluster_identity.hpp"
 #include "messages/protocol/protocol.hpp"
 #include "messages/protocol/value_codec.hpp"
 #include "tests/toolkit/test_server.hpp"
@@ -145,6 +146,15 @@ TEST(Core, AWindowGivesNoNumberToARequestThatHasWaitedTooLong) {
     window.admit();
     EXPECT_EQ((std::vector{early.number, late.number, similar.number, patient.number}),
               (std::vector<std::uint64_t>{2, 0, 0, 3}));
+}
+
+// The name that a node derives from its list of peers has the form of an id.
+TEST(Core, AClustersNameIsNeverTakenForItsId) {
+    const std::string name = "d8a7fb4d753ce732", id = "82c11d3bcc2abce0";
+    const Value forming = Value::Map{{"cluster", name}, {"cluster_name", name}};
+    const Value formed = Value::Map{{"cluster", id}, {"cluster_name", name}};
+    EXPECT_EQ(cluster_id_in(forming), "");
+    EXPECT_EQ(cluster_id_in(formed), id);
 }
 
 }  // namespace core_test

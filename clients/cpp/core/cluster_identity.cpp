@@ -9,11 +9,8 @@ namespace raftbus::v1::detail {
 
 // A node reports the cluster's name until the cluster has an id.
 std::string_view cluster_id_in(const Value& status) {
-    constexpr std::size_t kIdDigits = 16;
     const std::string_view reported = status[Field::cluster].text();
-    const bool is_id = reported.size() == kIdDigits &&
-                       reported.find_first_not_of("0123456789abcdef") == std::string_view::npos;
-    return is_id ? reported : std::string_view();
+    return reported != status[Field::cluster_name].text() ? reported : std::string_view();
 }
 
 void ClusterIdentity::choose(std::span<const std::string_view> reported, bool awaits_more) {
