@@ -50,6 +50,7 @@ class KeyHistory(WithClusters):
 
     def test_changes_after_a_compaction_are_shown(self) -> None:
         cluster = self.serve("--history", "1h", size=3)
+        self.done(cluster, "SET", key="other", value="compacted")
         floor = self.done(cluster, "SET", key="other", value="")["revision"]
         self.done(cluster, "COMPACT", revision=floor)
         written = self.write(cluster, "red", "blue")
