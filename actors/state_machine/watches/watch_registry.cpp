@@ -195,8 +195,10 @@ void WatchRegistry::gather(const Change& change, const WatchIndex& index, const 
         if (state.key.range && !state.key.range->contains(change.key)) return;
         if (state.where != Where::present && !state.cursor.pass(at)) return;
         if (change.value_lost ||
-            (state.with_version && change.event == KeyEvent::set && !change.origin))
-            return void(forgotten_[number] = std::max(forgotten_[number], at.revision));
+            (state.with_version && change.event == KeyEvent::set && !change.origin)) {
+            forgotten_[number] = std::max(forgotten_[number], at.revision);
+            return;
+        }
         if (state.previous && !change.before) return void(forgotten_.try_emplace(number));
         if (full) return fall_behind(number, state, at.revision);
         std::optional<std::uint32_t>& place = places[state.previous][state.with_version];
