@@ -2,8 +2,7 @@
 #include "toolkit/display.hpp"
 
 #include <fmt/format.h>
-#include <locale.h>
-#include <wchar.h>
+#include <utf8proc.h>
 
 #include <algorithm>
 #include <charconv>
@@ -20,21 +19,11 @@ struct Character {
 
 // `bytes` must not be empty.
 Character first_character(std::string_view bytes) {
-    const auto byte = [&](std::size_t i) { return static_cast<unsigned char>(bytes[i]); };
-    const unsigned char lead = byte(0);
-    const Character single{bytes.substr(0, 1), lead, lead < 0x80};
-    if (single.valid) return single;
-    const std::size_t length = lead >= 0xF0 ? 4 : lead >= 0xE0 ? 3 : 2;
-    if (lead < 0xC2 || lead > 0xF4 || bytes.size() < length) return single;
-    char32_t code = lead & (0x7F >> length);
-    for (std::size_t i = 1; i < length; ++i) {
-        if ((byte(i) & 0xC0) != 0x80) return single;
-        code = code << 6 | (byte(i) & 0x3F);
-    }
-    const char32_t least = length == 4 ? 0x10000 : length == 3 ? 0x800 : 0x80;
-    const bool surrogate = code >= 0xD800 && code <= 0xDFFF;
-    if (code < least || code > 0x10FFFF || surrogate) return single;
-    return {bytes.substr(0, length), code, true};
+    const auto* first = reinterpret_cast<const utf8proc_uint8_t*>(bytes.data());
+    utf8proc_int32_t code = 0;
+    const utf8proc_ssize_t length = utf8proc_iterate(first, std::ssize(bytes), &code);
+    if (length < 0) return {bytes.substr(0, 1), *first, false};
+    return {bytes.substr(0, static_cast<std::size_t>(length)), static_cast<char32_t>(code), true};
 }
 
 Character take_character(std::string_view& bytes) {
@@ -53,14 +42,9 @@ bool controls_layout(char32_t code) {
            (code >= 0x2028 && code <= 0x202E) || (code >= 0x2066 && code <= 0x2069);
 }
 
-// The text is UTF-8 whatever the user's locale is, and the C locale knows no wide characters.
 std::size_t columns_of(const Character& c) {
-    if (!c.valid || (c.code >= 0x20 && c.code < 0x7F)) return 1;
-    static const locale_t utf8 = newlocale(LC_CTYPE_MASK, "C.UTF-8", locale_t{});
-    const locale_t before = uselocale(utf8);
-    const int columns = wcwidth(static_cast<wchar_t>(c.code));
-    uselocale(before);
-    return columns < 0 ? 1 : static_cast<std::size_t>(columns);
+    if (!c.valid || c.code < 0x80) return 1;
+    return static_cast<std::size_t>(utf8proc_charwidth(static_cast<utf8proc_int32_t>(c.code)));
 }
 
 }  // namespace

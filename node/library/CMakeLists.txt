@@ -61,7 +61,7 @@ function(raftbus_closed_library target name)
     target_link_libraries(${target} PRIVATE
         absl::btree absl::flat_hash_map absl::flat_hash_set absl::strings Boost::program_options
         OpenSSL::SSL PkgConfig::LIBCRYPT PkgConfig::LIBYAML PkgConfig::LIBZMQ PkgConfig::NGHTTP2
-        RocksDB::rocksdb-shared Threads::Threads resolv ${CMAKE_DL_LIBS})
+        PkgConfig::UTF8PROC RocksDB::rocksdb-shared Threads::Threads resolv ${CMAKE_DL_LIBS})
     # Recordings name the build that has made them.
     target_link_options(${target} INTERFACE LINKER:--build-id)
 endfunction()
@@ -74,7 +74,7 @@ raftbus_closed_library(raftbus_embedded_node node LAYERS ${node_layers} EXPORTS 
 # The program also replaces these functions of the C library.
 raftbus_closed_library(raftbus_machine machine LAYERS ${program_layers}
     EXPORTS ${node_symbols} _ZN7raftbus3runE* recv getpid clock_gettime gettimeofday time)
-target_link_libraries(raftbus_machine PRIVATE PkgConfig::LIBEDIT)
+target_link_libraries(raftbus_machine PRIVATE absl::time PkgConfig::LIBEDIT)
 add_dependencies(raftbus_machine raftbus_embedded_node)  # One component installs both.
 
 if(NOT PROJECT_IS_TOP_LEVEL)

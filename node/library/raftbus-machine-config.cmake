@@ -11,6 +11,7 @@ pkg_check_modules(LIBEDIT QUIET REQUIRED IMPORTED_TARGET libedit)
 pkg_check_modules(LIBYAML QUIET REQUIRED IMPORTED_TARGET yaml-0.1)
 pkg_check_modules(LIBZMQ QUIET REQUIRED IMPORTED_TARGET libzmq)
 pkg_check_modules(NGHTTP2 QUIET REQUIRED IMPORTED_TARGET libnghttp2)
+pkg_check_modules(UTF8PROC QUIET REQUIRED IMPORTED_TARGET libutf8proc)
 include(${CMAKE_CURRENT_LIST_DIR}/raftbus-machine-targets.cmake)
 
 # A program may use the system's fmt without linking it, because earlier releases have linked it.

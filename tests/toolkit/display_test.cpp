@@ -35,11 +35,11 @@ TEST(Json, KeepsTheOrderOfFields) {
     EXPECT_EQ(to_json(value), R"({"z":1,"a":[true,null,"x"]})");
 }
 
-TEST(Json, Base64PadsToFours) {
-    EXPECT_EQ(base64(""), "");
-    EXPECT_EQ(base64("f"), "Zg==");
-    EXPECT_EQ(base64("fo"), "Zm8=");
-    EXPECT_EQ(base64("foobar"), "Zm9vYmFy");
+TEST(Display, CountsTheColumnsOfATerminal) {
+    EXPECT_EQ(width("grün"), 4U);
+    EXPECT_EQ(width("gru\u0308n"), 4U);
+    EXPECT_EQ(width("鍵🙂"), 4U);
+    EXPECT_EQ(width("\xff\xe2\x82"), 3U);
 }
 
 }  // namespace display_test
