@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "cli/runner.hpp"
 
+#include <absl/strings/ascii.h>
 #include <fmt/format.h>
 #include <langinfo.h>
 #include <unistd.h>
@@ -110,7 +111,7 @@ void wait_for_cluster(Client& client, const Options& options, const Output& outp
 std::optional<std::string_view> advice_on_redis_option(const Verb& verb,
                                                        const std::vector<std::string>& words) {
     if (verb.name != "set" || words.size() < 3) return std::nullopt;
-    const std::string option = to_lower_case(words[2]);
+    const std::string option = absl::AsciiStrToLower(words[2]);
     if (option == "ex" || option == "px")
         return "to make the key expire, use --ttl TIME, for example --ttl 10s or --ttl 500ms";
     if (option == "nx") return "to write only a new key, use --if-absent";

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "toolkit/options.hpp"
 
+#include <absl/strings/ascii.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -65,9 +66,9 @@ std::vector<std::string> names_of(const std::vector<OptionSpec>& specs, std::str
 // Returns the choice that the setting selects, in the spelling of the option's declaration.
 std::string choice_of(const OptionSpec& spec, const Setting& setting) {
     const std::vector<std::string> choices = split(spec.choices, '|');
-    const std::string word = to_lower_case(setting.value);
+    const std::string word = absl::AsciiStrToLower(setting.value);
     for (const std::string& choice : choices)
-        if (to_lower_case(choice) == word) return choice;
+        if (absl::AsciiStrToLower(choice) == word) return choice;
     if (const auto on = switch_from(word); on && spec.choices == "on|off")
         return *on ? "on" : "off";
     refuse(setting, fmt::format("is not one of {}", fmt::join(choices, ", ")),

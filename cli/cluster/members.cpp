@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 // members: lists the cluster's members, and changes them.
+#include <absl/strings/ascii.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -11,7 +12,6 @@
 #include "messages/protocol/field.hpp"
 #include "observe/health/questions.hpp"
 #include "toolkit/display.hpp"
-#include "toolkit/parsing/values.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -31,7 +31,7 @@ struct Step {
     std::vector<std::uint64_t> voters;
 
     std::size_t quorum() const { return voters.size() / 2 + 1; }
-    std::string text() const { return fmt::format("{} n{}", to_lower_case(op), node); }
+    std::string text() const { return fmt::format("{} n{}", absl::AsciiStrToLower(op), node); }
     Value record() const {
         const auto list = std::ranges::to<Value::List>(voters);
         return Value::Map{

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 // help, cheat.
+#include <absl/strings/ascii.h>
 #include <fmt/format.h>
 
 #include <cerrno>
@@ -11,7 +12,6 @@
 #include "messages/suggest.hpp"
 #include "toolkit/display.hpp"
 #include "toolkit/files.hpp"
-#include "toolkit/parsing/values.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -46,7 +46,8 @@ void write_manual(const std::string& folder, const std::vector<std::string>& wor
 bool names_messages(const std::string& word) {
     std::vector<std::string> topics = verb_names();
     topics.emplace_back("messages");
-    return find_verb(word) == nullptr && nearest(to_lower_case(word), topics) == topics.back();
+    return find_verb(word) == nullptr &&
+           nearest(absl::AsciiStrToLower(word), topics) == topics.back();
 }
 
 std::string messages_help(const Session& session) {

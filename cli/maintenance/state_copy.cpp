@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "cli/maintenance/state_copy.hpp"
 
+#include <absl/time/time.h>
 #include <fmt/format.h>
 
 #include <ctime>
@@ -93,21 +94,19 @@ std::optional<WallTime> moment_from(const Options& options, std::string_view nam
     if (!options.given(name)) return std::nullopt;
     const std::string text = options.text(name);
     const std::string_view zone = text.ends_with(" UTC") ? " UTC" : text.ends_with('Z') ? "Z" : "";
-    const bool utc = !zone.empty();
     const std::string time = text.substr(0, text.size() - zone.size());
-    std::tm date{.tm_isdst = -1};
-    const char* end = ::strptime(time.c_str(), time.contains('T') ? "%FT%T" : "%F %T", &date);
-    const std::string_view rest = end ? end : "?";
-    const auto us =
-        rest.empty() ? 0 : number_from((std::string(rest.substr(1)) + "000000").substr(0, 6));
-    // strptime accepts February 30, which mktime would turn into a day of March.
-    const std::chrono::year_month_day day =
-        std::chrono::year(date.tm_year + 1900) / (date.tm_mon + 1) / date.tm_mday;
-    if (!us || !day.ok() || (!rest.empty() && (!rest.starts_with('.') || rest.size() > 7)))
+    absl::Time moment;
+    if (!absl::ParseTime(time.contains('T') ? "%E4Y-%m-%dT%H:%M:%E*S" : "%E4Y-%m-%d %H:%M:%E*S",
+                         time, &moment, nullptr) ||
+        moment == absl::InfinitePast() || moment == absl::InfiniteFuture())
         refuse(options.find(name)->where, text, "is not a date and time",
                "write '2026-12-25 14:02:11' for local time, or 2026-12-25T14:02:11.048Z");
-    return WallTime((utc ? ::timegm(&date) : std::mktime(&date)) * 1'000'000 +
-                    static_cast<std::int64_t>(*us));
+    if (!zone.empty()) return WallTime(absl::ToUnixMicros(moment));
+    // absl::LocalTimeZone() would take a rule such as TZ=CET-1 for UTC.
+    std::tm date = absl::ToTM(moment, absl::UTCTimeZone());
+    date.tm_isdst = -1;
+    return WallTime(
+        absl::ToUnixMicros(moment + absl::Seconds(std::mktime(&date) - absl::ToTimeT(moment))));
 }
 
 }  // namespace

@@ -76,8 +76,10 @@ bool turn_matches(const std::vector<std::string>& wanted, const Turn& turn,
         bare, [](char c) { return std::string_view("(){}[],").contains(c); }, ' ');
     const std::vector<std::string> words = split(forms + " " + bare, ' ');
     return std::ranges::all_of(wanted, [&](const std::string& pattern) {
-        return std::ranges::any_of(
-            words, [&](const std::string& word) { return matches_glob(word, pattern); });
+        // A field that was copied from a trace may contain brackets.
+        return std::ranges::any_of(words, [&](const std::string& word) {
+            return word == pattern || matches_glob(word, pattern);
+        });
     });
 }
 

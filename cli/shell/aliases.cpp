@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "cli/shell/aliases.hpp"
 
+#include <absl/strings/ascii.h>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -67,9 +68,9 @@ constexpr ForeignCommands kForeignCommands[] = {
 // Replaces the command at `at` if it is an alias.
 void replace_alias(Arguments& arguments, std::size_t at) {
     const std::size_t second = word_position(arguments, at + 1);
-    const std::string one = to_lower_case(arguments[at]);
+    const std::string one = absl::AsciiStrToLower(arguments[at]);
     const std::string two =
-        second < arguments.size() ? one + " " + to_lower_case(arguments[second]) : one;
+        second < arguments.size() ? one + " " + absl::AsciiStrToLower(arguments[second]) : one;
     for (const auto& [typed, meant] : kAliases) {
         if (typed != one && typed != two) continue;
         if (typed != one) arguments.erase(arguments.begin() + std::ptrdiff_t(second));
@@ -98,7 +99,7 @@ void move_prefix(Arguments& arguments, std::size_t at) {
         return argument == "--prefix" || argument.starts_with(kWithValue);
     });
     if (option == end) return;
-    const std::string name = to_lower_case(*verb);
+    const std::string name = absl::AsciiStrToLower(*verb);
     if (name == "get" || name == "scan" || name == "count") {
         if (name == "get") *verb = "scan";
         if (option->starts_with(kWithValue))
@@ -138,7 +139,7 @@ Arguments without_aliases(Arguments arguments) {
 }
 
 std::string command_name(std::string_view word) {
-    std::string name = to_lower_case(word);
+    std::string name = absl::AsciiStrToLower(std::string(word));
     for (const auto& [typed, meant] : kAliases)
         if (typed == name) return std::string(meant.substr(0, meant.find(' ')));
     return name;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "cli/shell/menu.hpp"
 
+#include <absl/strings/ascii.h>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -93,7 +94,7 @@ AfterChoice take_choice(Shell& shell, std::string_view whole_line) {
     if (!rest.empty()) rest.append(line.end(), whole_line.end());
     const Result<MenuWords> unquoted = split_words(typed);
     const std::string choice =
-        to_lower_case(unquoted && !unquoted->empty() ? unquoted->front() : "");
+        absl::AsciiStrToLower(unquoted && !unquoted->empty() ? unquoted->front() : "");
     if (choice == "exit" || choice == "quit") {
         if (!rest.empty()) shell.warn_of_ignored_words({choice, rest});
         return AfterChoice::leave_shell;

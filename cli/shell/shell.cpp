@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "cli/shell/shell.hpp"
 
+#include <absl/strings/ascii.h>
 #include <fmt/format.h>
 
 #include <csignal>
@@ -129,7 +130,7 @@ bool Shell::take(const std::string& line) {
     std::vector<std::string> command = *words;
     if (!command.empty() && command.front() == "raftbus") command.erase(command.begin());
     if (command.empty()) return true;
-    const std::string verb = to_lower_case(command.front());
+    const std::string verb = absl::AsciiStrToLower(command.front());
     if (verb == "exit" || verb == "quit") {
         warn_of_ignored_words(command);
         return false;

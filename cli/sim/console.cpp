@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "cli/sim/console.hpp"
 
+#include <absl/strings/ascii.h>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -68,7 +69,7 @@ bool SimConsole::take(const std::string& line) {
     if (content.empty() || content.starts_with('#') || content.starts_with(';')) return true;
     auto words = split_words(content);
     if (words && words->empty()) return true;
-    if (words) words->front() = to_lower_case(words->front());
+    if (words) words->front() = absl::AsciiStrToLower(words->front());
     if (words && (words->front() == "quit" || words->front() == "exit")) {
         if (const std::string warning = ignored_words_warning(*words); !warning.empty())
             output_.note(warning);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "node/config/history.hpp"
 
+#include <absl/strings/ascii.h>
 #include <fmt/format.h>
 
 #include <set>
@@ -13,7 +14,7 @@ constexpr const char* kHistoryForms =
     "combination, or off";
 
 std::optional<std::uint64_t> revisions_from(std::string_view item) {
-    const std::string text = to_lower_case(item);
+    const std::string text = absl::AsciiStrToLower(std::string(item));
     for (const std::string_view unit : {"revisions", "revision"})
         if (text.ends_with(unit))
             return count_from(trim_blanks(item.substr(0, item.size() - unit.size())));
@@ -57,7 +58,7 @@ HistoryLimits history_from(const Setting& setting) {
             const auto ms = std::chrono::ceil<std::chrono::milliseconds>(*time).count();
             assign(limits.time_ms, static_cast<std::uint64_t>(ms), find_tunable("history-time"));
         } else if (const auto bytes = bytes_from(item)) {
-            if (to_lower_case(item).ends_with('k'))
+            if (absl::AsciiStrToLower(item).ends_with('k'))
                 refuse(setting, "may mean revisions or kibibytes", kHistoryForms);
             assign(limits.bytes, *bytes, find_tunable("history-bytes"));
         } else {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "node/config/sources.hpp"
 
+#include <absl/strings/ascii.h>
 #include <fmt/format.h>
 
 #include <filesystem>
@@ -36,7 +37,7 @@ void add_config_file(Options& options, const Setting& config, const Environment&
 // Returns why a path is probably not the one that its author meant; empty if it is plausible.
 std::string_view doubt_about_path(const std::string& path) {
     if (path.empty()) return {};
-    const std::string word = to_lower_case(path);
+    const std::string word = absl::AsciiStrToLower(path);
     for (const char* other : {"none", "null", "disabled", "enabled", "stderr", "stdout", "-"})
         if (word == other) return "is a path, not a keyword";
     if (switch_from(word) && !number_from(word)) return "is a path, not a switch";

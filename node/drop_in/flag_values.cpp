@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "node/drop_in/flag_values.hpp"
 
+#include <absl/strings/ascii.h>
 #include <fmt/format.h>
 #include <unistd.h>
 
@@ -99,7 +100,7 @@ std::string flag_name_of(const YamlEntry& entry) {
 
 // Converts the spellings that only YAML has. Helm writes a large integer as 8.589934592e+09.
 std::string flag_value_of(const Flag& flag, const YamlEntry& entry) {
-    const std::string word = to_lower_case(entry.value);
+    const std::string word = absl::AsciiStrToLower(entry.value);
     if (flag.is_switch() && (word == "y" || word == "n")) return word == "y" ? "true" : "false";
     if (!flag.is_typed() || word.find_first_of(".ex") == std::string::npos) return entry.value;
     char* end = nullptr;
@@ -111,14 +112,14 @@ std::string flag_value_of(const Flag& flag, const YamlEntry& entry) {
 // etcd ignores the case of a key, whereas earlier releases have ignored a key with capitals. Either
 // reading of a key that selects the data directory could therefore start a member without its data.
 void lower_case_of_key(YamlEntry& entry, const std::string& where) {
-    const std::string key = to_lower_case(entry.key);
+    const std::string key = absl::AsciiStrToLower(entry.key);
     if (key != entry.key && entry.section.empty() && (key == "data-dir" || key == "name"))
         throw Failure(Exit::refused, where + " has capital letters",
                       "write " + key +
                           " as etcd reads it; if an earlier release of raftbus has run with this "
                           "file, remove the line instead");
     entry.key = key;
-    entry.section = to_lower_case(entry.section);
+    entry.section = absl::AsciiStrToLower(entry.section);
 }
 
 }  // namespace
@@ -152,7 +153,7 @@ Setting FlagValues::setting_of(const Flag& flag) const {
 void FlagValues::set(const Flag& flag, std::string value, std::string where) {
     if (value.empty()) return;
     if (flag.is_switch()) {
-        const std::string word = to_lower_case(value);
+        const std::string word = absl::AsciiStrToLower(value);
         const std::optional<bool> on =
             word == "t" || word == "f" ? std::optional(word == "t") : switch_from(word);
         if (!on) refuse(where, value, "is neither true nor false");

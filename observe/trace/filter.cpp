@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <fnmatch.h>
 
 #include <algorithm>
 #include <functional>
@@ -97,13 +98,7 @@ bool names_key(const TraceEvent& mark, const std::string& key) {
 }  // namespace
 
 bool matches_glob(std::string_view text, std::string_view pattern) {
-    if (pattern.empty()) return text.empty();
-    if (pattern.front() == '*') {
-        return matches_glob(text, pattern.substr(1)) ||
-               (!text.empty() && matches_glob(text.substr(1), pattern));
-    }
-    if (text.empty() || (pattern.front() != '?' && pattern.front() != text.front())) return false;
-    return matches_glob(text.substr(1), pattern.substr(1));
+    return ::fnmatch(std::string(pattern).c_str(), std::string(text).c_str(), FNM_NOESCAPE) == 0;
 }
 
 NodeId peer_in(const TraceEvent& event) {
@@ -178,7 +173,7 @@ void TraceFilter::add_type(const std::string& typed) {
         return;
     }
     std::vector<std::string> names = type_names();
-    const bool is_pattern = typed.find_first_of("*?") != std::string::npos;
+    const bool is_pattern = typed.find_first_of("*?[") != std::string::npos;
     const auto fits = [&](const std::string& name) {
         return is_pattern ? matches_glob(name, typed) : same_name(name, typed);
     };

@@ -14,7 +14,7 @@
 
 namespace raftbus::cli {
 
-// "*" matches any characters, "?" exactly one.
+// Matches as fnmatch(3) does. A backslash is an ordinary character, because traces print \xNN.
 bool matches_glob(std::string_view text, std::string_view pattern);
 
 // Returns the other node that the event is about, or 0 if there is none.

@@ -26,6 +26,9 @@ TEST(TraceFilter, GlobsMatchNames) {
     EXPECT_TRUE(matches_glob("PreVote", "*Vote"));
     EXPECT_TRUE(matches_glob("Lead", "L??d"));
     EXPECT_FALSE(matches_glob("LeaderHeard", "Lead"));
+    EXPECT_TRUE(matches_glob("Get", "[GS]et"));
+    EXPECT_TRUE(matches_glob("key=a/\\x00", "*\\x00"));
+    EXPECT_FALSE(matches_glob(std::string(200, 'a'), "*a*a*a*a*a*a*a*a*a*a*a*a*b"));
 }
 
 TEST(TraceFilter, LeavesHeartbeatsOutUnlessAskedFor) {

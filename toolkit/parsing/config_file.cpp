@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "toolkit/parsing/config_file.hpp"
 
+#include <absl/strings/ascii.h>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -69,7 +70,7 @@ void parse_config_value(std::string_view text, ConfigLine& line) {
 
 // Also accepts the spelling of a flag or of an environment variable.
 std::string canonical_option_name(std::string_view written) {
-    std::string name = to_lower_case(trim_blanks(written));
+    std::string name = absl::AsciiStrToLower(std::string(trim_blanks(written)));
     std::ranges::replace(name, '_', '-');
     for (const std::string_view prefix : {"export ", "--", "raftbus-"})
         if (name.starts_with(prefix)) name.erase(0, prefix.size());

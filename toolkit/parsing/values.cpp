@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "toolkit/parsing/values.hpp"
 
+#include <absl/strings/ascii.h>
+#include <absl/strings/str_split.h>
+
 #include <algorithm>
 #include <charconv>
 #include <cmath>
@@ -41,12 +44,13 @@ std::optional<double> microseconds_per(std::string_view unit) {
         {"w week weeks", 7 * 24 * 3600e6}};
     if (unit == "M") return std::nullopt;  // It may mean minutes, months or mebibytes.
     for (const auto& [names, microseconds] : kUnits)
-        if (std::ranges::contains(split(names, ' '), to_lower_case(unit))) return microseconds;
+        if (std::ranges::contains(split(names, ' '), absl::AsciiStrToLower(std::string(unit))))
+            return microseconds;
     return std::nullopt;
 }
 
 std::optional<std::uint64_t> bytes_per(std::string_view unit) {
-    const std::string name = to_lower_case(unit);
+    const std::string name = absl::AsciiStrToLower(std::string(unit));
     if (name == "b" || name == "byte" || name == "bytes") return 1;
     std::uint64_t binary = 1, decimal = 1;
     for (const std::string prefix : {"k", "m", "g", "t"}) {
@@ -118,20 +122,15 @@ std::optional<std::uint64_t> bytes_from(std::string_view text) {
 }
 
 std::optional<bool> switch_from(std::string_view text) {
-    const std::string word = to_lower_case(trim_blanks(text));
+    const std::string word = absl::AsciiStrToLower(std::string(trim_blanks(text)));
     if (word == "true" || word == "yes" || word == "on" || word == "1") return true;
     if (word == "false" || word == "no" || word == "off" || word == "0") return false;
     return std::nullopt;
 }
 
 std::vector<std::string> split(std::string_view text, char separator) {
-    std::vector<std::string> parts;
-    while (!text.empty()) {
-        const std::size_t end = std::min(text.find(separator), text.size());
-        if (end > 0) parts.emplace_back(text.substr(0, end));
-        text.remove_prefix(std::min(end + 1, text.size()));
-    }
-    return parts;
+    return absl::StrSplit(absl::string_view(text.data(), text.size()), separator,
+                          absl::SkipEmpty());
 }
 
 std::vector<std::string> split_list(std::string_view text, char separator) {
@@ -153,13 +152,6 @@ std::string_view trim_blanks(std::string_view text) {
         }
     }
     return text;
-}
-
-std::string to_lower_case(std::string_view text) {
-    std::string lower(text);
-    for (char& c : lower)
-        if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-    return lower;
 }
 
 }  // namespace raftbus::cli

@@ -40,7 +40,4 @@ std::vector<std::string> split_list(std::string_view text, char separator = ',')
 // Removes leading and trailing blanks, including the no-break and zero-width spaces of web pages.
 std::string_view trim_blanks(std::string_view text);
 
-// Converts ASCII letters only, whatever the locale.
-std::string to_lower_case(std::string_view text);
-
 }  // namespace raftbus::cli

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "cli/bench/load/load.hpp"
 
+#include <poll.h>
 #include <sys/epoll.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <memory>
 #include <numeric>
 #include <utility>
@@ -190,11 +190,10 @@ private:
         if (options_.rate > 0 && !free_.empty())
             limit = std::clamp<std::chrono::nanoseconds>(due() - now, limit.zero(), limit);
         const timespec timeout{0, limit.count()};
+        pollfd ready{.fd = epoll_, .events = POLLIN};
+        if (limit > limit.zero()) ::ppoll(&ready, 1, &timeout, nullptr);
         epoll_event events[kEventsMax];
-        int count = ::epoll_pwait2(epoll_, events, kEventsMax, &timeout, nullptr);
-        if (count < 0 && errno == ENOSYS)  // Linux before 5.11
-            count = ::epoll_wait(epoll_, events, kEventsMax,
-                                 static_cast<int>(limit.count() / 1'000'000));
+        const int count = ::epoll_wait(epoll_, events, kEventsMax, 0);
         for (int i = 0; i < count; ++i) look_at(events[i].data.u64);
     }
 

@@ -3,9 +3,11 @@
 
 import datetime
 import json
+import os
 import subprocess
 import time
 import unittest
+from unittest import mock
 
 from harness.cluster import PROGRAM, Cluster
 from protocol.store_test import op
@@ -160,14 +162,18 @@ class Restores(WithCommands):
             later = client.done("SET", key=LARGE[:256], value=LARGE)["revision"]
             client.done("INCREMENT", key="b")
             time.sleep(0.01)
-            moment = datetime.datetime.now(datetime.timezone.utc).strftime("%Y-%m-%dT%H:%M:%S.%fZ")
+            moment = datetime.datetime.now(datetime.timezone.utc)
             time.sleep(0.01)
             last = client.done("DELETE", prefix="")["revision"]
             client.done("SNAPSHOT")  # the archive is written before the state is
             self.assertEqual(self.restored(file.with_name("early.rbb")), {b"a": LARGE})
             self.assertEqual(self.restored(file, "--at", early), {b"a": LARGE})
             self.assertEqual(self.restored(file, "--archive", archive, "--at", later), {b"b": b"1", LARGE[:256]: LARGE})
-            self.assertEqual(self.restored(file, "--archive", archive, "--until", moment), {b"b": b"2", LARGE[:256]: LARGE})
+            local = moment + datetime.timedelta(hours=3)
+            for text in f"{moment:%FT%T.%f}Z", f"{moment:%F %T.%f}000 UTC", f"{local:%F %T.%f}":
+                with self.subTest(text), mock.patch.dict(os.environ, TZ="MSK-3"):
+                    self.assertEqual(self.restored(file, "--archive", archive, "--until", text),
+                                     {b"b": b"2", LARGE[:256]: LARGE})
             self.assertEqual(self.restored(file, "--archive", archive), {})
             self.check_refusals(cluster, file, archive, last)
 
@@ -178,8 +184,8 @@ class Restores(WithCommands):
         self.assertIn("--archive", refusal("--at", last))
         self.assertIn(f"ends with revision {last}", refusal("--archive", archive, "--at", last + 1))
         self.assertIn("older backup", refusal("--archive", archive, "--until", "2001-01-01 00:00:00"))
-        self.assertIn("not a date and time", refusal("--archive", archive, "--until", "noon"))
-        self.assertIn("not a date and time", refusal("--archive", archive, "--until", "2026-02-30 00:00:00"))
+        for text in "noon", "2026-02-30 00:00:00", "26-12-25 14:02:11", "infinite-future":
+            self.assertIn("not a date and time", refusal("--archive", archive, "--until", text))
         self.assertIn("does not reach", refusal("--archive", cluster.directory))
         only, = archive.glob("archive-*")
         sound = only.read_text()
