@@ -1,60 +1,49 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "os/text_file.hpp"
 
+#include <iconv.h>
+
 #include <cerrno>
 #include <cstring>
 #include <fstream>
 
 namespace raftbus {
-namespace {
 
-void append_code_point(std::string& text, char32_t code) {
-    constexpr unsigned char kFirstByte[] = {0x00, 0xc0, 0xe0, 0xf0};
-    int following = (code >= 0x80) + (code >= 0x800) + (code >= 0x10000);
-    text += static_cast<char>(kFirstByte[following] | code >> (6 * following));
-    while (following-- > 0) text += static_cast<char>(0x80 | ((code >> (6 * following)) & 0x3f));
+const char* marked_encoding(std::string_view head) {
+    using namespace std::string_view_literals;
+    if (head.starts_with("\xff\xfe\0\0"sv)) return "UTF-32LE";
+    if (head.starts_with("\0\0\xfe\xff"sv)) return "UTF-32BE";
+    if (head.starts_with("\xff\xfe")) return "UTF-16LE";
+    if (head.starts_with("\xfe\xff")) return "UTF-16BE";
+    return nullptr;
 }
 
-// Without a byte order mark, UTF-16 is recognized by the zero byte of its first character.
-Result<std::string> any_encoding_to_utf8(std::string_view bytes) {
-    if (bytes.size() < 2) return std::string(bytes);
-    const bool big_endian = bytes.starts_with("\xfe\xff") || bytes[0] == '\0';
-    if (!big_endian && !bytes.starts_with("\xff\xfe") && bytes[1] != '\0')
-        return std::string(bytes);
-    std::string text = take_as_utf8(bytes, {2, big_endian});
-    if (!bytes.empty()) return Error{"it is neither UTF-8 nor valid UTF-16 text"};
-    return text;
-}
-
-}  // namespace
-
-std::string take_as_utf8(std::string_view& bytes, TextEncoding encoding) {
-    const std::size_t size = encoding.unit_bytes;
-    const auto unit_at = [&](std::size_t at) {
-        char32_t unit = 0;
-        for (std::size_t i = 0; i < size; ++i)
-            unit = unit << 8 |
-                   static_cast<unsigned char>(bytes[at + (encoding.big_endian ? i : size - 1 - i)]);
-        return unit;
-    };
-    std::string text;
-    while (bytes.size() >= size) {
-        char32_t code = unit_at(0);
-        const bool is_pair = size == 2 && bytes.size() >= 4 && (code & 0xfc00) == 0xd800 &&
-                             (unit_at(2) & 0xfc00) == 0xdc00;
-        if (is_pair) code = 0x10000 + ((code & 0x3ff) << 10 | (unit_at(2) & 0x3ff));
-        if (code > 0x10ffff || (code >= 0xd800 && code <= 0xdfff)) break;
-        append_code_point(text, code);
-        bytes.remove_prefix(is_pair ? 4 : size);
-    }
+Result<std::string> take_as_utf8(std::string_view& bytes, const char* encoding, bool last) {
+    const iconv_t converter = ::iconv_open("UTF-8", encoding);
+    if (converter == iconv_t(-1))
+        return Error{std::string("it is ") + encoding + ", which this system's iconv cannot read"};
+    std::string text(2 * bytes.size(), '\0');
+    char* in = const_cast<char*>(bytes.data());
+    char* out = text.data();
+    std::size_t unread = bytes.size(), room = text.size();
+    ::iconv(converter, &in, &unread, &out, &room);
+    const bool valid = unread == 0 || (errno == EINVAL && !last);
+    ::iconv_close(converter);
+    if (!valid)
+        return Error{std::string("it begins as ") + encoding +
+                     ", but has an invalid or incomplete character"};
+    bytes.remove_prefix(bytes.size() - unread);
+    text.resize(text.size() - room);
     return text;
 }
 
 Result<std::string> decode_text(std::string_view bytes) {
-    const Result<std::string> utf8 = any_encoding_to_utf8(bytes);
+    const char* const encoding = marked_encoding(bytes);
+    const Result<std::string> utf8 =
+        encoding ? take_as_utf8(bytes, encoding, /*last=*/true) : std::string(bytes);
     if (!utf8) return utf8;
     if (utf8->contains('\0'))
-        return Error{"it contains NUL bytes, so it is not UTF-8 or UTF-16 text"};
+        return Error{"it contains NUL bytes, like binary data or UTF-16 without a byte order mark"};
     std::string text;
     for (std::string_view rest = *utf8; !rest.empty();) {
         if (rest.starts_with(kByteOrderMark) && (text.empty() || text.back() == '\n')) {

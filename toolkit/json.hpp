@@ -3,7 +3,6 @@
 // {"base64": "…"}.
 #pragma once
 
-#include <optional>
 #include <string>
 #include <string_view>
 
@@ -17,9 +16,5 @@ std::string to_json(const Value& value);
 
 // The reverse. The error says where the text is not JSON.
 Result<Value> from_json(std::string_view text);
-
-std::string base64(std::string_view bytes);
-// nullopt if the text is not base64.
-std::optional<std::string> from_base64(std::string_view text);
 
 }  // namespace raftbus::cli

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
+#include <absl/strings/escaping.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -150,8 +151,8 @@ constexpr JsonFormat kEtcdFormat{
 std::string etcd_bytes(const Value& entry, std::string_view field, const JsonReader& reader) {
     const Value& text = entry[field];
     if (text.empty()) return {};
-    if (std::holds_alternative<std::string>(text.data))
-        if (auto bytes = from_base64(text.text())) return std::move(*bytes);
+    const auto* encoded = std::get_if<std::string>(&text.data);
+    if (std::string bytes; encoded && absl::Base64Unescape(*encoded, &bytes)) return bytes;
     reader.fail(fmt::format("a {} is not base64: {}", field, shortened(to_json(text), 40)));
 }
 
@@ -210,12 +211,13 @@ void take_znode(const Value& znode, const JsonReader& reader, Intake& intake) {
         return intake.lose(path, "left out: ZooKeeper's own configuration and quotas");
     if (znode_flag(znode, "unreadable", reader))
         return intake.skip(path, "left out with all below it: the dump was not allowed to read it");
-    auto data = from_base64(znode["data"].text());
-    if (!data || !std::holds_alternative<std::string>(znode["data"].data))
+    const auto* encoded = std::get_if<std::string>(&znode["data"].data);
+    std::string data;
+    if (!encoded || !absl::Base64Unescape(*encoded, &data))
         reader.fail("the field 'data' is missing, or is not base64");
-    if (path == "/" && data->empty()) return;
+    if (path == "/" && data.empty()) return;
     if (!znode_flag(znode, "open", reader)) intake.lose(path, "its ACL is not carried over");
-    Pair pair{path, std::move(*data)};
+    Pair pair{path, std::move(data)};
     if (znode_flag(znode, "ephemeral", reader))
         intake.take_ephemeral(std::move(pair), "the znode is ephemeral");
     else

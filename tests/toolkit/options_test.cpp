@@ -161,7 +161,8 @@ TEST(ConfigFile, PrintedValuesAreReadBackUnchanged) {
 TEST(TextFile, Utf16IsConvertedAndBrokenUtf16IsRefused) {
     using namespace std::string_view_literals;
     EXPECT_EQ(*decode_text("\xff\xfe\xe9\x00\xac\x20\x3d\xd8\x00\xde\r\0\n\0"sv), "é€😀\n");
-    EXPECT_EQ(*decode_text("\0i\0d"sv), "id");
+    EXPECT_EQ(*decode_text("\xfe\xff\0i\0d"sv), "id");
+    EXPECT_FALSE(decode_text("\0i\0d"sv).ok());
     for (const auto broken : {"\xff\xfei"sv, "\xff\xfe\x3d\xd8"sv, "\xff\xfe\x00\xde"sv, "id\0"sv})
         EXPECT_FALSE(decode_text(broken).ok());
 }

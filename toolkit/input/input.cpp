@@ -43,29 +43,17 @@ Input::Source pieces_of(std::streambuf& buffer) {
     };
 }
 
-// Without a byte order mark, the zero bytes of the first ASCII characters show the encoding.
-TextEncoding encoding_of(std::string_view head) {
-    using namespace std::string_view_literals;
-    std::string zeros;
-    for (const char byte : head.substr(0, 4)) zeros += byte == '\0' ? '0' : 'x';
-    if (zeros == "x000" || head.starts_with("\xff\xfe\0\0"sv)) return {4, false};
-    if (zeros == "000x" || head.starts_with("\0\0\xfe\xff"sv)) return {4, true};
-    if (zeros == "x0x0" || head.starts_with("\xff\xfe")) return {2, false};
-    if (zeros == "0x0x" || head.starts_with("\xfe\xff")) return {2, true};
-    return {};
-}
-
-std::string next_utf8_piece(Input& encoded, TextEncoding encoding) {
-    const std::string_view bytes = encoded.peek(4);  // the length of the longest character
+std::string next_utf8_piece(Input& encoded, const char* encoding) {
+    constexpr std::size_t kCharacterBytesMax = 4;
+    const std::string_view bytes = encoded.peek(kCharacterBytesMax);
     std::string_view rest = bytes;
-    std::string text = take_as_utf8(rest, encoding);
-    if (text.empty() && !bytes.empty())
+    Result<std::string> text = take_as_utf8(rest, encoding, bytes.size() < kCharacterBytesMax);
+    if (!text)
         throw Failure(Exit::refused,
-                      fmt::format("{} begins as UTF-{}, but has an invalid or incomplete character",
-                                  encoded.name(), 8 * encoding.unit_bytes),
+                      fmt::format("cannot read {}: {}", encoded.name(), text.error().message),
                       "nothing was written; save the file as UTF-8");
     encoded.skip(bytes.size() - rest.size());
-    return text;
+    return std::move(*text);
 }
 
 }  // namespace
@@ -84,8 +72,8 @@ Input Input::of_string(std::string bytes) {
 }
 
 Input Input::as_utf8(Input encoded) {
-    const TextEncoding encoding = encoding_of(encoded.peek(4));
-    if (encoding.unit_bytes == 1) return encoded;
+    const char* const encoding = marked_encoding(encoded.peek(4));
+    if (!encoding) return encoded;
     std::string name = encoded.name();
     return {std::move(name), [encoded = std::move(encoded), encoding]() mutable {
                 return next_utf8_piece(encoded, encoding);

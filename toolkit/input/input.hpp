@@ -20,7 +20,7 @@ public:
     // The path "-" means standard input.
     static Input of_file(const std::string& path);
     static Input of_string(std::string bytes);
-    // Converts UTF-16 and UTF-32, with or without a byte order mark, and leaves other bytes alone.
+    // Converts UTF-16 and UTF-32 that begin with a byte order mark, and leaves other bytes alone.
     static Input as_utf8(Input encoded);
 
     // The path, or "stdin".

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "toolkit/input/json_reader.hpp"
 
+#include <absl/strings/escaping.h>
 #include <fmt/format.h>
 
 #include <nlohmann/json.hpp>
@@ -8,12 +9,13 @@
 
 #include "os/text_file.hpp"
 #include "toolkit/display.hpp"
-#include "toolkit/json.hpp"
 
 namespace raftbus::cli {
 namespace {
 
 constexpr std::size_t kJsonDepthMax = 64;
+constexpr std::string_view kNulInJson =
+    "the text has a NUL byte; save it as UTF-8, or as UTF-16 with a byte order mark";
 
 bool is_json_space(char c) {
     return c == ' ' || c == '\n' || c == '\r' || c == '\t';
@@ -46,7 +48,7 @@ public:
                                       reader_->limits_.bytes >> 20));
         reader_->advance();
         // The parser would mistake a zero byte for the end of the text.
-        if (reader_->last_ == '\0') reader_->fail_syntax("the text has a zero byte");
+        if (reader_->last_ == '\0') reader_->fail_syntax(kNulInJson);
         return *this;
     }
     bool operator==(const Cursor&) const { return reader_->ended_ = reader_->text_.peek().empty(); }
@@ -77,7 +79,8 @@ public:
         drop_repeated(fields);
         if (fields.size() == 1 && fields[0].first == "base64")
             if (const auto* text = std::get_if<std::string>(&fields[0].second.data))
-                if (auto bytes = from_base64(*text)) open_.back() = Blob{std::move(*bytes)};
+                if (Blob blob; absl::Base64Unescape(*text, &blob.bytes))
+                    open_.back() = std::move(blob);
         return close();
     }
     bool start_array(std::size_t) {
@@ -167,6 +170,7 @@ bool JsonReader::more() {
     for (;;) {
         const std::string_view next = text_.peek(kByteOrderMark.size());
         value_line_ = line_;
+        if (next.starts_with('\0')) fail(kNulInJson);
         if (next.starts_with(kByteOrderMark))  // joined files have several
             text_.skip(kByteOrderMark.size());
         else if (!next.empty() && is_json_space(next.front()))

@@ -2,6 +2,7 @@
 """Data files as people and other tools save them: the result is that of the clean file, or the
 message names the cause."""
 
+import base64
 import contextlib
 import gzip
 import importlib.util
@@ -17,6 +18,7 @@ from harness.cluster import PROGRAM, ROOT, Cluster
 DUMPS = ROOT / "tests/system/dumps"
 LINES = [{"key": "a", "value": "grün 😀"}, {"key": "b}", "value": "plain"}, {"key": "c", "value": "7"}]
 KEYS = {line["key"].encode(): line["value"].encode() for line in LINES}
+WIDE_ENCODINGS = "utf-16-le", "utf-16-be", "utf-32-le", "utf-32-be"
 
 
 def saved_forms(values: list[Any]) -> Iterator[tuple[str, bytes]]:
@@ -25,8 +27,8 @@ def saved_forms(values: list[Any]) -> Iterator[tuple[str, bytes]]:
     yield "CRLF and blank lines", (" \n" + text).replace("\n", "\r\n\t\r\n").encode()
     yield "no last line break", text.rstrip().encode()
     yield "indented", "\n".join(json.dumps(value, indent=2) for value in values).encode()
-    for encoding in "utf-16", "utf-16-le", "utf-16-be", "utf-32":
-        yield encoding, text.encode(encoding)
+    for encoding in WIDE_ENCODINGS:
+        yield encoding, ("\ufeff" + text).replace("\n", "\r\n").encode(encoding)
 
 
 def rdb(key: bytes, auxiliary: bytes = b"") -> bytes:
@@ -93,6 +95,31 @@ class DataFiles(unittest.TestCase):
                 with self.subTest(words=words, form=form):
                     self.assertEqual(self.outcome(data, *words)[0], clean)
 
+    def test_an_encoding_without_a_byte_order_mark_is_not_guessed(self) -> None:
+        for words, text in [(["import"], json.dumps(LINES[0])), (["import"], json.dumps(LINES)),
+                            (["txn"], json.dumps({"then": [{"op": "SET", **LINES[0]}]})),
+                            (["import", "--from=etcd"], (DUMPS / "etcd-3.4.json").read_text()),
+                            (["import", "--from=zookeeper"], (DUMPS / "zookeeper-3.8.jsonl").read_text())]:
+            for encoding in WIDE_ENCODINGS:
+                with self.subTest(words=words, encoding=encoding):
+                    self.refused(text.encode(encoding), "byte order mark", *words)
+
+    def test_base64_may_be_wrapped_or_unpadded(self) -> None:
+        value = bytes(range(256))
+        clean, wrapped = base64.b64encode(value).decode(), base64.encodebytes(value).decode()
+        for words, document in [
+                (["import"], lambda text: {"key": "/k", "value": {"base64": text}}),
+                (["txn"], lambda text: [{"op": "SET", "key": "/k", "value": {"base64": text}}]),
+                (["import", "--from=etcd"], lambda text: {"header": {}, "kvs": [{"key": "L2s", "value": text}]}),
+                (["import", "--from=zookeeper"],
+                 lambda text: [{"path": "/k", "data": text, "open": True}, {"end": True}])]:
+            for text in clean, clean.rstrip("="), wrapped, wrapped.replace("\n", "\r\n"), wrapped.replace("\n", " "):
+                with self.subTest(words=words, text=text[70:]):
+                    self.assertEqual(self.outcome(json.dumps(document(text)).encode(), *words)[0], {b"/k": value})
+            for text in clean[:-1], clean[:-3], clean + clean, base64.urlsafe_b64encode(value).decode():
+                with self.subTest(words=words, text=text[-10:]):
+                    self.refused(json.dumps(document(text)).encode(), "base64", *words)
+
     def test_arrays_and_spellings_with_one_meaning_are_read(self) -> None:
         self.assertEqual(self.outcome(json.dumps(LINES, indent=1).encode(), "import")[0], KEYS)
         loose = (b'{"Key": 1, "VALUE": -2, "ttlMs": "60000", "revision": null}'
@@ -129,6 +156,7 @@ class DataFiles(unittest.TestCase):
             with self.subTest(line):
                 self.refused(b'{"key": "a", "value": "v"}\n' + line, cause, "import")
         self.refused('{"key": "k"}'.encode("utf-16")[:-1], "UTF-16", "import")
+        self.refused('{"key": "k\ud83d", "value": ""}'.encode("utf-16", "surrogatepass"), "UTF-16", "import")
 
     def test_txn_drops_no_field(self) -> None:
         step = {"op": "SET", "key": "lock", "value": "you"}
@@ -142,7 +170,8 @@ class DataFiles(unittest.TestCase):
             with self.subTest(text):
                 self.refused(json.dumps(text).encode(), cause, "txn")
         whole = json.dumps({"then": [step]}).encode()
-        self.refused(whole + b"\0" + whole, "more text follows", "txn")
+        self.refused(whole + whole, "more text follows", "txn")
+        self.refused(whole + b"\0" + whole, "NUL byte", "txn")
         self.refused(b'{"if": [{"key": "k", "present": true}], "if": [], ' + whole[1:], "twice", "txn")
 
     def test_a_dump_with_only_a_part_of_the_data_is_not_taken_for_all(self) -> None:

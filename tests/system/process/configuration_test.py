@@ -14,7 +14,8 @@ CLEAN = "id = 1\nlease-duration = 250ms\ninsecure-bind = false\ndata = /srv/my d
 ENCODINGS = {
     "UTF-8 with a byte order mark": lambda text: text.encode("utf-8-sig"),
     "UTF-16": lambda text: text.replace("\n", "\r\n").encode("utf-16"),
-    "UTF-16 without a byte order mark": lambda text: text.encode("utf-16-be"),
+    "big-endian UTF-16": lambda text: ("\ufeff" + text).encode("utf-16-be"),
+    "UTF-32": lambda text: text.encode("utf-32"),
     "CRLF": lambda text: text.replace("\n", "\r\n").encode(),
     "CR": lambda text: text.replace("\n", "\r").encode(),
     "no final line end": lambda text: text.rstrip().encode(),
@@ -75,7 +76,9 @@ class Syntax(InDirectory):
                 ("[one]\nid = 1\n[two]\nid = 2", "lines 2 and 4\n.*section"),
                 ("trace =", "trace in node.conf has no value"),
                 ("x" * 1_000_000 + " = 1", "unknown option x+… in node.conf, line 1"),
-                (CLEAN.encode("utf-32"), "NUL bytes")]:
+                (CLEAN.encode("utf-16-le"), "NUL bytes.*without a byte order mark"),
+                (CLEAN.encode("utf-16-be"), "NUL bytes.*without a byte order mark"),
+                (CLEAN.encode("utf-16")[:-1], "UTF-16LE, but has an invalid or incomplete character")]:
             with self.subTest(message):
                 self.assertRegex(self.printed(content, exits=2), message)
 
@@ -105,6 +108,8 @@ class Syntax(InDirectory):
                 self.write(name, encode(text))
                 self.printed(f"id = 1\nkeys = {name}")
         self.assertIn("key file of node 1", self.printed(f"id = 2\nkeys = {name}", exits=2))
+        self.write(name, text.encode("utf-16-le"))
+        self.assertIn("without a byte order mark", self.printed(f"id = 1\nkeys = {name}", exits=2))
         self.write(name, text + "\n" * (1 << 20))
         self.assertIn("limit of 1 MiB", self.printed(f"keys = {name}", exits=2))
 
