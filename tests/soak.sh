@@ -64,7 +64,7 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
   etcd        runs etcd's Go client, kube-apiserver and Patroni on the etcd port under faults,
               SECONDS each (default 60), and then a control plane with 20,000 objects through
               restarts and a replaced member. Needs Debian's etcd-server, patroni, python3-etcd and
-              postgresql; micromamba installs conda-forge's kubernetes-server in build/
+              postgresql; micromamba installs conda-forge's kubernetes-server and libnghttp2 in build/
   watches     creates N watches on one member of `raftbus etcd` with 4 GiB (default 200000)
   etcd-switch takes three members with TLS from etcd to raftbus and back, under a kube-apiserver with
               OBJECTS objects (default 2000). PATH needs etcd, etcdctl and etcdutl 3.5, as in Debian 13;
@@ -192,6 +192,9 @@ if [[ ${1:-} == etcd ]]; then
     cd "$top"
     [[ -d build/kubernetes ]] ||
         micromamba create -y -q -p "$PWD/build/kubernetes" -c conda-forge kubernetes-server
+    [[ -d build/nghttp2 ]] ||
+        micromamba create -y -q -p "$PWD/build/nghttp2" -c conda-forge --no-deps libnghttp2
+    LD_LIBRARY_PATH=$PWD/build/nghttp2/lib "$python" tests/system/run.py etcd_refusals_test
     RAFTBUS_KUBE_BIN=$PWD/build/kubernetes/bin RAFTBUS_ETCD_SECONDS=${2:-60} \
         exec "$python" tests/system/run.py etcd_chaos_test etcd_soak control_plane_soak
 fi

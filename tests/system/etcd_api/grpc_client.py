@@ -81,16 +81,21 @@ class GrpcClient:
     def send(self, kind, flags, stream, payload=b""):
         self.socket.sendall(len(payload).to_bytes(3) + bytes([kind, flags]) + stream.to_bytes(4) + payload)
 
-    def begin(self, method, request, last=True, token=""):
-        """Sends the first request of a call, and returns its stream."""
+    def open(self, method, token=""):
+        """Sends only the headers of a call, and returns its stream."""
         self.last_stream += 2
         headers = {b":method": b"POST", b":path": method.encode(), b"content-type": b"application/grpc"}
         if token:
             headers[b"token"] = token.encode()
         self.send(HEADERS, END_HEADERS, self.last_stream,
                   b"".join(b"\0" + _literal(name) + _literal(text) for name, text in headers.items()))
-        self.write(self.last_stream, request, last)
         return self.last_stream
+
+    def begin(self, method, request, last=True, token=""):
+        """Sends the first request of a call, and returns its stream."""
+        stream = self.open(method, token)
+        self.write(stream, request, last)
+        return stream
 
     def write(self, stream, request, last):
         message = encode(request)

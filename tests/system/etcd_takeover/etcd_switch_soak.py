@@ -6,6 +6,7 @@ The test follows docs/start/migrate/etcd.md, and runs the commands of that page.
 
 import base64
 import os
+import subprocess
 import time
 import unittest
 
@@ -81,3 +82,43 @@ class ThereAndBack(unittest.TestCase):
                 before = self.objects()
                 move()
                 self.expect_unchanged_and_writable(before, name)
+
+
+class WatchesAcrossTheSwitch(unittest.TestCase):
+    """etcdctl watches one member, which stops first. The other members then make the changes that the watch misses."""
+
+    def watch_after_missing(self, changes):
+        """Returns the words that etcdctl has printed, and its errors."""
+        members = self.enterContext(Members(3, "https"))
+        members.use_one_certificate()
+        members.start(["etcd"])
+        watched, other, _ = members.all
+        first = members.read("put", "k/old", "seen")["header"]["revision"]
+        printed, errors = members.directory / "printed", members.directory / "errors"
+        with open(printed, "wb") as output, open(errors, "wb") as error_output:
+            watch = self.enterContext(subprocess.Popen(
+                ["etcdctl", "--endpoints", watched.client, *members.client_flags, "watch", "k/", "--prefix",
+                 f"--rev={first}"], stdout=output, stderr=error_output))
+        self.addCleanup(watch.kill)
+        eventually(lambda: "seen" in printed.read_text(), "the watch has its first event")
+        members.stop(watched)
+        for change in changes:
+            members.ctl(*change, at=other)
+        members.stop(*members.all[1:])
+        members.start(RAFTBUS)
+        members.ctl("put", "k/next", "written")
+        eventually(lambda: "written" in printed.read_text() or watch.poll() is not None, "the watch resumes", 120)
+        return printed.read_text().split(), errors.read_text()
+
+    def test_a_current_watch_continues(self):
+        printed, _ = self.watch_after_missing([])
+        self.assertEqual(printed, ["PUT", "k/old", "seen", "PUT", "k/next", "written"])
+
+    def test_a_watch_that_is_one_revision_behind_gets_that_revision(self):
+        printed, _ = self.watch_after_missing([("del", "k/old")])
+        self.assertEqual(printed, ["PUT", "k/old", "seen", "DELETE", "k/old", "PUT", "k/next", "written"])
+
+    def test_a_watch_that_is_two_revisions_behind_is_cancelled(self):
+        printed, errors = self.watch_after_missing([("del", "k/old"), ("put", "k/new", "missed")])
+        self.assertEqual(printed, ["PUT", "k/old", "seen"])
+        self.assertIn("required revision has been compacted", errors)

@@ -13,6 +13,7 @@ import dataclasses
 import glob
 import os
 import pathlib
+import re
 import ssl
 import subprocess
 
@@ -30,6 +31,7 @@ class Kind:
     options: tuple = ()  # Further options of `openssl x509`.
     trusted: tuple = ()  # The authorities to configure. The default is the root of the chain.
     expired: bool = False
+    without_seconds: bool = False  # Its expiry has no seconds. The issuer needs an RSA key of 2,048 bits.
 
 
 AUTHORITIES = {
@@ -39,6 +41,7 @@ AUTHORITIES = {
     "expired-copy-of-ca": Kind(issuer="", subject="/CN=ca", key="ca", expired=True),
     "other-ca": Kind(issuer=""),
     "expired-ca": Kind(issuer="", expired=True),
+    "rsa-ca": Kind(issuer="", key="rsa:2048"),
     "weak-ca": Kind(issuer="", key="rsa:1024"),
     "unmarked-ca": Kind({"basicConstraints": None}, issuer=""),
     "intermediate-ca": Kind({"basicConstraints": "critical,CA:TRUE,pathlen:0"}),
@@ -85,6 +88,8 @@ REFUSED = {
                                            trusted=("ca",)),
     "expired-and-named-like-its-authority": Kind({"authorityKeyIdentifier": "none"}, subject="/CN=ca",
                                                  expired=True),
+    "expired-namesake-without-seconds": Kind({"authorityKeyIdentifier": "none"}, "rsa-ca", "/CN=rsa-ca", "rsa:2048",
+                                             expired=True, without_seconds=True),
     "signed-by-a-leaf": Kind(issuer="no-usage"),
     "unmarked-authority": Kind(issuer="unmarked-ca"),
     "list-signing-authority": Kind(issuer="list-signing-ca"),
@@ -208,6 +213,16 @@ class Certificates:
             clock = {"LD_PRELOAD": glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")[0], "FAKETIME": "-31d"}
         self._openssl("x509", "-req", "-in", f"{name}.csr", *(signer if kind.issuer else ("-key", f"{name}.key")),
                       "-days", "30", "-extfile", f"{name}.ext", "-out", f"{name}.crt", *kind.options, **clock)
+        if kind.without_seconds:
+            self._drop_seconds_of_expiry(name, kind.issuer)
+
+    def _drop_seconds_of_expiry(self, name, issuer):
+        """A GeneralizedTime without seconds is as long as the UTCTime that it replaces, so no length changes."""
+        path, signature_bytes = self.directory / f"{name}.crt", 256
+        der = re.sub(rb"(?<=Z)\x17\r(\d{10})\d\dZ", b"\x18\r20\\1Z", ssl.PEM_cert_to_DER_cert(path.read_text()))
+        (self.directory / "signed").write_bytes(der[4:8 + int.from_bytes(der[6:8])])
+        self._openssl("dgst", "-sha256", "-sign", f"{issuer}.key", "-out", "signature", "signed")
+        path.write_text(ssl.DER_cert_to_PEM_cert(der[:-signature_bytes] + (self.directory / "signature").read_bytes()))
 
 
 def _chain_of(name):
