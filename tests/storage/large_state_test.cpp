@@ -2,6 +2,8 @@
 // Costs that must not grow with the size of the state, each at a small scale.
 #include <gtest/gtest.h>
 
+#include <random>
+
 #include "storage/kv/deletion/long_deletion.hpp"
 #include "storage/kv/rocksdb/file_format.hpp"
 #include "storage/kv/rocksdb/merged_files.hpp"
@@ -226,19 +228,39 @@ TEST(ManyTables, AllOfThemAreCountedAfterAStart) {
     EXPECT_EQ(files.in_level_0, kTables);
 }
 
-TEST(ManyTables, WritersAreAskedToSlowDownWhileNoMergeRuns) {
-    Store store;
+// Flushes that many values of 100 KB again and again, while RocksDB cannot merge. Returns the
+// number of flushes after which writers must slow down, or `most`.
+int flushes_until_merges_are_behind(Store& store, int values, int most) {
+    std::string noise(100'000, '\0');
+    std::ranges::generate(noise, std::minstd_rand());
     rocksdb::Env& env = *rocksdb::Env::Default();
     const int threads = env.GetBackgroundThreads();
     env.SetBackgroundThreads(0);
     int flushes = 0;
-    for (; flushes < 100 && !store.state->merges_behind(); ++flushes) {
-        store.fill(1, "v", 1);
+    for (; flushes < most && !store.state->merges_behind(); ++flushes) {
+        store.fill(values, noise, 1);
         store.flush();
     }
     env.SetBackgroundThreads(threads);
+    return flushes;
+}
+
+TEST(ManyTables, LargeFlushesAskWritersToSlowDownWhileNoMergeRuns) {
+    Store store;
+    store.options.threshold = 0;
+    store.open();
+    const int flushes = flushes_until_merges_are_behind(store, 60, 40);
     EXPECT_GE(flushes, 20);
     EXPECT_LE(flushes, 30);  // The first files go to the empty levels below level 0.
+}
+
+TEST(ManyTables, SmallFlushesAreMergedWithEachOtherWhileNoMergeRuns) {
+    Store store;
+    store.options.threshold = 0;
+    store.open();
+    EXPECT_EQ(flushes_until_merges_are_behind(store, 1, 60), 60);
+    store.open();
+    EXPECT_EQ(store.get_at(store.applied(), key_of(0)).size(), 100'000U);
 }
 
 TEST(ManyTables, TheCachesLeaveRoomForTheActualIndexes) {

@@ -84,7 +84,7 @@ rocksdb::Options make_options(const KvRocksdbOptions& ours, const StateMemory& m
     options.level0_file_num_compaction_trigger = 8;
     options.max_bytes_for_level_base = 512 << 20;
     // One of these jobs is reserved for memtables. RocksDB starts the second merge only when it is
-    // behind, and then also merges within level 0 while the next level is busy.
+    // behind.
     options.max_background_jobs = 3;
     options.bytes_per_sync = kDirtyBytes;
     options.strict_bytes_per_sync = true;  // RocksDB would otherwise only start the writeback.

@@ -19,7 +19,8 @@ constexpr std::uint64_t kShortOfRoom = 256 << 20;
 constexpr int kAttempts = 3;
 constexpr std::uint64_t kSmallFileBytes = 64 << 10;
 constexpr std::size_t kSmallFilesMax = 12;  // above the number at which RocksDB merges by itself
-// A backup waits for a merge of this many bytes; and of the larger amount if many keys are deleted.
+// A flush or a backup waits for a merge of this many bytes. A backup waits for the larger amount if
+// many keys are deleted.
 constexpr std::uint64_t kCheapMergeBytes = 64 << 20, kAffordableMergeBytes = 1 << 30;
 
 }  // namespace
@@ -56,11 +57,11 @@ void RoomMerge::run_if_due(rocksdb::DB& db, const FindRoom& find_room) const {
     std::error_code unknown;  // counts as room
     if (std::filesystem::space(db.GetName(), unknown).available < kShortOfRoom) {
         if (files.many_deleted()) merge_all(db, files.live_bytes(), find_room);
-        merge_newest(db, find_room);
     } else if (files.many_deleted()) {
         rocksdb::experimental::SuggestCompactRange(&db, &MergedFiles::kFirstKey, nullptr)
             .PermitUncheckedError();
     }
+    if (files.in_level_0 >= kSmallFilesMax) merge_newest(db, find_room);
 }
 
 void RoomMerge::run_if_cheap(rocksdb::DB& db, const FindRoom& find_room) const {
@@ -73,9 +74,9 @@ void RoomMerge::run_if_cheap(rocksdb::DB& db, const FindRoom& find_room) const {
         merge_all(db, files.live_bytes(), find_room);
 }
 
-// Renewals and elections go on while the disk is full, and each flush adds a small file. RocksDB
-// would merge these into the large files beneath them, for which there is no room. So they are
-// merged with each other.
+// Each flush adds a file to level 0, also while the disk has no room for a merge with the large
+// files beneath, or while such a merge runs. The newest files are then merged with each other,
+// because a read may have to ask each of them. RocksDB 7.8 never does that with ingested files.
 void RoomMerge::merge_newest(rocksdb::DB& db, const FindRoom& find_room) const {
     rocksdb::ColumnFamilyMetaData family;
     db.GetColumnFamilyMetaData(&family);
@@ -83,7 +84,7 @@ void RoomMerge::merge_newest(rocksdb::DB& db, const FindRoom& find_room) const {
     std::uint64_t bytes = 0;
     for (const rocksdb::SstFileMetaData& file : family.levels.front().files) {  // the newest first
         const bool much_larger = !names.empty() && file.size > bytes + kSmallFileBytes;
-        if (file.being_compacted || much_larger) break;
+        if (file.being_compacted || much_larger || bytes + file.size > kCheapMergeBytes) break;
         names.push_back(file.name);
         bytes += file.size;
     }

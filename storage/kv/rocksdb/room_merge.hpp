@@ -32,7 +32,7 @@ public:
     // A merge that fails changes nothing.
 
     // Has the files merged if a quarter of the keys is deleted. That happens in the background,
-    // unless room is short.
+    // unless room is short. Also merges the newest small files if they pile up in level 0.
     void run_if_due(rocksdb::DB& db, const FindRoom& find_room) const;
     // Merges a small state, or one with many deleted keys, if that takes a few seconds at most.
     void run_if_cheap(rocksdb::DB& db, const FindRoom& find_room) const;
