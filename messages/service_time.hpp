@@ -3,7 +3,7 @@
 //
 // Under overload, a request that begins just before its deadline would only waste work, and leave
 // its outcome unknown. So it is refused if less than a sixteenth of its timeout is left, or less
-// than twice the time that recent requests have needed.
+// than 1.5 times the time that recent requests have needed.
 //
 // Invariants: a request that has waited for under a quarter of its timeout is never too late. One
 // stall is only one measurement, and the shorter of two counts. Must not know: what requests do.
@@ -28,9 +28,10 @@ public:
         measured_at_ = now;
     }
 
-    bool too_late(Moment arrived, Moment deadline, Moment now) const {
+    // `at_least` replaces the measurements if it is longer.
+    bool too_late(Moment arrived, Moment deadline, Moment now, Duration at_least = {}) const {
         const Duration timeout = std::max(deadline - arrived, Duration::zero());
-        const Duration needed = 2 * std::min(last_, previous_);
+        const Duration needed = std::max(at_least, std::min(last_, previous_)) * 3 / 2;
         return deadline - now < std::clamp(needed, timeout / 16, timeout * 3 / 4);
     }
 

@@ -287,7 +287,8 @@ void GatewayWrites::repeat() {
 }
 
 void GatewayWrites::on_leader_changed(const LeaderChanged& leader) {
-    for (WritePacer* pacer : pacers()) pacer->on_leader_changed(context_.now());
+    for (WritePacer* pacer : pacers())
+        pacer->on_leader_changed(leader.leader == context_.self().node, context_.now());
     if (leader.term != leader_.term) settle({}, proposals_.newest());
     delay_.reset();
     leader_ = leader;

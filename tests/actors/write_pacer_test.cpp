@@ -39,12 +39,15 @@ public:
         const RequestKey key = gateway.in_flight.add({.route = SharedBytes::copy(client.name),
                                                       .deadline = now_ + client.timeout,
                                                       .taken = now_});
-        const WritePacer::Write write{key, {}, {.bytes = client.bytes}};
+        const std::uint64_t small_bytes = client.bytes <= 4 << 10 ? client.bytes : 0;
+        const WritePacer::Write write{key, {}, {.bytes = client.bytes, .small_bytes = small_bytes}};
         if (gateway.pacer.admits(key, write.cost))
             propose(gateway, write);
         else
             gateway.pacer.hold(write);
     }
+
+    void elect(std::size_t gateway) { gateways_[gateway].pacer.on_leader_changed(true, now_); }
 
     Duration sync_time = 1ms;
     Duration round_trips{};  // The time of a commit on the links, which no load changes.
@@ -177,6 +180,31 @@ TEST(WritePacer, ADistantGatewayKeepsItsRateBesideTheLargeWritesOfAnother) {
     disk.offer({{.name = "busy", .gateway = 1, .interval = 5ms, .timeout = 5s}, {.timeout = 5s}},
                20s);
     EXPECT_EQ(disk.ended["client"].refused + disk.ended["client"].unknown, 0U);
+}
+
+TEST(WritePacer, AFloodAtADistantGatewayLeavesFewOutcomesUnknown) {
+    SharedDisk disk;
+    disk.round_trips = 400ms;
+    disk.write({.bytes = 200});
+    disk.offer({}, 1s);
+    disk.offer({{.interval = 7ms}}, 12s);
+    disk.offer({}, 3s);
+    const SharedDisk::Outcomes& ended = disk.ended["client"];
+    EXPECT_GE(ended.in_time, 500U);
+    EXPECT_LT(100 * ended.unknown, ended.in_time + ended.refused);
+}
+
+TEST(WritePacer, TheLeaderKeepsAShorterBacklogThanAFollower) {
+    SharedDisk at_follower, at_leader;
+    at_leader.elect(0);
+    for (SharedDisk* disk : {&at_follower, &at_leader}) {
+        disk->round_trips = 200ms;
+        disk->write({.bytes = 200});
+        disk->offer({}, 1s);
+        disk->offer({{.interval = 7ms}}, 12s);
+        EXPECT_GE(disk->ended["client"].in_time, 480U);
+    }
+    EXPECT_LT(at_leader.longest + 100ms, at_follower.longest);
 }
 
 TEST(WritePacer, SmallWritesSucceedBesideLargeOnes) {

@@ -15,10 +15,13 @@ Incident::Reason WritePacer::bottleneck(Moment now) const {
 
 // A distant leader or a slow sync also delays the smallest load, so neither counts as congestion.
 // That delay counts twice, because a write may have to wait for a running sync before its own. A
-// distant link also stays busy only if further writes are on their way during a round trip.
+// distant link also stays busy only if a follower has further writes on their way during a round
+// trip. The leader adds nothing for that, because its backlog delays a follower twice: once before
+// the entry, and once before the news of its commit.
 Duration WritePacer::latency_target() const {
     const Duration most = std::clamp(waiting_timeout_ / 2, kWorkInLog, kLatencyMax);
-    return std::min(2 * unloaded_latency_ + small_latency_ + kWorkInLog, most);
+    const Duration round_trip = leads_ ? Duration::zero() : small_latency_;
+    return std::min(2 * unloaded_latency_ + round_trip + kWorkInLog, most);
 }
 
 // Returns the part of a window that the write takes, in millionths.
@@ -38,9 +41,12 @@ void WritePacer::hold(Write write) {
 void WritePacer::release(Moment now, const std::function<void(const Write&)>& propose,
                          const std::function<bool(const Write&)>& refuse) {
     if (!std::exchange(may_release_, false)) return;
+    // The latency rises to the target before ServiceTime has measured it twice. Beyond the target,
+    // the newest latency may be that of a single stall.
+    const Duration at_least = std::min(newest_latency_, latency_target());
     const auto too_late = [&](const Write& write) {
         const InFlightRequest& request = *in_flight_.find(write.key);
-        return time_in_log_.too_late(request.taken, request.deadline, now);
+        return time_in_log_.too_late(request.taken, request.deadline, now, at_least);
     };
     const auto cost_of = [&](const Write& write) {
         return too_late(write) ? 0 : share_of(write.cost);
@@ -115,11 +121,14 @@ void WritePacer::adapt(const Proposed& done, Moment now) {
     if (done.own.walks > 0)
         walks_.measured(done.own.walks, done.ahead.walks, applying, kWorkInLog, now);
     time_in_log_.served(done.at, now);
+    newest_latency_ = took;
     last_applied_ = now;
     commit_dominates_ = done.committing > applying;
 }
 
-void WritePacer::on_leader_changed(Moment now) {
+void WritePacer::on_leader_changed(bool leads, Moment now) {
+    leads_ = leads;
+    newest_latency_ = {};
     time_in_log_ = {};
     for (Proposed& one : proposed_) {
         one.at = now;

@@ -90,7 +90,7 @@ public:
     void finish(const std::function<bool(BatchNumber)>& pending, Ended how, Moment now);
     void others_wrote(std::uint64_t bytes) { other_bytes_ += bytes; }
     // Discards the measurements, because a wait for a leader does not show the capacity.
-    void on_leader_changed(Moment now);
+    void on_leader_changed(bool leads, Moment now);
 
 private:
     struct Proposed {
@@ -126,14 +126,16 @@ private:
     PaceWindow walks_{kLeastWindows.walks, kFirstWindows.walks};
     Duration unloaded_latency_{};                 // The latency that no smaller window removes.
     Duration small_latency_{};                    // The same, but measured only with small writes.
+    Duration newest_latency_{};                   // The latency of the last applied batch.
     Duration waiting_timeout_ = 2 * kLatencyMax;  // The timeout of the last write that had to wait.
     std::uint64_t other_bytes_ = 0;               // All that other nodes have put into the log.
     ServiceTime time_in_log_;
     Moment last_applied_;
+    bool leads_ = false;             // This node is the leader.
     bool commit_dominates_ = false;  // The last batch has mostly waited for its commit.
     RAFTBUS_STATE(waiting_, may_release_, proposed_, sum_, bytes_, lookups_, walks_,
                   unloaded_latency_, small_latency_, waiting_timeout_, other_bytes_, time_in_log_,
-                  last_applied_, commit_dominates_);
+                  last_applied_, commit_dominates_, newest_latency_, leads_);
 };
 
 }  // namespace raftbus
