@@ -93,7 +93,8 @@ std::string flag_name_of(const YamlEntry& entry) {
     const bool restricts = key.starts_with("allowed-");
     if (entry.section == "peer-transport-security")
         return (restricts ? "peer-cert-" : "peer-") + key;
-    if (entry.section == "client-transport-security") return restricts ? "client-cert-" + key : key;
+    if (entry.section == "client-transport-security" && !key.starts_with("peer-"))
+        return restricts ? "client-cert-" + key : key;
     if (entry.section == "socket-options") return "socket-" + key;
     return entry.section.empty() ? key : entry.section + "." + key;
 }

@@ -123,6 +123,9 @@ private:
     std::optional<Destination> running_cluster() const {
         for (const auto& [peer, answer] : answers_) {
             if (!answer.has_formed() || !answer.origin.chosen) continue;
+            // The chosen state may be this member's own, from before the restore.
+            if (own_.restored && !answer.origin.chosen->restored)
+                throw restored_beside("the running member at " + peer);
             if (auto objection = objection_to(*answer.origin.chosen, own_))
                 throw Failure(*objection);
             return enter(*answer.cluster, answer.origin.chosen);

@@ -122,6 +122,10 @@ class Sources(WithMembers):
             self.assertIn("cannot protect the peers without a certificate",
                           self.with_file(f"peer-transport-security: {{{keys}}}\n").refusal())
 
+    def test_the_section_for_clients_cannot_change_a_setting_of_the_peers(self):
+        self.assertIn("is not a supported setting of TLS",
+                      self.with_file("client-transport-security: {peer-auto-tls: false}\n").refusal())
+
     def test_a_full_log_is_rotated(self):
         log = self.directory / "etcd.log"
         log.write_text("x" * (1 << 20))

@@ -446,7 +446,7 @@ class ThreeMembers(Switching):
         self.assertIn("cannot form one cluster", self.members.refusal(third))
         shutil.rmtree(third.data)
         etcdutl("snapshot", "restore", self.snapshot, *self.members.cluster_flags(third))
-        self.assertIn("this member was restored from a snapshot", self.members.refusal(third))
+        self.assertIn("was restored from a snapshot, but the running member at", self.members.refusal(third))
         shutil.rmtree(third.data)
         self.members.start(RAFTBUS, third)
         self.assertEqual(self.ctl("get", "colour", at=third), "colour\nscarlet\n")
