@@ -103,7 +103,7 @@ class Page(unittest.TestCase):
 
     def shell(self, commands):
         path = f"{self.folder}/bin:{os.environ['PATH']}:{os.environ['RAFTBUS_KUBE_BIN']}"
-        variables = {"PATH": path, "CLUSTER": f"cp1=https://{ADDRESS}:2380"}
+        variables = {"PATH": path}
         done = subprocess.run(["bash", "-euo", "pipefail", "-c", commands], cwd=self.folder, env=os.environ | variables,
                               capture_output=True, text=True, timeout=120, check=False)
         self.assertEqual(done.returncode, 0, f"{commands}: {done.stdout}{done.stderr}")
@@ -155,6 +155,8 @@ class Page(unittest.TestCase):
         self.type_in(*blocks_under("Switch"))
         self.await_member()
         self.type_in(*blocks_under("Verify"))
+        self.type_in(*blocks_under("Switch"))  # A repetition must keep etcd's manifest.
+        self.await_member()
         self.assertEqual(self.shell("diff etcd.yaml raftbus.yaml | grep -c '^>' || true"), "3\n")
 
     def upgrade(self):
@@ -169,6 +171,12 @@ class Page(unittest.TestCase):
         self.type_in(*blocks_under("Upgrade"))
         eventually(lambda: self.served_certificate() != before, "the member has the new certificate", 60)
         self.type_in(*blocks_under("Verify"))
+
+    def restore_after_a_failed_attempt(self):
+        stop, compute, restore, start = blocks_under("Restore")
+        self.assertNotIn("Restored", self.type_in(stop, restore, "true\n"))  # back.bump is missing.
+        self.assertTrue(os.path.isdir("/var/lib/etcd/raftbus"))
+        self.assertIn("Restored", self.type_in(compute, restore, start))
 
     def test_check_switch_upgrade_back_up_restore_and_return(self):
         if os.getpid() != 1:
@@ -192,7 +200,7 @@ class Page(unittest.TestCase):
 
         self.type_in(*blocks_under("Back up"))
         self.create("discarded")
-        self.type_in(*blocks_under("Restore"))
+        self.restore_after_a_failed_attempt()
         self.await_member()
         self.type_in(*blocks_under("Verify"))
         self.create("third")
