@@ -5,7 +5,6 @@
 #include <chrono>
 
 #include "messages/protocol/field.hpp"
-#include "toolkit/client/cluster_facts.hpp"
 #include "toolkit/client/watch_feed.hpp"
 
 namespace raftbus::cli {
@@ -16,8 +15,6 @@ namespace {
 constexpr std::uint64_t kSilenceMs = 100, kWatchedKeysMin = 200;
 // A request for the history of one key costs about as much as this many events.
 constexpr std::uint64_t kEventsPerKeyMax = 20;
-// Since this cluster version, an event says whether its previous value had a TTL or a lease.
-constexpr std::uint64_t kVersionWithExpiring = 12;
 
 WatchTarget watch_of(std::span<const KeyDifference> changes, std::uint64_t revision) {
     const std::string& first = changes.front().key;
@@ -58,7 +55,6 @@ std::vector<bool> final_changes(Client& client, std::span<const KeyDifference> c
                                 std::uint64_t revision) {
     std::vector<bool> flags(changes.size());
     if (changes.size() < kWatchedKeysMin) return flags;
-    if (ClusterFacts::of(client).version() < kVersionWithExpiring) return flags;
     const std::uint64_t last = client.ask(client::Get{changes.front().key})[Field::at].number();
     try {
         WatchFeed feed(client, watch_of(changes, revision), [](std::string_view) {});

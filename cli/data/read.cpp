@@ -7,7 +7,6 @@
 #include "cli/runner.hpp"
 #include "cli/verb.hpp"
 #include "messages/protocol/field.hpp"
-#include "messages/protocol/needed_version.hpp"
 #include "toolkit/display.hpp"
 
 namespace raftbus::cli {
@@ -22,8 +21,7 @@ const OptionSpec kMaxRevision{.name = "max-revision",
                               .value = "N",
                               .help = "select keys last written at or before revision N"};
 
-// Copies the reply's TTL fields. A node of an older release sends none, and the record then has
-// none either, because null would mean that the key does not expire.
+// Copies the reply's TTL fields.
 Value::Map with_ttl_of(const Value& reply, Value::Map record) {
     for (const auto& field : std::get<Value::Map>(reply.data))
         if (field.first == "ttl_ms" || field.first == "lease") record.push_back(field);
@@ -86,9 +84,7 @@ Exit run_ttl(Session& session) {
     const std::string& key = session.options.words[0];
     client::Get get = get_from(session.options, key);
     get.with_ttl = true;
-    NativeRequest request = get;
-    request.add(Field::needs_version, client::kTtlFieldsVersion);
-    const Value reply = session.client->ask(std::move(request));
+    const Value reply = session.client->ask(get);
     if (!reply[Field::found].is_true()) return not_found(session, key);
     print_record(session.output, with_ttl_of(reply, {{"key", Blob{key}}, {"found", true}}),
                  ttl_text(reply));
@@ -141,14 +137,12 @@ void hint_if_pattern(const Session& session) {
 
 Exit run_sorted_scan(Session& session, client::Scan scan, std::uint64_t limit) {
     const KeyRange range = range_in(session.options);
-    scan.keys = range.span(*session.client);
+    scan.keys = range.span();
     scan.limit = limit;
     scan.keys_only = true;
     scan.sort = choice_named<SortBy>(session.options.text("sort"), kSortByNames);
     scan.with_version = scan.sort != SortBy::revision;
-    NativeRequest request = scan;
-    request.add(Field::needs_version, kKnowsKeyVersions);
-    const Value page = session.client->ask(std::move(request));
+    const Value page = session.client->ask(scan);
     if (page[Field::more].is_true() && !session.output.out_terminal &&
         page[Field::items].list().size() < limit)
         throw Failure(Exit::refused,
@@ -192,7 +186,7 @@ Exit run_scan(Session& session) {
 Exit run_count(Session& session) {
     client::Count request{scan_from(session.options)};
     const KeyRange range = range_in(session.options);
-    request.scan.keys = range.span(*session.client);
+    request.scan.keys = range.span();
     const Value reply = session.client->ask(request);
     if (reply[Field::count].number() == 0) hint_if_pattern(session);
     print_record(session.output, {{"count", reply[Field::count]}, {"at", reply[Field::at]}},

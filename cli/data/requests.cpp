@@ -8,7 +8,6 @@
 
 #include "messages/protocol/field.hpp"
 #include "messages/protocol/protocol.hpp"
-#include "toolkit/client/cluster_facts.hpp"
 #include "toolkit/display.hpp"
 #include "toolkit/files.hpp"
 
@@ -110,18 +109,16 @@ KeyRange KeyRange::from(const std::optional<std::string>& prefix, const Options&
             options.given("end") ? std::optional(options.text("end")) : std::nullopt};
 }
 
-client::KeySpan KeyRange::span(Client& client) const {
+client::KeySpan KeyRange::span() const {
     if (prefix) return client::Prefix{start};
-    if (end) return client::Range{start, end};
-    if (!open_end) open_end = OpenEnd{ClusterFacts::of(client).open_end()};
-    return client::Range{start, open_end->bound};
+    return client::Range{start, end};
 }
 
 const Value* ScanItems::item() {
     constexpr std::uint64_t kPageItems = 10'000;
     if (at_ < page_[Field::items].list().size()) return &page_[Field::items][at_];
     if (!more_ || left_ == 0) return nullptr;
-    request_.keys = range_.span(client_);
+    request_.keys = range_.span();
     request_.limit = std::min(left_, kPageItems);
     page_ = client_.ask(request_);
     at_ = 0;

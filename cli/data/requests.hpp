@@ -39,14 +39,8 @@ struct KeyRange {
     static KeyRange of_prefix(const std::string& prefix);
     // Throws Failure if there are both.
     static KeyRange from(const std::optional<std::string>& prefix, const Options& options);
-    // For a range without an end, asks `client` once how its cluster expresses that.
     // The result points into this object.
-    client::KeySpan span(Client& client) const;
-
-    struct OpenEnd {
-        std::optional<std::string> bound;  // See ClusterFacts::open_end().
-    };
-    mutable std::optional<OpenEnd> open_end = {};
+    client::KeySpan span() const;
 };
 
 // The items of a scan, all of one revision, in as many requests as the nodes' limits require.

@@ -6,7 +6,6 @@
 
 #include <algorithm>
 
-#include "messages/protocol/needed_version.hpp"
 #include "messages/protocol/protocol.hpp"
 #include "messages/suggest.hpp"
 #include "toolkit/display.hpp"
@@ -177,7 +176,6 @@ Value::Map read_transaction(Input input) {
         }
         request.emplace_back(name, std::move(value));
     }
-    client::add_needed_version(request);
     return request;
 }
 

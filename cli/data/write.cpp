@@ -7,7 +7,6 @@
 #include "cli/data/requests.hpp"
 #include "cli/verb.hpp"
 #include "messages/protocol/field.hpp"
-#include "messages/protocol/needed_version.hpp"
 #include "toolkit/display.hpp"
 #include "toolkit/progress.hpp"
 
@@ -82,9 +81,7 @@ Exit run_set(Session& session) {
                     .sequence = options.on("sequence"),
                     .keep_ttl = options.on("keep-ttl")};
     if (const Setting* ttl = options.find("ttl")) set.ttl_ms = ttl_from(*ttl);
-    NativeRequest request = set;
-    if (set.keep_ttl) request.add(Field::needs_version, client::kTtlFieldsVersion);
-    const Value reply = write(session, std::move(request));
+    const Value reply = write(session, set);
     print_written(session, reply,
                   options.on("sequence") ? " key " + escaped(reply[Field::key].text()) : "");
     return Exit::done;
@@ -100,7 +97,7 @@ Exit delete_range(Session& session) {
     if (condition_from(options).view() != client::Condition() || options.on("prev"))
         throw Failure(Exit::refused, "a delete of a range takes no condition and no --prev",
                       "use raftbus txn: a TXN can test and SCAN the range first");
-    const client::DeleteRange request{.keys = range.span(*session.client),
+    const client::DeleteRange request{.keys = range.span(),
                                       .limit = positive_option(options, "batch")};
     std::uint64_t deleted = 0, all = 0;
     if (request.limit > 0)

@@ -5,7 +5,6 @@
 
 #include "messages/peers/machine_cluster.hpp"
 #include "messages/protocol/field.hpp"
-#include "messages/raft/versions.hpp"
 #include "storage/machine/machine_journal.hpp"
 #include "storage/machine/machine_records.hpp"
 #include "storage/machine/machine_versions.hpp"
@@ -20,7 +19,6 @@ namespace {
 struct StoredMachine {
     MachineHead head;
     std::uint64_t image_bytes = 0, journal_bytes = 0;
-    bool extended = false;  // The journal needs cluster version 13.
 };
 
 void each_machine_record(const StateCopy& copy,
@@ -34,14 +32,9 @@ void each_machine_record(const StateCopy& copy,
 
 StoredMachine stored_machine(const StateCopy& copy) {
     StoredMachine stored;
-    JournalReader journal;
     each_machine_record(copy, [&](MachineRecord kind, std::string_view content) {
         if (kind == MachineRecord::image) stored.image_bytes += content.size();
-        if (kind == MachineRecord::journal) {
-            stored.journal_bytes += content.size();
-            journal.read(content,
-                         [&](const JournalRecord& one) { stored.extended |= one.extended(); });
-        }
+        if (kind == MachineRecord::journal) stored.journal_bytes += content.size();
         if (kind == MachineRecord::head && !stored.head.read(content))
             throw Failure(Exit::refused, "the backup's machine is damaged", "use another backup");
     });
@@ -92,9 +85,6 @@ void check_machine(Session& session, const StateCopy& copy) {
             fmt::format("restore with --at {}, and without --archive, which loses all later writes",
                         copy.head().revision));
     const StoredMachine stored = stored_machine(copy);
-    if (stored.extended && ClusterFacts::settled(*session.client).version() < kKnowsMachineActions)
-        refuse_machine("the cluster's version is too old for the journal of the backup's machine",
-                       "start all nodes with a program of this release");
     const std::uint64_t version = stored.head.versions.in_force();
     if (version > status[Field::machine_version].number())
         refuse_machine(fmt::format("the backup has version {} of the machine, but the cluster uses "
@@ -138,14 +128,12 @@ bool restore_machine(Session& session, const StateCopy& copy) {
         }
     });
     MachinePiece last{offset, stored.image_bytes, {}};
-    const std::uint64_t version = ClusterFacts::settled(given).version();
     std::optional<ImageInfo> info = stored.head.image;
     if (info && session.options.on("accept-new-replies")) info->hash = 0;
-    const std::string encoded = info && version >= kKnowsImageInfo ? info->encode() : "";
+    const std::string encoded = info ? info->encode() : "";
     last.image_info = encoded;
-    if (version >= kKnowsMachineActions)
-        last.time_us =
-            copy.head().time_us + static_cast<std::uint64_t>(stored.head.time_offset.count());
+    last.time_us =
+        copy.head().time_us + static_cast<std::uint64_t>(stored.head.time_offset.count());
     send_piece(client, last);
     return true;
 }

@@ -11,7 +11,6 @@
 #include "messages/protocol/field.hpp"
 #include "messages/protocol/flag_quota.hpp"
 #include "messages/raft/alarms.hpp"
-#include "messages/raft/versions.hpp"
 #include "storage/kv/metadata/command_limits.hpp"
 #include "toolkit/client/cluster_facts.hpp"
 #include "toolkit/display.hpp"
@@ -24,12 +23,6 @@ namespace {
     throw Failure(Exit::refused, why, "nothing was written; " + next);
 }
 
-// A node of an older release shows only the mark.
-bool is_backend_quota(const Value& quota) {
-    return quota[Field::backend].is_true() || (quota[Field::prefix].text().empty() &&
-                                               quota[Field::keys_max].number() >= kFlagQuotaMark);
-}
-
 class RestoreCheck {
 public:
     RestoreCheck(Session& session, StateView& view)
@@ -38,14 +31,10 @@ public:
     RestorePlan run() {
         choose_parts();
         expect_empty();
-        const ClusterFacts facts = ClusterFacts::settled(client_);
-        expect_version(facts, kKnowsBounds, plan_.leases.size(), "leases");
-        expect_version(facts, kKnowsLeases, plan_.quotas.size(), "quotas");
-        expect_version(facts, kKnowsLeases, plan_.settings.size(), "settings");
         expect_no_manual_alarm();
         check_settings();
         check_sizes();
-        if (facts.version() >= kKnowsLeases) check_quotas();
+        check_quotas();
         find_owners();
         return std::move(plan_);
     }
@@ -94,16 +83,6 @@ private:
                                "end the alarm with etcdctl alarm disarm");
     }
 
-    static void expect_version(const ClusterFacts& facts, std::uint64_t needed, std::size_t count,
-                               std::string_view part) {
-        if (count == 0 || facts.version() >= needed) return;
-        refuse_restore(
-            fmt::format("the backup has {}, and restoring them needs cluster version {}, "
-                        "but the cluster has version {}",
-                        part, needed, facts.version()),
-            fmt::format("start all nodes with this release, or use --without {}", part));
-    }
-
     void check_settings() const {
         for (const auto& [name, value] : plan_.settings) {
             const Tunable* tunable = find_tunable(name);
@@ -149,7 +128,7 @@ private:
         std::size_t quotas = plan_.quotas.size();
         for (const Value& quota : reply[Field::quotas].list()) {
             const std::string prefix(quota[Field::prefix].text());
-            if (is_backend_quota(quota) && plan_.quotas.erase(prefix) > 0) {
+            if (quota[Field::backend].is_true() && plan_.quotas.erase(prefix) > 0) {
                 --quotas;
                 session_.output.note(
                     "warning: the backup's quota on all keys is left out, because the cluster has "
@@ -194,7 +173,7 @@ private:
                     fmt::format("the cluster's quota on {} allows {} {}, but the restore "
                                 "needs {}",
                                 in_quotes(prefix), most, unit, total),
-                    is_backend_quota(quota)
+                    quota[Field::backend].is_true()
                         ? "restart the members with a larger --quota-backend-bytes"
                         : "raise or remove the quota with raftbus quota");
         }

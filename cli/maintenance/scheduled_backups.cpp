@@ -12,8 +12,7 @@ void renew_scheduled_backups(Session& session) try {
     std::vector<std::string> endpoints;
     for (const NodeView& node : survey(client, std::chrono::seconds(1)))
         if (node.status) endpoints.push_back(node.client);
-    // An older node ignores `schedule`. The unused id keeps it from starting a backup for nobody.
-    const client::Backup request{.backup = kIndexEnd - 1, .schedule = true};
+    const client::Backup request{.schedule = true};
     const auto is_denied = [](const Answer& answer) {
         return answer.reply && answer.reply->error() == ErrorCode::unauthorized;
     };

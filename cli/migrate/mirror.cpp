@@ -50,8 +50,8 @@ struct KeyPage {
 // Reads `keys` from `start` on, and only up to `end` if that is given.
 KeyPage page_of(Client& cluster, const KeyRange& keys, const std::string& start,
                 const std::optional<std::string>& end = {}) {
-    const KeyRange range{start, end ? end : keys.end, false, keys.open_end};
-    const Reply reply = answer_of(cluster, client::Scan{.keys = range.span(cluster)});
+    const KeyRange range{start, end ? end : keys.end, false};
+    const Reply reply = answer_of(cluster, client::Scan{.keys = range.span()});
     KeyPage page;
     for (const Value& item : reply.body[Field::items].list())
         page.pairs.emplace_hint(page.pairs.end(), item[0].text(), item[1].text());
@@ -127,8 +127,6 @@ void Mirror::begin() {
     if (source.cluster == target.cluster && source.incarnation == target.incarnation)
         throw Failure(Exit::refused, "the source and the target are the same cluster",
                       "SOURCE is read; --endpoints names the cluster that is written");
-    source_keys_.open_end = KeyRange::OpenEnd{ClusterFacts::of(source_).open_end()};
-    target_keys_.open_end = KeyRange::OpenEnd{ClusterFacts::of(target_).open_end()};
     // A mirror that is refused must not take the claim from one that runs.
     expect_safe(source);
     source_epoch_ = source.epoch;

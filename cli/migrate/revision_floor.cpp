@@ -5,7 +5,6 @@
 
 #include "messages/protocol/field.hpp"
 #include "messages/raft/membership.hpp"
-#include "messages/raft/versions.hpp"
 #include "os/clock.hpp"
 #include "toolkit/interrupt.hpp"
 
@@ -94,7 +93,7 @@ std::optional<RevisionFloor::Jump> RevisionFloor::keep_above_past(std::uint64_t 
 
 void RevisionFloor::compact_past_of(std::uint64_t source) {
     const ClusterFacts facts = ClusterFacts::settled(target_);
-    if (facts.version() < kKnowsKeyVersions || facts.has_history() || !target_is_empty()) return;
+    if (facts.has_history() || !target_is_empty()) return;
     const std::uint64_t revision =
         std::min(std::max(facts.revision(), reached_), source + kLeadOfImport);
     if (revision <= source) return;  // The revisions could not be raised.
@@ -118,24 +117,17 @@ std::optional<RevisionFloor::Jump> RevisionFloor::raise(std::uint64_t needed, st
     if (reached_ > needed) return std::nullopt;
     const std::uint64_t epoch = epoch_covering(wanted, choose_epoch(facts, source_epoch));
     const std::uint64_t above = std::max(wanted, floor_of_clock(epoch));
-    std::string remedy = "upgrade all nodes of the target, and repeat the command";
-    // An older cluster can only begin another incarnation, which ends its sessions and watches.
-    const bool skips = facts.version() >= kKnowsBounds;
-    if (skips || (facts.version() >= 2 && target_is_empty())) {
-        const Reply reply = incarnate(
-            target_,
-            {.above = LogIndex(skips ? above : above - kIncarnationGap), .skip_only = skips},
-            epoch);
-        if (cannot_incarnate(reply)) {
-            remedy = fmt::format("they cannot be raised above {}: {}", above,
-                                 reply.body[Field::message].text());
-        } else if (reply.error() == ErrorCode::unauthorized) {
-            remedy = "repeat the command once with an admin credential";
-        } else {
-            const std::uint64_t revision = succeeded(reply).body[Field::revision].number();
-            reached(revision + 1);
-            return Jump{facts.revision(), revision};
-        }
+    const Reply reply = incarnate(target_, {.above = LogIndex(above), .skip_only = true}, epoch);
+    std::string remedy;
+    if (cannot_incarnate(reply)) {
+        remedy = fmt::format("they cannot be raised above {}: {}", above,
+                             reply.body[Field::message].text());
+    } else if (reply.error() == ErrorCode::unauthorized) {
+        remedy = "repeat the command once with an admin credential";
+    } else {
+        const std::uint64_t revision = succeeded(reply).body[Field::revision].number();
+        reached(revision + 1);
+        return Jump{facts.revision(), revision};
     }
     throw Failure(Exit::refused,
                   "the revisions of the target may be lower than those of the source, so fencing "
@@ -146,11 +138,10 @@ std::optional<RevisionFloor::Jump> RevisionFloor::raise(std::uint64_t needed, st
 // The earlier epoch gives the higher revisions. An unused target has nothing to stay above.
 std::uint64_t RevisionFloor::choose_epoch(const ClusterFacts& target,
                                           std::optional<std::uint64_t> source) {
-    const bool can_record = target.version() >= kKnowsEpochs;
-    const std::uint64_t own = can_record ? target.epoch() : 0;
+    const std::uint64_t own = target.epoch();
     if (!source) return own;
     if (*source <= own) return *source;
-    if (can_record && target.revision() < kIncarnationGap && target_is_empty()) return *source;
+    if (target.revision() < kIncarnationGap && target_is_empty()) return *source;
     warn_(
         "warning: this cluster is older than the source, so its revisions pass those that a "
         "backup of the source gets elsewhere; to replace it, restore one of its own backups, or "

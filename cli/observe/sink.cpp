@@ -86,11 +86,6 @@ void TraceSink::add(const OrderedEvent& ordered) {
             note_gap(event, event.text);
         return;
     }
-    // The text of an older release's reply has only a size, and no longer changes.
-    if (failed_ && is_reply(event) && event.text.starts_with("Reply (") &&
-        older_.insert(event.node).second)
-        output_.note(to_text(event.node) +
-                     " runs an older release, so --errors misses its requests");
     failed_ ? add_failure(failed_->add(event)) : offer(event);
 }
 

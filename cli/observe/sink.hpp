@@ -65,7 +65,6 @@ private:
     std::optional<Folding> folding_;
     std::optional<FailedRequests> failed_;
     std::set<NodeId> silent_;
-    std::set<NodeId> older_;      // The replies of these nodes show no outcome.
     std::set<RequestId> begun_;   // These requests were shown, and have no reply yet.
     std::set<MessageKey> drawn_;  // A ladder has these messages, and awaits their arrival.
     std::map<std::size_t, std::string> headlines_;  // Each precedes the line with that number.

@@ -58,13 +58,6 @@ public:
         past_us = query.past_us;
         source.emplace(*session.client, query);
         connect(views);
-        // The field `options` came with the release that traces the keys of all requests.
-        for (const NodeView& view : views)
-            if (session.options.given("key") && view.status &&
-                (*view.status)[Field::options].empty())
-                session.output.note(fmt::format(
-                    "n{} runs an older release, so --key misses its transactions and ranges",
-                    view.node));
         std::string whys;
         for (const auto& [node, why] : missing_) {
             gaps.push_back(trace_gap(node, "not traced: " + why));

@@ -23,8 +23,7 @@ include(CMakePackageConfigHelpers)
 # name of the Debian package.
 set(abi 1)
 
-set(own c_client c_ranges c_values client engine lease lock scan threads txn version_guard watch
-    wire)
+set(own c_client c_ranges c_values client engine lease lock scan threads txn watch wire)
 list(TRANSFORM own REPLACE ".+" "src/\\0.cpp")
 # Compiled once more, as code for a shared library and with hidden symbols.
 set(borrowed

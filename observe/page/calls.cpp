@@ -4,7 +4,6 @@
 #include <algorithm>
 
 #include "messages/protocol/field.hpp"
-#include "messages/protocol/needed_version.hpp"
 #include "observe/page/key_history.hpp"
 #include "observe/page/listing.hpp"
 #include "toolkit/options.hpp"
@@ -89,12 +88,8 @@ Value Calls::ask_cluster(const Value& request) {
     for (const auto& [name, effect] : kForwarded) {
         if (name != op) continue;
         Value::Map fields = forwarded_fields(request);
-        // The editor copes with a GET that has no TTL, so a read needs no version.
-        if (effect == Effect::reads)
-            return client_.call(NativeRequest(std::move(fields)), effect).body;
-        if (!writes_)
+        if (effect != Effect::reads && !writes_)
             throw Failure(Exit::refused, "the web UI is read-only", "run raftbus page --write");
-        client::add_needed_version(fields);
         return client_.call(NativeRequest(std::move(fields)), effect).body;
     }
     throw Failure(Exit::refused, "the web UI is not allowed to send this request");

@@ -21,25 +21,6 @@ Duration time_in(const Value& microseconds) {
     return Duration(std::min(microseconds.number(), kIndexEnd));
 }
 
-// Releases before cluster version 9 send no codes. Their wording no longer changes, so the codes
-// are read from the text, here and nowhere else.
-void read_codes_from_text(Clue& clue) {
-    const std::string& text = clue.text;
-    const auto says = [&](std::string_view words) { return text.find(words) != text.npos; };
-    if (clue.kind == Incident::refused || clue.kind == Incident::slow_request)
-        clue.code = text.substr(0, text.find_first_of(":,"));
-    const auto error = client::error_named(clue.code);
-    if (error == client::ErrorCode::damaged ||
-        (error == client::ErrorCode::busy && says("this node's state differs")))
-        clue.reason = Incident::Reason::state_wrong;
-    if (error == client::ErrorCode::unauthorized && says(" expired at "))
-        clue.reason = Incident::Reason::key_expired;
-    if (clue.kind != Incident::elected) return;
-    for (std::size_t at = text.find(" n"); at != text.npos; at = text.find(" n", at + 1))
-        if (const auto voter = std::strtoul(text.c_str() + at + 2, nullptr, 10))
-            clue.voters.emplace_back(NodeId::rep(voter));
-}
-
 }  // namespace
 
 std::optional<Clue> clue_from(NodeId node, const Value& entry, Moment came) {
@@ -59,7 +40,6 @@ std::optional<Clue> clue_from(NodeId node, const Value& entry, Moment came) {
     clue.sender = with_control_escapes(entry["sender"].text());
     for (const Value& voter : entry["voters"].list())
         clue.voters.emplace_back(NodeId::rep(voter.number()));
-    if (entry["code"] == Value()) read_codes_from_text(clue);
     return clue;
 }
 

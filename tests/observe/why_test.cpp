@@ -23,24 +23,11 @@ Value with_codes(const char* code, const char* reason, const char* text = "any w
     return Value::Map{{"kind", "refused"}, {"code", code}, {"reason", reason}, {"text", text}};
 }
 
-Value of_older_release(const char* text) {
-    return Value::Map{{"kind", "refused"}, {"text", text}};
-}
-
 TEST(Why, TheWordingOfARefusalDoesNotMatter) {
     EXPECT_EQ(cause_of(with_codes("BUSY", "state-wrong")), "state-wrong");
     EXPECT_EQ(cause_of(with_codes("UNAUTHORIZED", "key-expired")), "clock");
     EXPECT_EQ(cause_of(with_codes("BUSY", "", "BUSY: this node's state differs")), "busy");
     EXPECT_EQ(cause_of(with_codes("UNAUTHORIZED", "", "UNAUTHORIZED: x expired at y")), "key");
-}
-
-TEST(Why, JournalsOfOlderReleasesAreUnderstood) {
-    EXPECT_EQ(cause_of(of_older_release("BUSY: this node's state differs from")), "state-wrong");
-    EXPECT_EQ(cause_of(of_older_release("UNAUTHORIZED: the key of a expired at 2020")), "clock");
-    EXPECT_EQ(cause_of(of_older_release("BUSY: too much is waiting")), "busy");
-    const Value elected =
-        Value::Map{{"kind", "elected"}, {"text", "leader of term 4: elected by n1, n12"}};
-    EXPECT_EQ(clue_from({}, elected, {})->voters, (std::vector{NodeId(1), NodeId(12)}));
 }
 
 // The journals of a cluster whose three nodes have started at time 0.

@@ -55,7 +55,6 @@ void Watch::ask(Link& link) {
     if (place_.incarnation != 0) request.add(Field::incarnation, place_.incarnation);
     watching_ = false;
     seq_ = 0;
-    to_skip_ = place_.from_part;
     exchange_.begin(link, request,
                     begun_ ? silence_ : std::min(silence_, deadline_ - steady_now()));
 }
@@ -63,7 +62,7 @@ void Watch::ask(Link& link) {
 void Watch::on_reply(const Outcome<Reply>& outcome) {
     if (!outcome) return on_failure(outcome.failure());
     const Reply& reply = outcome.value();
-    // Replies were lost on the way, so this one is useless. Nodes of version 1 number none.
+    // Replies were lost on the way, so this one is useless. The first reply has no number.
     if (const std::uint64_t seq = reply[Field::seq].number(); seq != seq_++ && seq != 0)
         return ask(exchange_.link());
     exchange_.expect(silence_);
@@ -83,14 +82,11 @@ void Watch::on_watching(const Reply& reply) {
 void Watch::on_change(const Reply& reply) {
     compacted_.clear();
     const std::uint64_t revision = reply[Field::revision].number();
-    const ValueView& part = reply[Field::part];
-    const bool numbered = !part.empty();
-    const std::uint64_t known = place_.from == revision ? place_.from_part : 0;
-    // Nodes of version 1 ignore `from_part`, and do not number the changes of a revision.
-    if (numbered ? part.number() < known : to_skip_ > 0 && to_skip_-- > 0) return;
+    const std::uint64_t part = reply[Field::part].number();
+    if (place_.from == revision && part < place_.from_part) return;
     if (reply[Field::more].is_true()) {
         place_.from = revision;
-        place_.from_part = (numbered ? part.number() : known) + 1;
+        place_.from_part = part + 1;
     } else {
         passed(revision);
     }

@@ -62,7 +62,6 @@ private:
     bool watching_ = false;            // by the node that was asked last
     Moment search_;                    // when it began to look for that node
     std::uint64_t seq_ = 0;            // that the next reply must have
-    std::uint64_t to_skip_ = 0;        // known changes that a node of version 1 will repeat
     std::set<std::string> compacted_;  // these nodes lack the changes; others may have longer logs
     Exchange exchange_;
     Timer resume_;

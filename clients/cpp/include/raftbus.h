@@ -116,7 +116,7 @@ raftbus_code raftbus_query(raftbus_client* client, const void* question, size_t 
                            void* buffer, size_t capacity, size_t* size, int* rejected,
                            raftbus_error* error);
 
-/* ---- key versions, and writes to existing keys; these block, and need cluster version 11 */
+/* ---- key versions, and writes to existing keys; these block */
 
 /* All fields are 0 for an absent key. */
 typedef struct raftbus_key_version {

@@ -4,7 +4,6 @@
 #include "clients/cpp/core/endpoints.hpp"
 #include "clients/cpp/core/user_files.hpp"
 #include "clients/cpp/src/activities.hpp"
-#include "clients/cpp/src/version_guard.hpp"
 #include "os/this_process.hpp"
 
 namespace raftbus::v1 {
@@ -72,17 +71,10 @@ Call<VersionedWritten> versioned_written(const SharedEngine& engine, auto write,
                                          const WriteOptions& options) {
     write.previous = true;
     write.with_version = true;
-    return call(engine, write_request(*engine, needing_version(kKnowsKeyVersions, write), options),
+    return call(engine, write_request(*engine, write, options),
                 [key = std::string(write.key)](const Reply& reply) {
                     return read_versioned_written(key, reply);
                 });
-}
-
-// Sends a SET with a flag that the nodes of an older cluster would ignore.
-Call<Revision> set_with_newer_flag(const SharedEngine& engine, const client::Set& set,
-                                   const WriteOptions& options) {
-    return call(engine, write_request(*engine, needing_version(set.min_version(), set), options),
-                read_revision);
 }
 
 SortBy sort_of(SortOptions::By by) {
@@ -153,21 +145,17 @@ Call<std::optional<VersionedKey>> Client::get_versioned(std::string_view key,
                                                         const ReadOptions& options) const {
     client::Get get = detail::get_of(key, options);
     get.with_version = true;
-    return detail::call(
-        engine_,
-        detail::read_request(*engine_, detail::needing_version(kKnowsKeyVersions, get), options),
-        [key = std::string(key)](const detail::Reply& reply) {
-            return detail::read_versioned(key, reply);
-        });
+    return detail::call(engine_, detail::read_request(*engine_, get, options),
+                        [key = std::string(key)](const detail::Reply& reply) {
+                            return detail::read_versioned(key, reply);
+                        });
 }
 
 Call<std::optional<Lifetime>> Client::ttl(std::string_view key, const ReadOptions& options) const {
     client::Get get = detail::get_of(key, options);
     get.with_ttl = true;
-    return detail::call(
-        engine_,
-        detail::read_request(*engine_, detail::needing_version(kKnowsBounds, get), options),
-        detail::read_lifetime);
+    return detail::call(engine_, detail::read_request(*engine_, get, options),
+                        detail::read_lifetime);
 }
 
 Call<History> Client::history(std::string_view key, std::uint64_t limit, Timeout timeout) const {
@@ -179,7 +167,6 @@ Call<History> Client::history(std::string_view key, std::uint64_t limit, Timeout
 Call<HistoryPage> Client::history_page(std::string_view key, const HistoryOptions& options) const {
     detail::Body body = client::History{
         .get = detail::get_of(key, options.read), .limit = options.limit, .offset = options.offset};
-    if (options.offset) body.add(Field::needs_version, kKnowsBounds);
     return detail::call(engine_, detail::read_request(*engine_, std::move(body), options.read),
                         detail::read_history_page);
 }
@@ -193,7 +180,8 @@ Call<Revision> Client::set_keep_ttl(std::string_view key, std::string_view value
                                     const WriteOptions& options) const {
     client::Set set = detail::write_of(key, value, options);
     set.keep_ttl = true;
-    return detail::set_with_newer_flag(engine_, set, options);
+    return detail::call(engine_, detail::write_request(*engine_, set, options),
+                        detail::read_revision);
 }
 
 Call<Written> Client::swap(std::string_view key, std::string_view value,
@@ -221,13 +209,15 @@ Call<Revision> Client::set_existing(std::string_view key, std::string_view value
                                     const WriteOptions& options) const {
     client::Set set = detail::write_of(key, value, options);
     set.existing = true;
-    return detail::set_with_newer_flag(engine_, set, options);
+    return detail::call(engine_, detail::write_request(*engine_, set, options),
+                        detail::read_revision);
 }
 
 Call<Revision> Client::set_keep_value(std::string_view key, const WriteOptions& options) const {
     client::Set set = detail::write_of(key, {}, options);
     set.keep_value = true;
-    return detail::set_with_newer_flag(engine_, set, options);
+    return detail::call(engine_, detail::write_request(*engine_, set, options),
+                        detail::read_revision);
 }
 
 Call<Written> Client::set_sequential(std::string_view prefix, std::string_view value,
@@ -289,7 +279,6 @@ Call<Revision> Client::compact(Revision revision, Timeout timeout) const {
 
 Call<TxnResult> Client::txn(const Txn& txn, Timeout timeout) const {
     Value::Map fields = detail::fields_of(Op::txn(txn));
-    detail::guard_version(fields);
     return detail::call(
         engine_, {std::move(fields), engine_->time_for(timeout)},
         [txn = txn](const detail::Reply& reply) { return detail::read_txn(txn, reply); });
@@ -298,7 +287,6 @@ Call<TxnResult> Client::txn(const Txn& txn, Timeout timeout) const {
 Call<ExtendedTxnResult> Client::txn_extended(const Txn& txn, Timeout timeout) const {
     Op request = Op::txn(txn);
     Value::Map fields = detail::fields_of(request);
-    detail::guard_version(fields);
     return detail::call(engine_, {std::move(fields), engine_->time_for(timeout)},
                         [request = std::move(request)](const detail::Reply& reply) {
                             return detail::read_extended_txn(request.fields, reply);
@@ -382,11 +370,8 @@ Call<VersionedPage> Client::sorted_keys(const KeyRange& keys, const SortOptions&
     scan.reverse = options.reverse;
     scan.with_version = options.with_version || options.by != SortOptions::By::revision;
     scan.sort = detail::sort_of(options.by);
-    return detail::call(
-        engine_,
-        detail::read_request(*engine_, detail::needing_version(kKnowsKeyVersions, scan),
-                             options.read),
-        detail::read_versioned_page);
+    return detail::call(engine_, detail::read_request(*engine_, scan, options.read),
+                        detail::read_versioned_page);
 }
 
 Call<Stream<Change>> Client::watch(std::string_view key, const WatchOptions& options) const {
@@ -421,8 +406,7 @@ Call<LeaseId> Client::grant_lease(Milliseconds ttl, Timeout timeout) const {
 }
 
 Call<LeaseId> Client::grant_lease_with_id(LeaseId id, Milliseconds ttl, Timeout timeout) const {
-    detail::Body body = detail::needing_version(
-        kKnowsKeyVersions, client::GrantLease{.ttl_ms = detail::on_wire(ttl), .chosen = id});
+    detail::Body body = client::GrantLease{.ttl_ms = detail::on_wire(ttl), .chosen = id};
     if (id == 0) body.add(Field::lease_id, id);  // The node refuses it, instead of choosing an id.
     return detail::call(engine_, {std::move(body), engine_->time_for(timeout)},
                         [](const detail::Reply& reply) { return reply[Field::lease].number(); });
@@ -458,7 +442,7 @@ Call<LeaseId> Client::restore_lease(const SavedLease& saved, Timeout timeout) co
                                    .lease = saved.lease,
                                    .left_ms = detail::on_wire(saved.left),
                                    .owner = saved.owner};
-    detail::Body body = detail::needing_version(kKnowsBounds, grant);
+    detail::Body body = grant;
     if (grant.lease == 0) body.add(Field::lease_id, grant.lease);  // As in grant_lease_with_id().
     return detail::call(engine_, {std::move(body), engine_->time_for(timeout)},
                         [](const detail::Reply& reply) { return reply[Field::lease].number(); });
@@ -472,9 +456,7 @@ Call<Revision> Client::configure(std::string_view name, std::optional<std::uint6
 
 Call<Revision> Client::skip_revisions(Revision above, Timeout timeout) const {
     const client::Incarnate skip{.above = LogIndex(above), .skip_only = true};
-    return detail::call(engine_,
-                        {detail::needing_version(kKnowsBounds, skip), engine_->time_for(timeout)},
-                        detail::read_revision);
+    return detail::call(engine_, {skip, engine_->time_for(timeout)}, detail::read_revision);
 }
 
 Call<Lock> Client::lock(std::string_view name, const LockOptions& options) const {
@@ -486,7 +468,6 @@ Call<Value> Client::request(Value::Map fields, const RequestOptions& options) co
     for (const auto& [name, value] : fields)
         if (name == "op" && value.text() == "WATCH")
             return detail::refused(engine_, "WATCH has many replies: use a watch");
-    detail::guard_version(fields);
     std::string at;
     if (!options.at.empty()) {
         const auto endpoints = cli::parse_endpoints(options.at);

@@ -5,7 +5,6 @@
 
 #include "clients/cpp/src/activities.hpp"
 #include "clients/cpp/src/renewal.hpp"
-#include "messages/raft/versions.hpp"
 
 namespace raftbus::v1 {
 namespace detail {
@@ -84,9 +83,7 @@ struct LeaseKeysListing {
 
 void list_remaining_keys(const std::shared_ptr<LeaseKeysListing>& listing) {
     const client::ListLeases list{.lease = listing->lease, .span = on_wire(listing->rest)};
-    call(listing->engine,
-         {needing_version(kKnowsKeyVersions, list), listing->engine->time_for(listing->timeout)},
-         read_lease_keys)
+    call(listing->engine, {list, listing->engine->time_for(listing->timeout)}, read_lease_keys)
         .then([listing](Outcome<LeaseKeysPage> page) {
             if (!page) return listing->done(page.failure());
             for (std::string& key : page->keys) listing->keys.push_back(std::move(key));

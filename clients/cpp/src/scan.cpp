@@ -8,16 +8,6 @@
 namespace raftbus::v1::detail {
 namespace {
 
-// Nodes that do not know ranges without an end need a bound above the longest key they accept.
-std::string end_for_older_node(const Reply& reply) {
-    const Value status = reply.whole();
-    std::uint64_t longest = 4096;
-    for (const Value& setting : status[Field::settings].list())
-        if (setting[Field::name].text() == "key-bytes-max")
-            longest = setting[Field::value].number();
-    return std::string(longest + 1, '\xff');
-}
-
 const std::string& key_of(const KeyValue& item) {
     return item.key;
 }
@@ -37,8 +27,7 @@ public:
           options_(options),
           keys_left_(limit),
           start_(keys.start()),
-          end_(end_of(keys)),
-          as_prefix_(keys.is_prefix() && !end_) {}
+          end_(end_of(keys)) {}
 
     void produce() override {
         if (std::exchange(fetching_, true)) return;
@@ -49,9 +38,7 @@ public:
                           .reverse = options_.reverse,
                           .as_of = LogIndex(options_.at),
                           .with_version = kVersioned};
-        if (as_prefix_) scan.keys = client::Prefix{start_};
-        Request request(kVersioned ? needing_version(kKnowsKeyVersions, scan) : scan,
-                        engine_->time_for(options_.timeout));
+        Request request(scan, engine_->time_for(options_.timeout));
         request.favourite = favourite_;
         call(engine_, std::move(request), &read)
             .then([this, alive = weak_from_this()](Outcome<Fetched> page) {
@@ -78,10 +65,7 @@ private:
 
     void on_page(Outcome<Fetched> page) {
         fetching_ = false;
-        if (!page && page.failure().code == Code::bad_request && !as_prefix_ && !end_)
-            return retry_with_end();
         if (!page) return stop(page.failure());
-        as_prefix_ = false;
         keys_left_ -= std::min<std::uint64_t>(keys_left_, page->items.size());
         const bool more = page->more && !page->items.empty() && keys_left_ > 0;
         if (more && options_.reverse) end_ = key_of(page->items.back());
@@ -95,26 +79,12 @@ private:
         if (feed_->awaited()) produce();
     }
 
-    void retry_with_end() {
-        fetching_ = true;
-        call(engine_, {client::Status{}, engine_->time_for(options_.timeout)}, end_for_older_node)
-            .then([this, alive = weak_from_this()](Outcome<std::string> end) {
-                const auto self = alive.lock();
-                if (!self) return;
-                if (!end) return stop(end.failure());
-                end_ = std::move(end).value();
-                fetching_ = false;
-                produce();
-            });
-    }
-
     const SharedEngine engine_;
     const std::shared_ptr<Feed<T>> feed_;
     ScanOptions options_;
     std::uint64_t keys_left_;
     std::string start_;
     std::optional<std::string> end_;
-    bool as_prefix_;  // The first page of a prefix without an end, which older nodes accept too.
     // Only the node that has sent a page keeps its revision for the next one.
     const std::shared_ptr<std::string> favourite_ = std::make_shared<std::string>();
     bool fetching_ = false;

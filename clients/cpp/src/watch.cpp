@@ -78,7 +78,7 @@ Call<Stream<T>> watch(const SharedEngine& engine, const client::Watch& keys,
             options.only == WatchOptions::Only::set ? WatchOnly::sets : WatchOnly::deletes;
     wanted.previous = options.previous;
     wanted.with_version = std::is_same_v<T, VersionedChange>;
-    Body request = wanted.with_version ? needing_version(kKnowsKeyVersions, wanted) : wanted;
+    Body request = wanted;
     request.add(Field::timeout_ms, 2'000U);
     return Call<Stream<T>>([=](typename Watcher<T>::Begun begun) {
         engine->post([=](Core* core) {

@@ -94,11 +94,6 @@ client::Set set_of(std::string_view key, std::string_view value, std::optional<M
     return set;
 }
 
-Body needing_version(std::uint32_t version, Body request) {
-    request.add(Field::needs_version, version);
-    return request;
-}
-
 std::optional<std::string> end_of(const KeyRange& keys) {
     return keys.is_prefix() ? client::end_of_prefix(keys.start()) : keys.end();
 }

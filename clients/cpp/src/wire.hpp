@@ -25,8 +25,6 @@ std::uint64_t on_wire(Milliseconds time);
 client::KeySpan on_wire(const KeyRange& keys);
 client::Set set_of(std::string_view key, std::string_view value, std::optional<Milliseconds> ttl,
                    LeaseId lease);
-// Makes an older cluster refuse the request, because its nodes would ignore a field.
-Body needing_version(std::uint32_t version, Body request);
 
 // Returns the least key above the range, or nullopt if the range includes the last key.
 std::optional<std::string> end_of(const KeyRange& keys);

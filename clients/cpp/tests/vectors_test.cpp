@@ -10,7 +10,6 @@
 #include <set>
 
 #include "clients/cpp/src/c_values.hpp"
-#include "clients/cpp/src/version_guard.hpp"
 #include "clients/cpp/src/wire.hpp"
 #include "messages/protocol/value_codec.hpp"
 
@@ -166,21 +165,6 @@ TEST(Vectors, AnUnknownCodeKeepsItsNameAndItsDoubt) {
     const Failure failure = detail::read_failure(ParsedReply(bytes).root());
     EXPECT_EQ(failure.code, Code::other);
     EXPECT_EQ(failure.text(), "NEW: m (executed: unknown)");
-}
-
-TEST(VersionGuard, ARequestNeedsTheVersionOfItsNewestField) {
-    const auto needed = [](const Op& op) {
-        Value::Map fields = std::get<Value::Map>(op.fields.data);
-        detail::guard_version(fields);
-        return Value(fields)["needs_version"].number();
-    };
-    const Op keeps_ttl = Op::set_keep_ttl("k", "");
-    EXPECT_EQ(needed(Op::set("k", "")), 0U);
-    EXPECT_EQ(needed(keeps_ttl), 9U);
-    EXPECT_EQ(needed(Op::txn(Txn().then(keeps_ttl))), 9U);
-    EXPECT_EQ(needed(Op::txn(Txn().otherwise(Op::txn(Txn().then(keeps_ttl.if_existing()))))), 11U);
-    EXPECT_EQ(needed({Value::Map{{"existing", false}}}), 0U);
-    EXPECT_EQ(needed({Value::Map{{"sort", "revision"}, {"needs_version", 12}}}), 12U);
 }
 
 }  // namespace

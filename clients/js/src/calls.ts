@@ -25,7 +25,6 @@ export const SETTLING = new Set(["CONDITION_FAILED", "LEASE_EXPIRED", "QUOTA_EXC
 export const DEFAULT_TIMEOUT_MS = 10_000; // extended if a failover takes longer
 
 const REQUEST_BYTES_MAX = (16 << 20) - 100; // leaves room for id, timeout_ms, session and seq
-const TTL_FIELDS_VERSION = 9; // nodes of older cluster versions ignore keep_ttl and with_ttl
 const ITEM_BYTES = 64; // the memory of an item besides its key and value
 const SLACK_MS = 250; // for the reply that a node sends at the deadline
 const CONFIRM_MS = 1000; // a node without a leader returns a QUERY after this time
@@ -67,11 +66,6 @@ interface Call {
   lost?: number[]; // the nodes that a QUERY may have crashed
   metOverload?: boolean; // the last attempt was refused for overload
   final?: boolean; // the last attempt must not be repeated
-}
-
-function usesTtlField(request?: Fields): boolean {
-  if (request?.keep_ttl || request?.with_ttl) return true;
-  return request?.op === "TXN" && [request.then, request.else].flat().some(usesTtlField);
 }
 
 /** Estimates the memory of a page from its first item. */
@@ -116,9 +110,6 @@ export class Calls {
 
   /** The reply if it is `ok`; throws a RaftbusError otherwise. */
   async call(request: Fields, { timeoutMs, at, signal, favourite = {}, renewal }: Sending): Promise<Fields> {
-    if (usesTtlField(request)) {
-      request.needs_version = Math.max(request.needs_version ?? 0, TTL_FIELDS_VERSION);
-    }
     const began = now();
     const ms = timeoutMs ?? DEFAULT_TIMEOUT_MS;
     const changesState = !READS.has(request.op) && !renewal;

@@ -15,7 +15,7 @@ import type {
 import { readEndpoint, readEndpoints, readKey } from "./settings.js";
 import { readTxn, type Txn, type TxnResult } from "./txn.js";
 import {
-  is, readAppended, readCounted, readDeleted, readDeletedKeys, readHistory, readIncremented,
+  readAppended, readCounted, readDeleted, readDeletedKeys, readHistory, readIncremented,
   readItem, readLeases, readLifetime, readPage, readQuotas, readWritten,
 } from "./values.js";
 import type {
@@ -35,7 +35,6 @@ const SET = [...DELETE, "ifAbsent", "ttlMs", "lease", "keepTtl"];
 const KEY_CHANGE = ["action", "name", "publicKey", "role", "read", "write", "rate",
   "bytesPerSecond", "expiresMs", "graceMs"];
 const PAGE_SIZE = 1000; // the nodes' default
-const KEY_VERSIONS = 11; // Nodes of older cluster versions ignore with_version and lease_id.
 
 /** The base of Client, on which locks and leases are built. */
 export class Operations {
@@ -219,8 +218,7 @@ export class Operations {
     options?: ReadOptions & { limit?: number; reverse?: boolean }): Promise<Page> {
     options = checked("sortedKeys", options, [...READ, "limit", "reverse"]);
     const fields = { ...withBounds(checkedRange("sortedKeys", range)), sort: by, keys_only: true,
-      limit: options.limit, reverse: options.reverse, with_version: by !== "revision",
-      needs_version: KEY_VERSIONS };
+      limit: options.limit, reverse: options.reverse, with_version: by !== "revision" };
     return readPage(await this.#read("SCAN", fields, options));
   }
 
@@ -237,15 +235,7 @@ export class Operations {
       const bounds = first ? keys : { start, end, no_end: end === undefined || undefined };
       const fields = { ...bounds, limit: Math.min(pageSize, left), keys_only: keysOnly, reverse,
         ...versionFields(options) };
-      let page: Page;
-      try {
-        page = readPage(await this.#read("SCAN", fields, options, favourite));
-      } catch (error) {
-        if (!is(error, "BAD_REQUEST") || first || end !== undefined) throw error;
-        const { timeoutMs, signal } = options;
-        end = endForOlderNode(await this.status({ timeoutMs, signal }));
-        continue;
-      }
+      const page = readPage(await this.#read("SCAN", fields, options, favourite));
       left -= page.items.length;
       const last = page.more && left > 0 && Buffer.from(page.items.at(-1)!.key);
       if (oneRevision) options.at = page.at || undefined;
@@ -285,7 +275,7 @@ export class Operations {
    */
   async grantLease(ttlMs: number, options?: CallOptions & { id?: number }): Promise<number> {
     const { id, ...call } = checked("grantLease", options, [...CALL, "id"]);
-    const chosen = id === undefined ? {} : { lease_id: toNumber("id", id), needs_version: KEY_VERSIONS };
+    const chosen = id === undefined ? {} : { lease_id: toNumber("id", id) };
     return (await this.#send("LEASE", { ttl_ms: toMs("ttlMs", ttlMs), ...chosen }, call)).lease;
   }
 
@@ -293,7 +283,7 @@ export class Operations {
   async leaseKeys(lease: LeaseLike, options?: CallOptions & { prefix?: Data }): Promise<Buffer[]> {
     const { prefix = "", ...call } = checked("leaseKeys", options, [...CALL, "prefix"]);
     const end = endOf(prefix);
-    const fields = { lease: leaseId(lease), end, no_end: !end, needs_version: KEY_VERSIONS };
+    const fields = { lease: leaseId(lease), end, no_end: !end };
     for (let keys: Buffer[] = []; ;) {
       const start = keys.length ? Buffer.concat([keys.at(-1)!, Buffer.of(0)]) : prefix;
       const reply = await this.#send("LEASES", { ...fields, start }, call);
@@ -468,7 +458,7 @@ export class Operations {
 }
 
 function versionFields({ withVersion }: VersionOptions): Fields {
-  return withVersion ? { with_version: withVersion, needs_version: KEY_VERSIONS } : {};
+  return withVersion ? { with_version: withVersion } : {};
 }
 
 /** One bound alone selects the keys up to the last one, or from the first one. */
@@ -483,10 +473,4 @@ function endOf(prefix: Data): Buffer | undefined {
   while (stem.at(-1) === 0xff) stem.pop();
   const last = stem.pop();
   return last === undefined ? undefined : Buffer.from([...stem, last + 1]);
-}
-
-/** Nodes that do not know ranges without an end need a bound above their longest key. */
-function endForOlderNode({ settings = [] }: Fields): Buffer {
-  const limit = settings.find(({ name }: Fields) => name === "key-bytes-max");
-  return Buffer.alloc((limit?.value ?? 4096) + 1, 0xff);
 }

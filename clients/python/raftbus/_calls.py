@@ -28,7 +28,6 @@ REPEATABLE = QUICK | {"SNAPSHOT", "ADD", "REMOVE", "PROMOTE", "DEMOTE", "UPDATE"
 SETTLING = {"CONDITION_FAILED", "LEASE_EXPIRED", "QUOTA_EXCEEDED"}
 # After a refusal for one of these reasons, the next node gets all the remaining time, and decides.
 OVERLOAD = {"apply-overload", "commit-overload", "scan-overload"}
-TTL_FIELDS_VERSION = 9  # nodes of older cluster versions ignore keep_ttl and with_ttl
 
 DEFAULT_TIMEOUT = 10.0  # seconds; extended if a failover takes longer
 REQUEST_BYTES_MAX = (16 << 20) - 100  # leaves room for id, timeout_ms, session and seq
@@ -61,15 +60,6 @@ class _Call:
     lost: list[int] = field(default_factory=list)  # the nodes that a QUERY may have crashed
     met_overload: bool = False  # the last attempt was refused for overload
     final: bool = False  # the last attempt must not be repeated
-
-
-def _uses_ttl_field(request: Fields) -> bool:
-    if request.get("keep_ttl") or request.get("with_ttl"):
-        return True
-    return request.get("op") == "TXN" and any(
-        isinstance(step, dict) and _uses_ttl_field(step)
-        for steps in (request.get("then"), request.get("else")) if isinstance(steps, (list, tuple))
-        for step in steps)
 
 
 def _page_bytes(reply: Fields) -> int:
@@ -108,8 +98,6 @@ class Calls:
                    favourite: Favourite | None = None, renewal: bool = False) -> Fields:
         """The reply if it is `ok`; raises Error otherwise. A timeout of None is the default.
         A `renewal` waits for no other request, and is repeated like a read."""
-        if _uses_ttl_field(request):
-            request["needs_version"] = max(request.get("needs_version") or 0, TTL_FIELDS_VERSION)
         began, seconds = monotonic(), DEFAULT_TIMEOUT if timeout is None else timeout
         op, size = request["op"], len(pack(request))
         changes_state = op not in READS and not renewal

@@ -15,8 +15,8 @@ from ._connection import Connection
 from ._nodes import Nodes
 from ._settings import Endpoints, KeyPath, read_endpoint, read_endpoints, read_key
 from ._txn import Txn, TxnResult, read_txn
-from ._values import (KEY_VERSIONS, Appended, Consistency, Counted, Data, Deleted,
-                      DeletedKeys, Error, Fields, History, Incremented, Item, LeaseInfo, Lifetime,
+from ._values import (Appended, Consistency, Counted, Data, Deleted, DeletedKeys, Fields, History,
+                      Incremented, Item, LeaseInfo, Lifetime,
                       MachineResult, Member, Page, Quota, Taken, Written, read_deleted_keys,
                       read_history, read_item, read_leases, read_lifetime, read_members, read_page,
                       read_quotas, read_taken, read_written, to_bytes, version_fields)
@@ -210,7 +210,7 @@ class Operations:
         return read_page(await self._read(
             "SCAN", timeout, prefix=prefix, **_bounds(start, end), sort=by, keys_only=True,
             limit=limit, reverse=reverse, at=at, consistency=consistency,
-            with_version=by != "revision", needs_version=KEY_VERSIONS))
+            with_version=by != "revision"))
 
     async def pages(self, prefix: Data | None = None, *, start: Data | None = None,
                     end: Data | None = None, limit: int | None = None, page_size: int | None = None,
@@ -227,19 +227,12 @@ class Operations:
             raise ValueError(f"limit must be at least 1, not {limit}: omit it to read all keys")
         favourite = Favourite()  # only that node keeps the revision for the next page
         while True:
-            bounds = _bounds(start, end)
             if limit is not None:
                 page_size = min(limit, PAGE_SIZE if page_size is None else page_size)
-            try:
-                page = read_page(await self._read(
-                    "SCAN", timeout, favourite, prefix=prefix, **bounds,
-                    limit=page_size, keys_only=keys_only, reverse=reverse, at=at,
-                    consistency=consistency, **version_fields(with_version)))
-            except Error as error:
-                if error.code != "BAD_REQUEST" or not bounds.get("no_end"):
-                    raise
-                end = _end_for_older_node(await self.request("STATUS", timeout))
-                continue
+            page = read_page(await self._read(
+                "SCAN", timeout, favourite, prefix=prefix, **_bounds(start, end),
+                limit=page_size, keys_only=keys_only, reverse=reverse, at=at,
+                consistency=consistency, **version_fields(with_version)))
             if prefix is not None:
                 start, end, prefix = prefix, _end_of(to_bytes(prefix)), None
             if page.more and reverse:
@@ -290,7 +283,7 @@ class Operations:
                           timeout: Seconds = None) -> int:
         """Returns the id of a new lease, which expires unless it is renewed within `ttl`. The
         call fails with CONDITION_FAILED if a chosen `id` is in use."""
-        chosen: Fields = {} if id is None else {"lease_id": id, "needs_version": KEY_VERSIONS}
+        chosen: Fields = {} if id is None else {"lease_id": id}
         return int((await self.request("LEASE", timeout, ttl_ms=to_ms(ttl), **chosen))["lease"])
 
     async def lease_keys(self, lease: LeaseLike, prefix: Data = b"", *,
@@ -301,7 +294,7 @@ class Operations:
         while True:
             reply = await self.request("LEASES", timeout, lease=lease_id(lease),
                                        start=keys[-1] + b"\0" if keys else prefix, end=end,
-                                       no_end=end is None, needs_version=KEY_VERSIONS)
+                                       no_end=end is None)
             keys += reply.get("keys", [])
             if not reply["more"]:
                 return keys
@@ -464,9 +457,3 @@ def _end_of(prefix: bytes) -> bytes | None:
     """The first bytes after all keys with this prefix; None if the range has no end."""
     stem = prefix.rstrip(b"\xff")
     return stem[:-1] + bytes([stem[-1] + 1]) if stem else None
-
-
-def _end_for_older_node(status: Fields) -> bytes:
-    """Nodes that do not know ranges without an end need a bound above their longest key."""
-    limits = {setting["name"]: setting["value"] for setting in status.get("settings", [])}
-    return b"\xff" * int(limits.get("key-bytes-max", 4096) + 1)

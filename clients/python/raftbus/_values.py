@@ -10,7 +10,6 @@ from typing import Any, ClassVar, Literal
 Data = bytes | str  # text is sent as UTF-8
 Fields = dict[str, Any]
 Consistency = Literal["linearizable", "lease", "local"]
-KEY_VERSIONS = 11  # Nodes of older cluster versions ignore with_version and lease_id.
 
 
 class Error(Exception):
@@ -228,7 +227,7 @@ def failure(code: str, message: str, executed: str = "no") -> Fields:
 
 
 def version_fields(with_version: bool) -> Fields:
-    return {"with_version": True, "needs_version": KEY_VERSIONS} if with_version else {}
+    return {"with_version": True} if with_version else {}
 
 
 def to_bytes(data: Data) -> bytes:

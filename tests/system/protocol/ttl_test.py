@@ -5,10 +5,8 @@ import json
 import unittest
 from typing import Any
 
-from harness.cluster import Cluster, eventually
 from harness.commands import WithClusters
 from protocol.store_test import OnStore, op
-from upgrades.versions_test import pretend, spoken
 from protocol.watch_test import receive_events
 
 HOUR_MS = 3_600_000
@@ -84,20 +82,6 @@ class Commands(WithClusters):
         self.cli(node, "set", "k", "permanent")
         self.assertEqual(self.cli(node, "ttl", "k").stdout, "no expiry\n")
         self.assertEqual(lifetime(json.loads(self.cli(node, "ttl", "k", "-o", "json").stdout)), (None, None))
-
-    def test_a_mixed_cluster_refuses_to_keep_a_ttl(self) -> None:
-        cluster = Cluster()
-        pretend(cluster, 3, "1..8")
-        with cluster:
-            cluster.wait_until_ready()
-            eventually(lambda: spoken(cluster) == {8}, "the cluster speaks version 8")
-            self.done(cluster, "SET", key="k", value="old", ttl_ms=HOUR_MS)
-            keep = dict(key="k", value="new", keep_ttl=True)
-            for name, fields in [("SET", keep), ("TXN", {"else": [op("SET", **keep)]}),
-                                 ("TXN", dict(then=[op("GET", key="k", with_ttl=True)]))]:
-                self.assertEqual(cluster.ask(1, name, **fields).get("error"), "UNSUPPORTED", fields)
-            self.assertIn("UNSUPPORTED", self.cli(cluster, "ttl", "k", exits=2).stderr)
-            self.assertEqual(json.loads(self.cli(cluster, "get", "k", "-o", "json").stdout)["value"], "old")
 
 
 if __name__ == "__main__":

@@ -20,7 +20,7 @@ public:
     static KeyRange between(std::string_view start, std::string_view end) {
         return {start, std::string(end), false};
     }
-    // The keys from `start` to the last key. Requests with this range need cluster version 9.
+    // The keys from `start` to the last key.
     static KeyRange from(std::string_view start) { return {start, std::nullopt, false}; }
     // Exactly one key.
     static KeyRange only(std::string_view key) { return {key, std::string(key) + '\0', false}; }
