@@ -233,7 +233,7 @@ bool Relay::attach_target(Splice& splice, bool is_from_its_host) {
         return refuse("it asks for another protocol, so it may be a client, or a member of etcd");
     if (wants_service && !is_of_known_host(stream))
         return refuse("its certificate is not valid for the host of another member");
-    if (!is_from_its_host && !tolerates_source(stream))
+    if (!is_from_its_host)
         return refuse("its certificate does not name that address; " + options_.advice_on_hosts);
     if (connections_.size() - handshakes_.size() >= options_.connections_max)
         return refuse(std::to_string(options_.connections_max) + " connections are open");
@@ -247,16 +247,6 @@ bool Relay::is_of_known_host(const Stream& stream) {
     return std::ranges::any_of(entrances_, [&](const auto& entrance) {
         return peer_is_valid_for(*stream.tls(), entrance.second.route.host);
     });
-}
-
-// The system's authorities sign certificates for anyone, so theirs must at least name a peer.
-bool Relay::tolerates_source(const Stream& stream) {
-    const auto is_named = [&](const std::string& host) {
-        return peer_is_valid_for(*stream.tls(), host);
-    };
-    if (options_.server.authority.empty() && std::ranges::none_of(hosts(), is_named)) return false;
-    return options_.server.tolerates("the certificate from " + stream.peer() +
-                                     " does not name that address; " + options_.advice_on_hosts);
 }
 
 std::set<std::string> Relay::hosts() {

@@ -24,7 +24,7 @@ namespace raftbus::net {
 
 struct RelayOptions {
     TlsFiles server, client;
-    // An incoming connection must pass the SourceCheck, unless `server` tolerates its failure.
+    // An incoming connection must pass the SourceCheck.
     bool checks_hosts = false;
     std::string advice_on_hosts = {};  // The next step for an operator after such a failure.
     // An incoming connection leads to this Unix socket, unless it asks for a service.
@@ -107,7 +107,6 @@ private:
     void admit_waiting();
     bool attach_target(Splice& splice, bool is_from_its_host);
     bool is_of_known_host(const Stream& stream);
-    bool tolerates_source(const Stream& stream);
     std::set<std::string> hosts();
     void watch(Connections::iterator connection);
     void close(Connections::iterator connection);

@@ -95,6 +95,10 @@ std::ptrdiff_t Stream::after_tls_call(int result) {
         const long verified = SSL_get_verify_result(tls_);
         handshake_error_ =
             verified == X509_V_OK ? tls_error_text() : X509_verify_cert_error_string(verified);
+        if (verified == X509_V_ERR_UNHANDLED_CRITICAL_EXTENSION ||
+            verified == X509_V_ERR_UNSUPPORTED_SIGNATURE_ALGORITHM ||
+            verified == X509_V_ERR_INVALID_CA)
+            handshake_error_ += "; reissue the certificate or its authority";
         if (verified == X509_V_ERR_UNABLE_TO_GET_CRL)
             handshake_error_ =
                 "the file with the revocation list is missing or damaged, so every certificate is "

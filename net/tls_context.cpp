@@ -161,11 +161,7 @@ int TlsContext::fault_of_peer(X509_STORE_CTX* check) const {
     }
     const auto [fault, only_go_objects] =
         verify_chain(check, is_server ? Purpose::server : Purpose::client);
-    if (!only_go_objects) return fault;
-    const std::string text = "the certificate " + subject_of(X509_STORE_CTX_get0_cert(check)) +
-                             " or its authority is faulty (" +
-                             X509_verify_cert_error_string(fault) + "); reissue it";
-    return files_.tolerates(text) ? X509_V_OK : fault;
+    return only_go_objects && !files_.follows_go ? X509_V_OK : fault;
 }
 
 // Returns OpenSSL's code for the reason to refuse a verified peer, or X509_V_OK.

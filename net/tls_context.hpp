@@ -29,10 +29,6 @@ struct TlsPolicy {
 
 enum class TlsRole : std::uint8_t { http_server, relay_server, relay_client };
 
-// Decides whether a connection may continue although etcd would refuse it. The text describes the
-// fault and its remedy.
-using Tolerance = std::function<bool(const std::string& fault)>;
-
 struct TlsFiles {
     std::string certificate, key;  // Only a client may have none.
     // If it is set, every client must present a certificate that one of these authorities has
@@ -45,8 +41,8 @@ struct TlsFiles {
     bool trusts_system = false;
     // The other side must present no certificate that this revocation list names.
     std::string revocations = {};
-    // It is asked about a certificate that OpenSSL's rules accept, but those of Go refuse.
-    Tolerance tolerates = [](const std::string&) { return true; };
+    // A certificate that OpenSSL's rules accept is refused if those of Go, and so etcd, refuse it.
+    bool follows_go = false;
 
     // Returns false if the other side may present any certificate, and a client none.
     bool verifies() const { return !authority.empty() || trusts_system; }

@@ -48,8 +48,6 @@ public:
                                                      std::uint16_t port) const = 0;
     // Returns null for plain TCP, which needs no tunnel. `peer` is 0 if its id is unknown.
     virtual Result<std::unique_ptr<PeerTunnel>> open(NodeId peer, const PeerRoute& route) = 0;
-    // The bus calls it regularly once the node has reached every peer, and has heard from each.
-    virtual void on_all_connected() = 0;
 
 protected:
     ~PeerDialer() = default;

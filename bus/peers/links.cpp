@@ -121,7 +121,6 @@ void PeerLinks::move(Wanted& wanted, const Member& member, Moment now, Poller& w
 }
 
 bool PeerLinks::peer_is_at(NodeId peer, const std::string& endpoint) {
-    heard_.insert(peer);
     const auto found = wanted_.find(peer);
     const auto there = parse_reachable(endpoint);
     if (found == wanted_.end() || !there) return false;
@@ -263,11 +262,6 @@ void PeerLinks::drop(std::unique_ptr<PeerLink>& link, Poller& watched) {
 
 void PeerLinks::check(Moment now, Poller& watched) {
     take_names(now);
-    const auto is_connected = [&](const auto& one) {
-        return is_up(one.first) && heard_.contains(one.first);
-    };
-    if (dialer_ != nullptr && formed_ != 0 && std::ranges::all_of(wanted_, is_connected))
-        dialer_->on_all_connected();
     for (auto& [peer, wanted] : wanted_) {
         if (wanted.link) check_key(wanted, now, watched);
         if (!wanted.link) {

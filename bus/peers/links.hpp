@@ -116,7 +116,6 @@ private:
     std::uint64_t links_made_ = 0;
     std::string endpoint_;  // where this node tells its peers to connect
     std::map<NodeId, Wanted> wanted_;
-    std::set<NodeId> heard_;  // These peers have connected to this node.
     Frames frames_;
 };
 

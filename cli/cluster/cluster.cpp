@@ -4,14 +4,12 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <filesystem>
 #include <map>
 #include <span>
 
 #include "cli/cluster/setting_text.hpp"
 #include "cli/verb.hpp"
 #include "messages/protocol/field.hpp"
-#include "node/takeover/former_voters.hpp"
 #include "observe/health/final_diagnosis.hpp"
 #include "observe/health/mismatch.hpp"
 #include "observe/health/questions.hpp"
@@ -278,20 +276,6 @@ std::string way_back_text(const std::vector<NodeView>& views) {
         spoken, old.size() > 1 ? "the last of " : "", fmt::join(old, ", "));
 }
 
-// The sockets of `raftbus etcd` are in a directory beside the node's.
-void note_former_voters(Session& session, const std::vector<NodeView>& views) {
-    constexpr std::string_view kIpc = "ipc://";
-    const std::string& endpoint = session.client->endpoints().front();
-    const auto view =
-        std::ranges::find_if(views, [](const NodeView& one) { return one.status.has_value(); });
-    if (!endpoint.starts_with(kIpc) || view == views.end()) return;
-    const auto sockets = std::filesystem::path(endpoint.substr(kIpc.size())).parent_path();
-    for (const std::uint32_t node : recorded_former_voters((sockets / "../raftbus").string()))
-        for (const Value& member : (*view->status)[Field::members].list())
-            if (member[Field::node].number() == node && member[Field::kind].text() != "voter")
-                session.output.note("warning: " + former_voter_warning(node));
-}
-
 // A short timeout leaves no time to watch the cluster, so only the survey is examined.
 Diagnosis diagnosis_after(Client& client, const std::vector<NodeView>& views) {
     if (client.timeout() >= kLasting)
@@ -307,7 +291,6 @@ Exit run_status(Session& session) {
     const auto views =
         survey(*session.client, std::min<std::chrono::microseconds>(session.client->timeout(), 1s));
     print_status(session.output, views, diagnosis_after(*session.client, views));
-    note_former_voters(session, views);
     if (const std::string way_back = way_back_text(views); !way_back.empty())
         session.output.note(way_back);
     if (leader_known(views)) return Exit::done;
@@ -347,15 +330,7 @@ Exit run_elect(Session& session) {
                    "use an ID such as 2 or n2");
         request.node = NodeId(node);
     }
-    const Value before = new_term ? session.client->ask(client::Status{}) : Value();
     const Value body = session.client->ask(request, Effect::writes);
-    if (new_term && body[Field::term].number() <= before[Field::term].number())
-        throw Failure(
-            Exit::refused,
-            fmt::format(
-                "{} leads already, and a node of an older release cannot start a new term there",
-                node_name(body[Field::leader].number())),
-            "upgrade all nodes, or name another node: raftbus elect NODE");
     print_record(session.output, {{"leader", body[Field::leader]}, {"term", body[Field::term]}},
                  fmt::format("leader {} term {}", node_name(body[Field::leader].number()),
                              body[Field::term].number()));

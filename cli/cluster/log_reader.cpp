@@ -158,7 +158,6 @@ LogRefusals NodeLogReader::refusals(const Value::List& entries) const {
     for (const Value& entry : entries) {
         const std::uint64_t index = entry[Field::index].number();
         while (index >= next && can_be_refused(entry)) {
-            // An older node ignores `only`, and returns records of other kinds.
             const std::uint64_t from = std::max(next, index - std::min(index, kEarlierEntries));
             const client::Audit request{.from = LogIndex(from), .refused = true};
             const Answer answer = client_.ask_each({endpoint_}, request, client_.timeout()).front();

@@ -23,7 +23,6 @@
 #include "node/drop_in/tls_tunnels.hpp"
 #include "node/drop_in/url_dialer.hpp"
 #include "node/join.hpp"
-#include "node/takeover/former_voters.hpp"
 #include "storage/log/recovery.hpp"
 #include "storage/startup.hpp"
 #include "toolkit/failure.hpp"
@@ -91,15 +90,13 @@ std::string_view tls_security_of(const EtcdMemberSettings& member) {
 EtcdMemberProcess::EtcdMemberProcess(NodeSettings& settings, spdlog::logger& log)
     : member_(settings.ports.etcd.member),
       log_(log),
-      sockets_(checked_directory(member_->directory)),
-      leniency_(settings.data, has_identity(settings.data), log) {
+      sockets_(checked_directory(member_->directory)) {
     for (const std::string& note : member_->notes) log.info("{}", note);
     for (const std::string& warning : member_->warnings) log.warn("{}", warning);
     for (const AutomaticCertificate& wanted : member_->automatic_certificates)
         provide_certificate(wanted, log);
     open_peer_listeners();
     settings.id = prepare_directory(settings);
-    leniency_.on_directory_ready();
     origin_ = stored_origin(settings.data);
     settings.client = "ipc://" + sockets_.path_of(settings.id, SocketDirectory::kClient);
     settings.trace = "ipc://" + sockets_.path_of(settings.id, SocketDirectory::kTrace);
@@ -124,9 +121,8 @@ void EtcdMemberProcess::open_peer_listeners() {
                                       removed.error().message),
                           "choose another address with --listen-peer-urls");
     }
-    if (member_->peer_tls)
-        tunnels_ = std::make_unique<TlsTunnels>(*member_, sockets_, leniency_, log_);
-    dialer_ = std::make_unique<UrlDialer>(*member_, tunnels_.get(), &leniency_);
+    if (member_->peer_tls) tunnels_ = std::make_unique<TlsTunnels>(*member_, sockets_, log_);
+    dialer_ = std::make_unique<UrlDialer>(*member_, tunnels_.get());
 }
 
 PeerAccess EtcdMemberProcess::peer_access(const NodeSettings& settings) const {
@@ -149,8 +145,6 @@ NodeId EtcdMemberProcess::prepare_directory(const NodeSettings& settings) const 
             break;
         case DirectoryContent::node_data:
             ::chmod(settings.data.c_str(), S_IRWXU);  // An older release has left it readable.
-            for (const std::uint32_t node : record_former_voters(directory))
-                log_.warn("{}", former_voter_warning(node));
             fence_etcd(directory);
             break;
         case DirectoryContent::only_fence:

@@ -8,7 +8,6 @@
 #include <spdlog/logger.h>
 
 #include "bus/config.hpp"
-#include "node/drop_in/peer_leniency.hpp"
 #include "node/drop_in/socket_directory.hpp"
 #include "node/hooks.hpp"
 #include "node/options.hpp"
@@ -43,7 +42,6 @@ private:
     const std::shared_ptr<const EtcdMemberSettings> member_;
     spdlog::logger& log_;
     const SocketDirectory sockets_;
-    PeerLeniency leniency_;
     std::unique_ptr<TlsTunnels> tunnels_;  // It is null without peer TLS.
     std::unique_ptr<UrlDialer> dialer_;
     std::string origin_;  // It is an encoded MemberOrigin.

@@ -24,7 +24,7 @@ bool has_own_authority(const EtcdMemberSettings& settings) {
 }
 
 net::RelayOptions relay_options(const EtcdMemberSettings& settings, const SocketDirectory& sockets,
-                                PeerLeniency& leniency, spdlog::logger& log) {
+                                spdlog::logger& log) {
     const PeerTls& tls = settings.peer_tls.value();
     net::RelayOptions options{.server = tls.server,
                               .client = tls.client,
@@ -36,8 +36,6 @@ net::RelayOptions relay_options(const EtcdMemberSettings& settings, const Socket
     options.advice_on_hosts =
         "if that is a member, add the address to its certificate, or set "
         "--peer-skip-client-san-verification on all members";
-    for (net::TlsFiles* const files : {&options.server, &options.client})
-        files->tolerates = std::bind_front(&PeerLeniency::tolerates, &leniency);
     if (has_own_authority(settings))
         for (const std::string_view kind : kToolSockets)
             options.services[service_of(kind)] = sockets.path_of(kind);
@@ -75,10 +73,10 @@ private:
 };
 
 TlsTunnels::TlsTunnels(const EtcdMemberSettings& settings, const SocketDirectory& sockets,
-                       PeerLeniency& leniency, spdlog::logger& log)
+                       spdlog::logger& log)
     : sockets_(sockets),
       serves_tools_(has_own_authority(settings)),
-      relay_(relay_options(settings, sockets, leniency, log)) {
+      relay_(relay_options(settings, sockets, log)) {
     for (const etcd::Url& url : settings.peer_listeners) {
         if (!url.tls) continue;
         if (const Status bound = relay_.listen({url.address, url.path}); !bound)

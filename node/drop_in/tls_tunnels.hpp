@@ -13,7 +13,6 @@
 
 #include "bus/peers/dialer.hpp"
 #include "net/relay.hpp"
-#include "node/drop_in/peer_leniency.hpp"
 #include "node/drop_in/socket_directory.hpp"
 #include "node/member_settings.hpp"
 
@@ -24,10 +23,10 @@ public:
     // The name of the socket that the node's peer port must listen on.
     static constexpr std::string_view kPeerSocket = "peers";
 
-    // Loads the certificates, and listens on the peer URLs with TLS. The last three arguments must
+    // Loads the certificates, and listens on the peer URLs with TLS. The last two arguments must
     // outlive this object, which must outlive its tunnels. Throws Failure{refused}.
     TlsTunnels(const EtcdMemberSettings& settings, const SocketDirectory& sockets,
-               PeerLeniency& leniency, spdlog::logger& log);
+               spdlog::logger& log);
 
     // A tunnel to node 0 has no sockets for the tools.
     Result<std::unique_ptr<PeerTunnel>> open(NodeId peer, const PeerRoute& to_peer);

@@ -140,8 +140,6 @@ public:
         derive_limits_from_memory(settings);
         settings.ports.etcd.advertised = etcd::list_of(member_.self.client_urls);
         settings.ports.etcd.member = std::make_shared<EtcdMemberSettings>(std::move(member_));
-        // No release before that version has this command, so a member need not be heard first.
-        settings.raft.assumed_version = kKnowsMemberLabels;
         settings.raft.found_with_quorum = true;  // Installers of etcd rely on that.
         return {std::move(options_), std::move(settings)};
     }
@@ -304,7 +302,7 @@ private:
                         split_list(flags_["cipher-suites"].value)};
         if (files.policy.cipher_suites.empty())
             files.policy.cipher_suites = split_list(kCipherSuitesOfGo);
-        files.tolerates = [](const std::string&) { return false; };
+        files.follows_go = true;
         files.advice_on_purpose = "issue it with the extended key usage serverAuth";
         if (files.policy.oldest > files.policy.newest)
             refuse(flags_["tls-min-version"], "is above --tls-max-version");

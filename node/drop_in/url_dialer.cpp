@@ -4,7 +4,6 @@
 #include <algorithm>
 
 #include "node/drop_in/first_start.hpp"
-#include "node/drop_in/peer_leniency.hpp"
 #include "node/drop_in/tls_tunnels.hpp"
 
 namespace raftbus::cli::drop_in {
@@ -34,9 +33,8 @@ bool is_outdated(const UrlsByName& members, const EtcdMemberSettings& settings) 
 
 }  // namespace
 
-UrlDialer::UrlDialer(const EtcdMemberSettings& settings, TlsTunnels* tunnels,
-                     PeerLeniency* leniency)
-    : schemes_(settings.peer_schemes()), tunnels_(tunnels), leniency_(leniency) {
+UrlDialer::UrlDialer(const EtcdMemberSettings& settings, TlsTunnels* tunnels)
+    : schemes_(settings.peer_schemes()), tunnels_(tunnels) {
     CHECK(schemes_.has_certificate || tunnels == nullptr);
     const UrlsByName members = initial_members_if_valid(settings);
     if (is_outdated(members, settings)) return;
@@ -76,20 +74,11 @@ std::vector<PeerTransport> UrlDialer::transports_to(const Member& peer, const st
     if (!std::ranges::all_of(urls, is_elsewhere)) std::erase_if(urls, is_elsewhere);
     const bool unix_socket = std::ranges::all_of(urls, &etcd::Url::is_unix);
     const PeerTransport plain{false, unix_socket}, secure{true, unix_socket};
-    if (!schemes_.has_certificate) return {may_omit_tls(urls) ? plain : secure};
+    const bool needs_tls = !urls.empty() && std::ranges::all_of(urls, &etcd::Url::tls);
+    if (!schemes_.has_certificate) return {needs_tls ? secure : plain};
     if (urls.empty() || std::ranges::any_of(urls, &etcd::Url::tls)) return {secure};
     if (schemes_.tls_only) return {secure, plain};
     return {plain, secure};
-}
-
-bool UrlDialer::may_omit_tls(const std::vector<etcd::Url>& urls) const {
-    if (urls.empty() || !std::ranges::all_of(urls, &etcd::Url::tls)) return true;
-    return leniency_ != nullptr &&
-           leniency_->tolerates(urls.front().text() + kLacksPeerCertificate);
-}
-
-void UrlDialer::on_all_connected() {
-    if (leniency_ != nullptr) leniency_->on_all_connected();
 }
 
 Result<std::unique_ptr<PeerTunnel>> UrlDialer::open(NodeId peer, const PeerRoute& route) {

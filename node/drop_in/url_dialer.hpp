@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: MPL-2.0
 // url_dialer: decides from the URLs of a peer how to connect to it.
 //
-// A member never connects without TLS to a URL with TLS, unless its PeerLeniency allows that. It
-// does try TLS at a plain URL, because that peer may have restarted with TLS, and can publish its
-// new URL only once it is connected.
+// A member never connects without TLS to a URL with TLS. It does try TLS at a plain URL, because
+// that peer may have restarted with TLS, and can publish its new URL only once it is connected.
 #pragma once
 
 #include <map>
@@ -13,14 +12,12 @@
 
 namespace raftbus::cli::drop_in {
 
-class PeerLeniency;
 class TlsTunnels;
 
 class UrlDialer final : public PeerDialer {
 public:
-    // Without `tunnels`, open() fails for TLS. Both pointers must outlive this object.
-    explicit UrlDialer(const EtcdMemberSettings& settings, TlsTunnels* tunnels = nullptr,
-                       PeerLeniency* leniency = nullptr);
+    // Without `tunnels`, open() fails for TLS. `tunnels` must outlive this object.
+    explicit UrlDialer(const EtcdMemberSettings& settings, TlsTunnels* tunnels = nullptr);
 
     // Notes the URLs of a member, which count until that member has published its own. No other
     // thread may use this object during the call.
@@ -30,15 +27,12 @@ public:
     std::vector<PeerTransport> transports_to(const Member& peer, const std::string& host,
                                              std::uint16_t port) const override;
     Result<std::unique_ptr<PeerTunnel>> open(NodeId peer, const PeerRoute& route) override;
-    void on_all_connected() override;
 
 private:
     std::vector<etcd::Url> urls_of(const Member& peer) const;
-    bool may_omit_tls(const std::vector<etcd::Url>& urls) const;
 
     const etcd::PeerSchemes schemes_;
     TlsTunnels* const tunnels_;
-    PeerLeniency* const leniency_;
     std::map<std::string, std::vector<etcd::Url>> expected_;  // The keys are peer endpoints.
 };
 

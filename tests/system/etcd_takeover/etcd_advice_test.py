@@ -472,7 +472,7 @@ class OneMember(Scene):
     SIZE = 1
 
     def test_a_start_fences_the_wal_that_an_older_release_has_left(self):
-        older = os.environ.get("RAFTBUS_LENIENT_BIN")  # tests/soak.sh upgrade passes release b3a4c2c.
+        older = os.environ.get("RAFTBUS_OLD_ETCD_BIN")  # tests/soak.sh upgrade passes release b3a4c2c.
         self.begin_switched([older, "etcd"] if older else RAFTBUS)
         self.stop()
         if not older:

@@ -494,37 +494,6 @@ class ThreeMembers(Switching):
         self.assertIn("this data directory is empty, but a cluster runs", self.members.refusal(emptied[0]))
 
 
-@unittest.skipUnless(os.environ.get("RAFTBUS_OLD_ETCD_BIN"), "RAFTBUS_OLD_ETCD_BIN names no program of release e02126b")
-class ConvertedByAnOlderRelease(Switching):
-    def test_the_directories_keep_working_and_status_warns_of_a_former_voter(self):
-        old, mark = [os.environ["RAFTBUS_OLD_ETCD_BIN"], "etcd"], b'"isLearner":true,'
-        self.members.start(self.etcd)
-        second = self.members.add_learner(self.etcd, "m2" + "x" * len(mark))
-        self.members.promote(second)
-        self.ctl("put", "colour", "red")
-        self.members.keys(at=second)
-        self.members.stop()
-        for member in self.members.all:
-            database, name = member.data / "member/snap/db", b'"name":"%s"' % second.name.encode()
-            database.write_bytes(database.read_bytes().replace(name, mark + b'"name":"m2"'))
-        self.members.start(old)
-        self.ctl("put", "colour", "blue")
-        self.members.stop(self.first)
-        self.members.start(RAFTBUS, self.first)
-        self.members.stop(self.first)
-        self.assert_that_etcd_exits()
-        self.members.start(RAFTBUS, self.first)
-        self.assertEqual(self.ctl("get", "colour"), "colour\nblue\n")
-
-        def notes():
-            return subprocess.run([PROGRAM, "status", "-e", self.first.data], capture_output=True, text=True,
-                                  check=True).stderr
-
-        self.assertIn(f"etcdctl member promote {self.members.id_of(second)}", notes())
-        self.members.promote(second)
-        self.assertNotIn("was a voter", notes())
-
-
 class WithoutQuorum(Switching):
     SIZE = 3
 
