@@ -56,9 +56,6 @@ struct PacingOptions {
 struct RaftOptions {
     Versions versions = kVersions;  // that this node speaks
     std::vector<Member> members;    // in force until the log says otherwise; includes this node
-    // A member that has not been heard yet is assumed to support this version; 0 assumes nothing.
-    // The assumption ends at cluster version 12, where a machine or etcd's API begins to serve.
-    std::uint32_t assumed_version = 0;
 
     // The id of this node's data directory. 0: it has none, and identities are not checked.
     std::uint64_t disk = 0;
@@ -106,7 +103,7 @@ struct RaftOptions {
                   storage_stall, append_bytes_max, in_flight_bytes_max, catch_up_bytes_max,
                   snapshot_piece_bytes, snapshot_in_flight_max, snapshot_bytes_per_second,
                   tail_bytes_max, tail_batches_max, uncommitted_bytes_max, apply_bytes_max,
-                  incarnation_gap, pieces, throttle, assumed_version, pacing, found_with_quorum);
+                  incarnation_gap, pieces, throttle, pacing, found_with_quorum);
 };
 // Returns the longest lease that ends before a promise of that length does, if the leader's clock
 // is slow and the follower's is fast by `drift_percent` (Diss. §6.4.1).

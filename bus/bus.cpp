@@ -72,7 +72,7 @@ Bus::Bus(NodeShared& shared, Worker& worker, Context& context, std::function<voi
           [this](const PeerSpeaks& speaks, const std::string& endpoint) {
               if (links_.peer_is_at(speaks.peer, endpoint))
                   context_.set_timer(kLookAtNames, Duration(0));
-              round_trips_.peer_speaks(speaks.peer, speaks.newest);
+              round_trips_.on_admitted(speaks.peer);
               tell({ActorName::replicator, ActorName::gateway}, speaks);
           }),
       client_port_(shared, zap_, keys_, complaints_,

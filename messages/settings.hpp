@@ -13,7 +13,6 @@
 #include <vector>
 
 #include "messages/fields.hpp"
-#include "messages/raft/versions.hpp"
 #include "messages/types.hpp"
 
 namespace raftbus {
@@ -24,8 +23,7 @@ struct Tunable {
     std::string_view name;
     SettingUnit unit;
     std::uint64_t least, most;
-    std::uint32_t since = 0;  // An older cluster version does not know the setting.
-    bool has_option = true;   // False if it decides what the log may hold, so no node may differ.
+    bool has_option = true;  // False if it decides what the log may hold, so no node may differ.
     constexpr bool admits(std::uint64_t value) const { return least <= value && value <= most; }
 };
 inline constexpr Tunable kTunables[] = {
@@ -42,8 +40,8 @@ inline constexpr Tunable kTunables[] = {
     {"watches-max", SettingUnit::count, 1, 1'000'000},
     {"watches-per-client-max", SettingUnit::count, 1, 1'000'000},
     {"collect-rate", SettingUnit::bytes, 1, 1ULL << 40},
-    {"key-versions", SettingUnit::on_off, 0, 1, kKnowsKeyVersions, false},
-    {"txn-parts-max", SettingUnit::count, 1'024, 32'768, kKnowsLargeTransactions, false},
+    {"key-versions", SettingUnit::on_off, 0, 1, false},
+    {"txn-parts-max", SettingUnit::count, 1'024, 32'768, false},
 };
 static_assert(std::ranges::all_of(kTunables,
                                   [](const Tunable& one) { return one.most < kIndexEnd; }),

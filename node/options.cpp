@@ -295,8 +295,6 @@ NodeSettings node_settings(const Options& options, const HostMemory& host) {
 
 void use_machine(NodeSettings& settings, const MachineType* machine) {
     settings.state.machine = machine;
-    // A quorum of a new cluster must execute commands, and must not lose their timers or events.
-    if (machine != nullptr) settings.raft.assumed_version = kKnowsMachineActions;
     if (settings.cluster)
         settings.cluster = cluster_with_machine(settings.machine_name(), *settings.cluster);
 }

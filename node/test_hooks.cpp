@@ -50,7 +50,7 @@ Versions spoken_versions(spdlog::logger& log) {
     constexpr std::uint64_t kMost = 1'000;
     if (!oldest || !newest || *oldest == 0 || *oldest > *newest || *newest > kMost)
         throw Failure(Exit::refused, fmt::format("RAFTBUS_FAKE_VERSIONS={} is not a range", fake),
-                      "use RAFTBUS_FAKE_VERSIONS=1..2, or unset it");
+                      "use RAFTBUS_FAKE_VERSIONS=14..15, or unset it");
     const Versions versions{static_cast<std::uint32_t>(*oldest),
                             static_cast<std::uint32_t>(*newest)};
     log.warn("RAFTBUS_FAKE_VERSIONS: this node pretends to speak version {}", to_text(versions));

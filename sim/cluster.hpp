@@ -41,7 +41,7 @@ struct ClusterOptions {
     Weather weather;
     std::vector<std::uint32_t> priorities;  // of the nodes as leaders; left out: 0
     bool by_hand = false;                   // messages and timers wait for the caller
-    // Nodes hear which versions their peers speak, and so come to speak the newest.
+    // Nodes hear which versions their peers speak, and so come to speak the newest, not the oldest.
     bool versions_told = false;
     bool identities = false;  // disks have ids, and the cluster gets one
     bool step_rules = true;   // false: the rules that are checked after each step end no run

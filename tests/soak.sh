@@ -100,8 +100,9 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
   unit        tests launch/raftbus.service with build/raftbus under a real systemd, without building
               anything. Needs root
   upgrade     builds earlier revisions (default: tests/system/upgrades/old_releases.txt) with Debian's
-              g++, and takes a cluster of each to build/raftbus, back, and there again, node by node
-              under load. It stays mixed under faults for SECONDS (default 3600)
+              g++. Takes a cluster of the previous release to build/raftbus, back, and there again,
+              node by node under load; it stays mixed under faults for SECONDS (default 3600).
+              Stops the clusters of older releases, and starts their data with build/raftbus
   fuzz        runs each libFuzzer target of tests/fuzz, MINUTES long (default 5). Needs Debian's
               clang-22 and libclang-rt-22-dev
   clang-tidy  looks for suspicious code in all sources (.clang-tidy)
@@ -335,19 +336,19 @@ if [[ ${1:-} == upgrade ]]; then
         revision=$(git rev-parse --short=7 "$revision^{commit}")
         echo "==== from $revision"
         build_old "$revision"
-        RAFTBUS_OLD_BIN=$PWD/build/upgrade/$revision/build/raftbus RAFTBUS_MIXED_SECONDS=${2:-3600} \
-            "$python" tests/system/run.py upgrade_test released_data_test
-        ! grep -q "^$revision 8$" tests/system/upgrades/old_releases.txt ||
-            RAFTBUS_OLD_BIN=$PWD/build/upgrade/$revision/build/raftbus \
-                "$python" tests/system/run.py released_log_test
-        ! grep -q "^$revision 13$" tests/system/upgrades/old_releases.txt ||
-            RAFTBUS_OLD_BIN=$PWD/build/upgrade/$revision/build/raftbus \
-                "$python" tests/system/run.py revision_upgrade_test
-        [[ $revision != e02126b ]] || RAFTBUS_OLD_ETCD_BIN=$PWD/build/upgrade/$revision/build/raftbus \
-            "$python" tests/system/run.py etcd_takeover_test.ConvertedByAnOlderRelease
-        [[ $revision != b3a4c2c ]] || RAFTBUS_LENIENT_BIN=$PWD/build/upgrade/$revision/build/raftbus \
-            "$python" tests/system/run.py etcd_peers_upgrade_test etcd_advice_test.OneMember
         old=$PWD/build/upgrade/$revision
+        # The list ends with the previous release. A revision that it lacks counts as a later one.
+        version=$(sed -n "\$d; s/^$revision //p" tests/system/upgrades/old_releases.txt)
+        case $version in
+            '') modules=(upgrade_test) ;;
+            8) modules=(older_release_test released_log_test) ;;
+            13) modules=(older_release_test revision_upgrade_test) ;;
+            *) modules=(older_release_test) ;;
+        esac
+        RAFTBUS_OLD_BIN=$old/build/raftbus RAFTBUS_MIXED_SECONDS=${2:-3600} \
+            "$python" tests/system/run.py released_data_test "${modules[@]}"
+        [[ $version != 13 ]] || RAFTBUS_OLD_ETCD_BIN=$old/build/raftbus \
+            "$python" tests/system/run.py etcd_advice_test.OneMember
         [[ -f $old/tests/testing/counter_program.cpp ]] || continue
         cmake "$old/build" -DRAFTBUS_TESTS=ON >/dev/null
         cmake --build "$old/build" --target raftbus_test_machine -j "$(build_jobs)"

@@ -62,6 +62,11 @@ bool may_use_reserve(const client::Operation& operation) {
     return op == kOp<client::Renew> || op == kOp<client::Status> || renews_lock(operation);
 }
 
+bool may_append(Op op) {
+    const OpKind kind = info_of(op).kind;
+    return is_write(op) || kind == OpKind::renewal || kind == OpKind::membership;
+}
+
 template <class... Functions>
 struct Overloaded : Functions... {
     using Functions::operator()...;
@@ -95,7 +100,7 @@ Gateway::Gateway(Context& context, const GatewayOptions& options)
       watches_(context, timers_, options_, in_flight_, replies_),
       access_(context, timers_, options, in_flight_, replies_, watches_,
               [this] { on_access_timer(); }),
-      version_wait_(context, timers_, in_flight_, options.session_patience,
+      version_wait_(context, timers_, in_flight_, options.version_patience,
                     [this] { retry_waiting(); }),
       deadline_(context, timers_, gateway_timer::kDeadline, [this] { on_deadline(); }),
       stop_(timers_, gateway_timer::kStop, [this] { on_stop_timeout(); }) {
@@ -333,16 +338,16 @@ void Gateway::begin_other(RequestKey key, const client::Operation& operation, au
 // After a start, a request waits for the node to catch up if its answer needs that anyway, or if it
 // would be refused.
 //
+// Below the floor, a request that appends to the log waits until its deadline, because the next
+// leader raises the version, and clients do not repeat a request after UNSUPPORTED.
+//
 // A cluster that was just formed is about to speak the newest version. Requests that need that wait
-// for it, but not for long, and not if some member is known not to speak it. So do sessions: in
-// version 1 their ids may be used again in another cluster.
+// for it, but not for long, and not if some member is known not to speak it.
 bool Gateway::awaits_version(const client::Request& request) const {
+    if (versions_.below_floor() && may_append(client::op_of(request.operation))) return true;
     if (versions_.cluster() >= kVersions.newest && catch_up_.done()) return false;
-    const Op op = client::op_of(request.operation);
-    const std::uint64_t wanted = std::max<std::uint64_t>(
-        {request.needs_version.value_or(0), op == kOp<client::OpenSession> ? 2U : 0U,
-         request.traceparent.empty() || !is_write(op) ? 0U : kKnowsTraceContext});
-    const bool too_old = versions_.cluster() < wanted && versions_.may_speak(wanted);
+    const std::uint64_t wanted = request.needs_version.value_or(0);
+    const bool too_old = !versions_.has(wanted) && versions_.may_speak(wanted);
     if (!catch_up_.done()) return too_old || needs_leader(request.operation);
     return too_old && !version_wait_.timed_out();
 }
@@ -390,7 +395,7 @@ void Gateway::retry_waiting() {
 
 Author Gateway::author(auth::Caller caller) const {
     if (caller) return access_.author(caller);
-    return caller.is_guest() && versions_.cluster() >= kKnowsAccounts ? Author::guest() : Author();
+    return caller.is_guest() ? Author::guest() : Author();
 }
 
 void Gateway::change_keyring(RequestKey key, const client::ChangeKey& wanted, auth::Caller caller) {
@@ -409,7 +414,7 @@ void Gateway::take_released() {
 void Gateway::on_access_timer() {
     take_released();
     access_.check_watches();
-    if (versions_.cluster() < kKnowsKeys || stopping() || unserved_) return;
+    if (versions_.below_floor() || stopping() || unserved_) return;
     if (const auto change = access_.own_change(options_.timeout_default))
         writes_.add(change->first, {.kind = CommandKind::keys, .value = change->second});
 }
@@ -511,7 +516,7 @@ void Gateway::on(const StateJudged& judged, const Envelope&) {
 
 void Gateway::on(const ClusterChanged& changed, const Envelope&) {
     versions_.cluster_speaks(changed.version);
-    writes_.cluster_speaks(versions_.cluster());
+    if (!versions_.below_floor()) writes_.on_floor_reached();
     writes_.belongs_to(changed.incarnation);
     retry_waiting();
     if (!changed.expelled) return;
@@ -574,6 +579,11 @@ Failure Gateway::expired(RequestKey key, const InFlightRequest& request) {
             return {ErrorCode::no_leader,
                     "this node has started and has not caught up with the leader yet: send the "
                     "request to another node, or again later"};
+        if (leader_.leader && versions_.below_floor())
+            return {ErrorCode::no_leader,
+                    "the cluster version is still " + std::to_string(versions_.cluster()) +
+                        ", so this node cannot write: if that lasts, make an upgraded node the "
+                        "leader with raftbus elect"};
         return is_read(request.op) ? reads_.expired(false) : write_failures::not_taken();
     }
     switch (info_of(request.op).kind) {

@@ -49,8 +49,8 @@ struct GatewayOptions {
     // reads wait for a state that lags, and must not take the places of local reads.
     std::uint64_t read_groups_max = 256;
     // How long a request waits for a cluster that was just formed to speak the version that it
-    // needs; a SESSION for version 2, in which no other cluster gives out the same id.
-    Duration session_patience = 2s;
+    // needs.
+    Duration version_patience = 2s;
     std::uint64_t session_life_ms = kSessionLifeMs;  // how long unused sessions live
     std::uint64_t watches_max = 10'000;
     std::uint64_t watches_per_client_max = 5'000;  // of one connection

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// version_gate: refuses whatever an older release would not understand, until all members can.
+// version_gate: refuses whatever the previous release would not understand, until all members can.
 //
 // Owns: the version that the cluster speaks, according to the committed configuration, and the
 // versions that nodes are known to speak. A value. Must not know: what needs a version.
@@ -17,12 +17,16 @@ namespace raftbus {
 
 class VersionGate {
 public:
-    VersionGate(NodeId self, const Versions& own) : known_{{self, own}} {}
+    VersionGate(NodeId self, const Versions& own) : floor_(own.oldest), known_{{self, own}} {}
 
     void cluster_speaks(std::uint32_t version) { cluster_ = std::max(cluster_, version); }
     void peer_speaks(NodeId peer, const Versions& versions) { known_[peer] = versions; }
 
     std::uint32_t cluster() const { return cluster_; }
+    // Nothing may be proposed yet, because this node encodes commands only for supported versions.
+    bool below_floor() const { return cluster_ < floor_; }
+    // A version up to the floor is always available: every peer has it, and writes wait for it.
+    bool has(std::uint64_t version) const { return version <= std::max(cluster_, floor_); }
     // Nullopt if it is not known here.
     std::optional<Versions> of(NodeId node) const {
         const auto found = known_.find(node);
@@ -35,7 +39,7 @@ public:
     }
     // Why a request that needs this version of the cluster is refused; nullopt if it is not.
     std::optional<std::string> refusal(std::uint64_t needed) const {
-        if (needed <= cluster_) return std::nullopt;
+        if (has(needed)) return std::nullopt;
         const std::string what = "the cluster version is " + std::to_string(cluster_) +
                                  ", but this request needs version " + std::to_string(needed);
         for (const auto& [node, versions] : known_)
@@ -49,8 +53,9 @@ public:
 
 private:
     std::uint32_t cluster_ = 1;
+    std::uint32_t floor_;  // The oldest version that this node supports.
     std::map<NodeId, Versions> known_;
-    RAFTBUS_STATE(cluster_, known_);
+    RAFTBUS_STATE(cluster_, floor_, known_);
 };
 
 }  // namespace raftbus

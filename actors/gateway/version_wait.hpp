@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 // version_wait: holds requests that arrive before the node knows the cluster's version and
-// settings, or shortly before a new cluster reaches the version that they need.
+// settings, or before the cluster reaches the version that they need.
 //
 // Owns: copies of these requests, and the time for which they wait. The requests stay in flight.
 // Must not know: which version a request needs, how a request is executed.
@@ -33,9 +33,9 @@ public:
     }
     void on_caught_up() { since_ = context_.now(); }
     bool timed_out() const { return since_ && context_.now() >= *since_ + timeout_; }
-    // Starts the timer that ends the wait, if any request is waiting.
+    // Starts the timer for the timeout, if any request is waiting. Some requests wait beyond it.
     void start_timer() {
-        if (!requests_.empty() && since_ && !timer_.running())
+        if (!requests_.empty() && since_ && !timed_out() && !timer_.running())
             timer_.start(*since_ + timeout_ - context_.now());
     }
 

@@ -83,13 +83,11 @@ GatewayWrites::GatewayWrites(Context& context, TimerTable& timers, const Gateway
       body_again_(timers, gateway_timer::kPieces) {}
 
 void GatewayWrites::add(RequestKey key, Command command, WriteCost cost) {
-    if (command.value.size() >= kSummedOnceFrom && command.kind == CommandKind::set &&
-        version_ >= kKnowsPieces)
+    if (command.value.size() >= kSummedOnceFrom && command.kind == CommandKind::set)
         command.value_crc = crc32c(command.value);
-    if (version_ < kKnowsTraceContext) command.traceparent = {};  // no write fails for its sake
     if (command.kind == CommandKind::apply) {
         announce_if_due();  // The first command of a new cluster must see the program's version.
-        if (version_ >= kKnowsMachineActions && command.author.time_ms == 0)
+        if (command.author.time_ms == 0)
             command.author.time_ms = static_cast<std::uint64_t>(
                 std::max<std::int64_t>(context_.wall_time().value / 1'000, 0));
     }
@@ -117,7 +115,7 @@ BatchNumber GatewayWrites::propose(RequestKey key, const Command& command) {
 }
 
 void GatewayWrites::announce_if_due() {
-    if (!announcement_.needed() || version_ < kKnowsMachines) return;
+    if (!announcement_.needed() || !floor_reached_) return;
     const std::optional<RequestKey> key = announcement_.begin_if_due(in_flight_, context_.now());
     if (!key) return;
     const std::uint64_t numbers[] = {context_.self().node.value, announcement_.version()};
@@ -240,7 +238,7 @@ bool GatewayWrites::delay_batch() {
 
 void GatewayWrites::send(Proposals::Outgoing outgoing) {
     CHECK(bool(leader_.leader));
-    if (outgoing.message.body.size() >= pieces_.huge_bytes && version_ >= kKnowsPieces &&
+    if (outgoing.message.body.size() >= pieces_.huge_bytes &&
         leader_.leader != context_.self().node)
         return huge_.push_back(std::move(outgoing));
     const bool was_delayed = outgoing.request && outgoing.request == delayed_.request;

@@ -44,7 +44,8 @@ public:
     void on_report(const ReplicatorReport& report, LogIndex applied);
     void on_peer_up(NodeId peer);
     void on_pieces(const BodyPieceReply& reply);
-    void cluster_speaks(std::uint32_t version) { version_ = version; }
+    // Call it once the cluster has a version that this node supports. No write may come earlier.
+    void on_floor_reached() { floor_reached_ = true; }
     void limit(std::uint64_t batch_bytes_max) { proposals_.limit(batch_bytes_max); }
     // Is told the outcome of each renewal. It must not answer requests.
     void on_renewed(std::function<void(RequestKey, const Renewed&)> listener) {
@@ -148,16 +149,17 @@ private:
     Timer retry_;              // runs while nothing is proposed after a refusal
     std::deque<Late> late_;    // bounded by the state machine's limit on transactions' replies
     std::vector<Deleting> deleting_;
-    std::uint64_t given_ = 0;    // the cost of this turn's replies, in bytes
-    Timer more_;                 // the next turn for late_
-    std::uint32_t version_ = 1;  // of the cluster
+    std::uint64_t given_ = 0;     // the cost of this turn's replies, in bytes
+    Timer more_;                  // the next turn for late_
+    bool floor_reached_ = false;  // The announcement waits for it.
     const PieceOptions pieces_;
     std::deque<Proposals::Outgoing> huge_;  // for another node, whose bodies go first
     std::optional<BodyTransfer> body_;      // of the first of them
     Timer body_again_;                      // brings turns, in which lost pieces are repeated
     RAFTBUS_STATE(proposals_, pacers_, overdue_, sampling_, overload_, delay_, delay_end_, delayed_,
                   announcement_, leader_, applied_term_, incarnation_, hold_for_, retry_, late_,
-                  deleting_, given_, more_, version_, huge_, body_, body_again_, last_change_);
+                  deleting_, given_, more_, floor_reached_, huge_, body_, body_again_,
+                  last_change_);
 };
 
 }  // namespace raftbus

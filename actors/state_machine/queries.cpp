@@ -26,7 +26,7 @@ std::string name_of_owner(std::uint32_t owner, const auth::Keyring& keyring) {
 bool permits_lease(const LeaseQuery& query, const Leases::Lease& lease, const KvParts& parts,
                    Work& work) {
     const bool renews = query.form != LeaseForm::list;
-    const bool checked = renews ? parts.version >= kKnowsRenewalPermissions : query.leases.empty();
+    const bool checked = renews || query.leases.empty();
     if (query.account == 0 || !checked) return true;
     return query.account <= parts.keyring.holders().size() &&
            permits_keys(lease, renews ? auth::Access::write : auth::Access::read, {query.account},

@@ -272,7 +272,7 @@ StateReport StateMachine::report() const {
     report.values = state_.values().usage();
     const KvParts& parts = state_.parts();
     Quotas quotas = parts.quotas;
-    quotas.convert_mark(context_.self().node);  // The state has a mark only before kKnowsAlarms.
+    quotas.convert_mark(context_.self().node);  // Only an old state has a mark.
     report.alarms = quotas.alarms();
     if (const Quota* backend = quotas.backend()) report.backend_quota = *backend;
     report.counts = {.sessions = parts.sessions.size(),

@@ -4,7 +4,6 @@
 #include <algorithm>
 
 #include "messages/peers/member_advice.hpp"
-#include "messages/raft/versions.hpp"
 #include "messages/text.hpp"
 #include "storage/kv/metadata/parts.hpp"
 #include "storage/kv/numbers.hpp"
@@ -87,7 +86,7 @@ bool StateVerdicts::on(const DigestVerdict& verdict) {
 void StateVerdicts::ask_for_first_entry(const DigestVerdict& verdict) {
     const std::optional<Divergence>& now = diverged();
     if (!now || now->to || now->of_machine != verdict.of_machine || !verdict.holder ||
-        verdict.holder == context_.self().node || state_.parts().version < kKnowsDivergenceSearch)
+        verdict.holder == context_.self().node)
         return;
     context_.send({verdict.holder, ActorName::state_machine},
                   FindDivergence{now->index, now->of_machine,

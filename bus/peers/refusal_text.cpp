@@ -12,11 +12,9 @@ namespace raftbus {
 namespace {
 
 // What to do about two nodes that share no version. `who_a`, `who_b`: what to call them.
-std::string next_step(const Versions& a, std::string_view who_a, const Versions& b,
-                      std::string_view who_b) {
-    return fmt::format("upgrade {} to a release that supports the cluster versions of both nodes",
-                       a.newest < b.newest ? who_a : who_b);
-}
+constexpr std::string_view kNoCommonVersion =
+    "these releases cannot run in one cluster: stop all nodes, and start each with the newer "
+    "release (docs/operations/upgrade.md)";
 
 // The side with a quorum may consist of members that were emptied.
 std::string advice_for_two_clusters() {
@@ -85,8 +83,7 @@ std::string refusal_reason(const PeerRefusal& r, NodeId self, std::string_view c
                                  r.spoken, to_text(own));
             return who +
                    fmt::format("it supports cluster version {}, but this node supports {}; {}",
-                               to_text(r.versions()), to_text(own),
-                               next_step(own, "this node", r.versions(), "the peer"));
+                               to_text(r.versions()), to_text(own), kNoCommonVersion);
         case RefusalCause::wrong_cluster:
             if (machine_of_cluster(r.cluster) != machine_of_cluster(cluster))
                 return who + fmt::format(
@@ -158,8 +155,7 @@ std::string tell_refusing(RefusalCause cause, const Preamble& sender, NodeId sel
                     sender.from.value, to_text(sender.versions()), spoken);
             return fmt::format(
                 "refused node {}, which supports cluster version {}: this node supports {}; {}",
-                sender.from.value, to_text(sender.versions()), to_text(own),
-                next_step(own, "this node", sender.versions(), "the peer"));
+                sender.from.value, to_text(sender.versions()), to_text(own), kNoCommonVersion);
         case RefusalCause::wrong_cluster:
             return advise(fmt::format("refused node {} of another cluster", sender.from.value),
                           ": its --peers contains this node's address, or its --cluster differs");

@@ -20,13 +20,6 @@ Duration::rep ping_time(Moment now) {
 
 }  // namespace
 
-void RoundTrips::peer_speaks(NodeId peer, std::uint32_t newest) {
-    if (newest >= kKnowsPings)
-        measured_.try_emplace(peer);
-    else
-        measured_.erase(peer);
-}
-
 void RoundTrips::ping(Moment now) {
     if (now < ping_at_) return;
     ping_at_ = now + kPingEvery;

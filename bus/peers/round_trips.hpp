@@ -2,8 +2,7 @@
 // round_trips: measures the time that a message takes to a peer and back, for the metrics.
 //
 // A ping carries its sender's clock, and the peer returns that time in a pong. Both travel like any
-// other message, in place of its head. Invariant: only a peer that has announced a version with
-// pings gets one, because an older release would log it as malformed.
+// other message, in place of its head.
 #pragma once
 
 #include <map>
@@ -19,8 +18,7 @@ public:
     // `links` must outlive this object.
     explicit RoundTrips(PeerLinks& links) : links_(links) {}
 
-    // The peer's process supports the cluster versions up to `newest`.
-    void peer_speaks(NodeId peer, std::uint32_t newest);
+    void on_admitted(NodeId peer) { measured_.try_emplace(peer); }
     // Call it regularly. It pings each peer about once a second.
     void ping(Moment now);
     // Returns false if the head of the peer's message is neither a ping nor a pong.
@@ -31,7 +29,7 @@ private:
     void send(NodeId peer, char kind, std::string_view time);
 
     PeerLinks& links_;
-    std::map<NodeId, TimeBuckets> measured_;  // Exactly the peers that know pings have an entry.
+    std::map<NodeId, TimeBuckets> measured_;  // Exactly the admitted peers have an entry.
     Moment ping_at_;
 };
 

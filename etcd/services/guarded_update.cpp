@@ -5,7 +5,6 @@
 #include "etcd/services/selection.hpp"
 #include "etcd/services/writes.hpp"
 #include "etcd/translator/failures.hpp"
-#include "messages/raft/versions.hpp"
 
 namespace raftbus::etcd {
 namespace {
@@ -87,13 +86,12 @@ private:
 
 }  // namespace
 
-bool is_guarded_update(Exchange& exchange, const TxnRequest& txn) {
+bool is_guarded_update(const TxnRequest& txn) {
     if (txn.compare.size() != 1 || txn.success.size() != 1 || txn.failure.size() > 1) return false;
     const Compare& guard = txn.compare.front();
     const PutRequest* const put = txn.success.front().request_put.get();
     return put != nullptr && put->key == guard.key && required_revision(guard) &&
-           (txn.failure.empty() || reads_present_key(txn.failure.front(), guard.key)) &&
-           exchange.translator().view().cluster_version() >= kKnowsGuardPermissions;
+           (txn.failure.empty() || reads_present_key(txn.failure.front(), guard.key));
 }
 
 void run_guarded_update(Exchange& exchange, TxnRequest txn, OnTxn then, RunTxn otherwise) {

@@ -12,7 +12,7 @@
 namespace raftbus::etcd {
 
 // Returns true if the valid Txn has that form, and the cluster checks its permissions as etcd does.
-bool is_guarded_update(Exchange& exchange, const TxnRequest& txn);
+bool is_guarded_update(const TxnRequest& txn);
 
 // Passes the response to `then`, or finishes the exchange with an error. If the read finds that the
 // comparison holds after all, the function passes the Txn to `otherwise`. The Txn has then had no

@@ -8,7 +8,6 @@
 #include "etcd/services/selection.hpp"
 #include "etcd/services/txn_check.hpp"
 #include "etcd/services/writes.hpp"
-#include "messages/raft/versions.hpp"
 
 namespace raftbus::etcd {
 namespace {
@@ -32,7 +31,7 @@ bool stops_at_limit(const RangeRequest& range) {
            Selection(range).follows_keys();
 }
 
-void append_read_steps(ListWriter steps, const RangeRequest& range, std::uint64_t cluster_version) {
+void append_read_steps(ListWriter steps, const RangeRequest& range) {
     if (range.range_end.empty()) return steps.add(client::Get{.key = range.key});
     const client::Range keys = native_range(range.key, range.range_end);
     if (range.count_only) return steps.add(client::Count{{.keys = keys}});
@@ -44,7 +43,7 @@ void append_read_steps(ListWriter steps, const RangeRequest& range, std::uint64_
                            .limit = native_number(range.limit),
                            .keys_only = keys_only,
                            .reverse = selection.reversed(),
-                           .whole = cluster_version >= kKnowsWholePages,
+                           .whole = true,
                            .up_to_limit = true});
     steps.add(client::Count{{.keys = keys}});
 }
@@ -87,21 +86,11 @@ public:
         native_.add(Field::with_version, true);
         exchange_.ask(std::move(native_), [self = shared_from_this()](const ValueView& reply) {
             self->header_ = self->exchange_.header(revision_in(reply));
-            self->respond(self->response_to(self->txn_, reply));
+            self->then_(self->response_to(self->txn_, reply));
         });
     }
 
 private:
-    // Before kKnowsWholePages, only the result shows that a page did not fit. Clients do not repeat
-    // a call that fails with this code.
-    void respond(const TxnResponse& response) {
-        if (!has_short_page_) return then_(response);
-        exchange_.finish(
-            own_error(Code::internal,
-                      "the Txn was executed, but one of its Ranges is too large to "
-                      "return: lower its limit, or finish the upgrade of the cluster"));
-    }
-
     void write_txn(FieldWriter out, const TxnRequest& txn) {
         client::TxnWriter native(out);
         ListWriter conditions = native.conditions();
@@ -119,8 +108,7 @@ private:
             if (op.request_range->revision > 0)
                 unread_.push_back(op.request_range.get());
             else
-                append_read_steps(steps, *op.request_range,
-                                  exchange_.translator().view().cluster_version());
+                append_read_steps(steps, *op.request_range);
         }
     }
 
@@ -159,9 +147,7 @@ private:
             return {.response_txn = boxed(response_to(*op.request_txn, take_first(results)))};
         const RangeRequest& range = *op.request_range;
         if (range.revision > 0) return {.response_range = boxed(std::move(past_.at(&range)))};
-        RangeResponse response = take_response(results, range);
-        if (response.more && std::ssize(response.kvs) < range.limit) has_short_page_ = true;
-        return {.response_range = boxed(std::move(response))};
+        return {.response_range = boxed(take_response(results, range))};
     }
 
     template <class Response>
@@ -184,8 +170,7 @@ private:
     const OnTxn then_;
     std::vector<const RangeRequest*> unread_;  // The ranges of the past that are not read yet.
     std::map<const RangeRequest*, RangeResponse> past_;
-    Charge memory_;                // The memory of past_.
-    bool has_short_page_ = false;  // A Range has ended before its limit.
+    Charge memory_;  // The memory of past_.
     NativeRequest native_;
     ResponseHeader header_;
     // The headers of the results so far, while no step has changed a key.
@@ -201,7 +186,7 @@ void run_in_log(Exchange& exchange, TxnRequest txn, OnTxn then) {
 void run_txn(Exchange& exchange, TxnRequest txn, OnTxn then) {
     if (const auto fault = fault_in(txn, exchange.translator().options().txn_ops_max))
         return exchange.finish(*fault);
-    if (is_guarded_update(exchange, txn))
+    if (is_guarded_update(txn))
         return run_guarded_update(exchange, std::move(txn), std::move(then), run_in_log);
     if (is_read_only(txn)) return read_txn(exchange, std::move(txn), std::move(then), run_in_log);
     run_in_log(exchange, std::move(txn), std::move(then));

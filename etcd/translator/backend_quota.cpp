@@ -8,7 +8,6 @@
 #include "etcd/translator/failures.hpp"
 #include "etcd/translator/translator.hpp"
 #include "messages/raft/alarms.hpp"
-#include "messages/raft/versions.hpp"
 
 namespace raftbus::etcd {
 namespace {
@@ -23,10 +22,6 @@ bool has_alarm_of(AlarmCause cause, const ValueView& status) {
     return std::ranges::any_of(status[Field::alarms].list(), [cause](const ValueView& alarm) {
         return alarm[Field::cause].text() == name_of_cause(cause);
     });
-}
-
-client::SetQuota quota_on_all_keys(std::uint64_t keys_max, std::uint64_t bytes_max) {
-    return {.prefix = "", .keys_max = keys_max, .bytes_max = bytes_max};
 }
 
 std::string alarm_text(const BackendQuota::State& state) {
@@ -52,10 +47,6 @@ BackendQuota::Outcome outcome_of(const ValueView& reply) {
 
 // ---- the native quota
 
-bool BackendQuota::uses_marks() const {
-    return translator_.view().cluster_version() < kKnowsAlarms;
-}
-
 void BackendQuota::read(OnReply on_failure, std::function<void(bool of_operator)> then) {
     auto on_reply = [this, on_failure = std::move(on_failure),
                      then = std::move(then)](const ValueView& reply) {
@@ -72,12 +63,11 @@ void BackendQuota::write(std::uint64_t bytes_max, OnReply then) {
     CHECK(bytes_max <= kBytesMax);
     const client::SetQuota request{
         .bytes_max = bytes_max, .action = QuotaAction::set_backend, .node = NodeId(node_)};
-    translator_.native().send(
-        {}, uses_marks() ? quota_on_all_keys(kFlagQuotaMark, bytes_max) : request, std::move(then));
+    translator_.native().send({}, request, std::move(then));
 }
 
 void BackendQuota::remove(OnReply then) {
-    translator_.native().send({}, quota_on_all_keys(0, 0), std::move(then));
+    translator_.native().send({}, client::SetQuota{.prefix = ""}, std::move(then));
 }
 
 void BackendQuota::take(const ValueView& status) {
@@ -114,7 +104,7 @@ void BackendQuota::apply_flag(std::uint64_t bytes_max, OnOutcome then) {
                                   "{}; give all members the same --quota-backend-bytes",
                                   before, bytes_max > 0 ? std::to_string(bytes_max) : "none")});
         };
-        if ((state_.by_hand && uses_marks()) || (bytes_max == 0 && !state_.exists)) return then({});
+        if (bytes_max == 0 && !state_.exists) return then({});
         if (bytes_max == 0) {
             remove(report_change);
         } else if (of_operator) {
@@ -149,23 +139,14 @@ void BackendQuota::limit_first(std::uint64_t bytes, const OnOutcome& then) {
 // ---- the alarm
 
 void BackendQuota::raise_by_hand(std::uint64_t member, const OnReply& then) {
-    read(then, [this, member, then](bool of_operator) {
-        if (!uses_marks())
-            translator_.native().send(
-                {}, client::SetQuota{.action = QuotaAction::raise_alarm, .node = NodeId(member)},
-                then);
-        else if (of_operator)
-            translator_.view().with_status(then);
-        else
-            translator_.native().send({}, quota_on_all_keys(kManualAlarmMark, 1), then);
-    });
+    const client::SetQuota request{.action = QuotaAction::raise_alarm, .node = NodeId(member)};
+    translator_.native().send({}, request, then);
 }
 
 // Each write follows a linearizable read, so that it does not restore an earlier limit.
 void BackendQuota::disarm(const OnReply& then) {
     read(then, [this, then](bool) {
         if (!state_.alarm()) return translator_.view().with_status(then);
-        if (uses_marks()) return restore_limit(then);
         const auto end_alarm = [this, then] {
             translator_.native().send({}, client::SetQuota{.action = QuotaAction::disarm}, then);
         };
@@ -176,8 +157,8 @@ void BackendQuota::disarm(const OnReply& then) {
     });
 }
 
-// The mark of a manual alarm has overwritten the limit. As at a start, the flag does not begin to
-// limit a store that has outgrown it.
+// In old data, the mark of a manual alarm has overwritten the limit. As at a start, the flag does
+// not begin to limit a store that has outgrown it.
 void BackendQuota::restore_limit(OnReply then) {
     if (state_.bytes_max > 0) return write(state_.bytes_max, std::move(then));
     if (flag_bytes_ == 0) return remove(std::move(then));

@@ -3,8 +3,7 @@
 //
 // The flag becomes the native backend quota, so every member refuses the same writes. The state
 // machine owns that quota and its alarms, and this class learns of them from STATUS. Any other
-// quota on all keys is an operator's, and is never changed. Before kKnowsAlarms, the requests take
-// the form of marks (messages/protocol/flag_quota.hpp).
+// quota on all keys is an operator's, and is never changed.
 #pragma once
 
 #include "etcd/translator/native_client.hpp"
@@ -50,13 +49,11 @@ public:
     void take(const ValueView& status);
     // Reads the node's own state, unless the node knows of no quota, and calls `then`.
     void refresh(Then then);
-    // These two methods pass on a native reply. Before kKnowsAlarms, the first one has no effect if
-    // an operator has a quota on all keys.
+    // These two methods pass on a native reply.
     void raise_by_hand(std::uint64_t member, const OnReply& then);
     void disarm(const OnReply& then);
 
 private:
-    bool uses_marks() const;
     // Makes state() linearizable, and tells `then` whether an operator has a quota on all keys.
     void read(OnReply on_failure, std::function<void(bool of_operator)> then);
     void write(std::uint64_t bytes_max, OnReply then);

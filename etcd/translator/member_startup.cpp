@@ -58,7 +58,7 @@ Startup::Verdict MemberStartup::examine(const ValueView& status) {
 // An entry that is not applied yet may be an operator's setting, which must not be overwritten.
 bool MemberStartup::has_caught_up(const ValueView& status) {
     if (status[Field::leader].number() == 0 ||
-        status[Field::cluster_version].number() < kKnowsMemberLabels)
+        status[Field::cluster_version].number() < kVersions.oldest)
         return false;
     const std::uint64_t known_end =
         status[Field::applied].number() + status[Field::behind].number();

@@ -50,7 +50,6 @@ void NodeView::take(const ValueView& status, Moment now) {
     std::from_chars(cluster.data(), cluster.data() + cluster.size(), header_.cluster_id, 16);
     header_.member_id = status[Field::node].number();
     header_.raft_term = status[Field::term].number();
-    cluster_version_ = status[Field::cluster_version].number();
     const std::uint64_t applied = status[Field::applied].number();
     log_end_ = std::min(log_end_, status[Field::last].number());
     recovered_ = recovered_ || applied >= log_end_;

@@ -59,7 +59,6 @@ public:
     // Returns false if the node is removed, damaged or diverged, or lacks much of the log.
     bool able() const { return able_; }
     // Returns the cluster version of the last status. The present one may be newer.
-    std::uint64_t cluster_version() const { return cluster_version_; }
     // Returns for how long the node has known no leader; nullopt if it knows one.
     std::optional<Duration> leaderless_for() const;
 
@@ -67,7 +66,6 @@ private:
     NativeClient& native_;
     const OnReply on_reply_;
     ResponseHeader header_;
-    std::uint64_t cluster_version_ = 0;
     std::uint64_t log_end_ =
         UINT64_MAX;  // The last index of the initial log that is not truncated.
     bool recovered_ = false;

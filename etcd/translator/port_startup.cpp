@@ -65,7 +65,7 @@ Startup::Verdict PortStartup::examine(const ValueView& status) {
 // Returns true once no setting is missing. An entry that is not applied yet may be a user's
 // setting, which must not be overwritten, so a busy log delays the change for a moment.
 bool PortStartup::configure(const ValueView& status) {
-    if (status[Field::cluster_version].number() < kKnowsKeyVersions || is_changing()) return false;
+    if (status[Field::cluster_version].number() < kVersions.oldest || is_changing()) return false;
     const auto missing = missing_settings(status, options_);
     if (missing.empty()) return true;
     if (status[Field::applied].number() < status[Field::last].number() &&

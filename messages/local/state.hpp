@@ -119,7 +119,7 @@ struct Obstructed {
     std::uint64_t limit = 0;
     std::uint64_t wanted = 0;  // what the write would have made of the limited amount
     SharedBytes subject = {};  // at most kSubjectBytes of a key or prefix
-    // The message that a session stored before kKnowsBounds. If it is set, `by` is only one of the
+    // The message that a session stored in cluster version 8. If it is set, `by` is only one of the
     // first four obstacles, and the other fields are empty.
     SharedBytes stored_text = {};
     // A message shows one byte less, and an ellipsis if the subject is longer.

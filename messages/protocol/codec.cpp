@@ -17,27 +17,6 @@ constexpr std::uint64_t kProgressMinMs = 100;
 constexpr std::uint64_t kKeepaliveMinMs = 1'000;
 constexpr std::string_view kEmptyBin("\xc4\x00", 2);
 
-// The oldest cluster version that can execute the operation; 0: every version can.
-template <class T>
-std::uint32_t min_version(const T& operation) {
-    if constexpr (requires { operation.min_version(); })
-        return std::max(kInfo<T>.since, operation.min_version());
-    return kInfo<T>.since;
-}
-// Inside a transaction, a read is part of the log, so every node must understand its fields.
-template <class T>
-std::uint32_t min_step_version(const T& step) {
-    if constexpr (std::is_same_v<T, Get>)
-        if (step.with_version) return kKnowsKeyVersions;
-    if constexpr (std::is_same_v<T, Scan>) {
-        if (step.up_to_limit) return kKnowsWholePages;
-        if (step.with_version || step.whole) return kKnowsKeyVersions;
-    }
-    if constexpr (std::is_same_v<T, Get>) return step.with_ttl ? kKnowsBounds : 0;
-    if constexpr (std::is_same_v<T, Scan>) return step.reverse ? kKnowsLeases : 0;
-    return std::is_same_v<T, Count> ? kKnowsLeases : min_version(step);
-}
-
 // Selects the overload of OpDecoder::read() for the operation T.
 template <class T>
 struct As {};
@@ -60,8 +39,6 @@ public:
         op_ = name;
         return ((selected(As<T>()) && (keep(read(As<T>()), result), true)) || ...);
     }
-    // The oldest cluster version that can execute the decoded operation.
-    std::uint32_t version() const { return version_; }
 
     TxnParts txn_parts() {
         return decode_txn(fields_, limits_, [this](std::string_view map, Fields& fields) {
@@ -137,7 +114,6 @@ private:
 
     template <class T, class Variant>
     void keep(T&& operation, Variant& result) {
-        version_ = min_version(operation);
         if constexpr (std::is_same_v<T, Nested>)
             valid_ = kNestedFields;
         else
@@ -299,25 +275,7 @@ private:
 
     // decode_txn() takes a nested transaction apart.
     static Nested read(As<Nested>) { return {}; }
-    Txn read(As<Txn>) {
-        TxnParts parts = txn_parts();
-        const std::size_t size =
-            parts.conditions.size() + parts.then.size() + parts.otherwise.size();
-        std::uint32_t version = 0;
-        if (size > kPlainTxnPartsMax ||
-            !std::ranges::all_of(parts.conditions, &TxnCondition::on_key))
-            version = kKnowsLeases;
-        if (std::ranges::any_of(parts.conditions, &TxnCondition::extended))
-            version = kKnowsKeyVersions;
-        if (size > kTxnPartsMax) version = kKnowsLargeTransactions;
-        if (parts.depth > kShallowTxnNestingMax) version = kKnowsDeepTransactions;
-        for (const auto* steps : {&parts.then, &parts.otherwise})
-            for (const TxnStep& step : *steps)
-                std::visit(
-                    [&](const auto& one) { version = std::max(version, min_step_version(one)); },
-                    step);
-        return {std::make_shared<TxnParts>(std::move(parts)), version};
-    }
+    Txn read(As<Txn>) { return {std::make_shared<TxnParts>(txn_parts())}; }
 
     // ---- sessions, leases, quotas and settings
 
@@ -338,7 +296,6 @@ private:
             bad("RENEW takes either 'lease' or 'leases', not both");
         const std::vector<std::uint64_t> leases = renewed();
         return {body_, fields_.has(Field::leases), static_cast<std::uint32_t>(leases.size()),
-                leases.empty() ? 0 : version_for_lease(std::ranges::max(leases)),
                 flag(Field::with_version)};
     }
     Revoke read(As<Revoke>) { return {needed_lease()}; }
@@ -691,8 +648,7 @@ private:
     const Limits& limits_;
     Fields& request_;      // the fields of the whole request
     std::string_view op_;  // the operation's name, for error messages
-    std::uint32_t version_ = 0;
-    FieldSet valid_;  // The fields of the decoded operation.
+    FieldSet valid_;       // The fields of the decoded operation.
 };
 
 // W3C Trace Context §3.2. Later versions may add parts.
@@ -750,7 +706,7 @@ Decoded decode_request(std::string_view body, const Limits& limits) {
         if (request.timeout_ms && *request.timeout_ms == 0)
             fields.fail(ErrorCode::bad_request, "field 'timeout_ms' must be at least 1");
         request.needs_version = fields.number(Field::needs_version);
-        if (const std::uint64_t version = decoder.version())
+        if (const std::uint64_t version = info_of(op_of(request.operation)).since)
             request.needs_version = std::max(request.needs_version.value_or(0), version);
         request.trace = fields.boolean(Field::trace).value_or(false);
         request.with_last_change = fields.has(Field::with_last_change) &&

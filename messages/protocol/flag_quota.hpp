@@ -15,7 +15,7 @@ enum class QuotaAction : std::uint8_t { set, set_backend, raise_alarm, disarm };
 inline constexpr std::array<std::string_view, 4> kQuotaActionNames = {"set", "set-backend",
                                                                       "raise-alarm", "disarm"};
 
-// Before kKnowsAlarms, the backend quota is a quota on all keys whose `keys_max` is at least this
+// In old stored data, the backend quota is a quota on all keys whose `keys_max` is at least this
 // number. The excess is the size of the store at the last refusal, or 0.
 inline constexpr std::uint64_t kFlagQuotaMark = kIndexEnd / 2;
 // This `keys_max`, with a `bytes_max` of 1, then stands for an alarm that a client has raised.

@@ -16,7 +16,6 @@
 #include "messages/auth/roles.hpp"
 #include "messages/protocol/choices.hpp"
 #include "messages/protocol/flag_quota.hpp"
-#include "messages/raft/versions.hpp"
 #include "messages/settings.hpp"
 #include "messages/types.hpp"
 
@@ -38,13 +37,7 @@ struct Condition {
 
 // ---- operations
 //
-// An operation has min_version() if some of its fields need a newer cluster than its row states.
 // With `with_version`, every key in a reply also has its create revision, version and lease.
-
-// Returns the cluster version that a lease's id needs. Only a client's choice can be 2^53 or more.
-constexpr std::uint32_t version_for_lease(std::uint64_t id) {
-    return id >= kIndexEnd ? kKnowsKeyVersions : 0;
-}
 
 struct Prefix {
     std::string_view prefix;  // empty: every key
@@ -90,11 +83,6 @@ struct Set {
         return ttl_ms && condition.if_value == value && key.size() + value.size() <= kBytesMax &&
                plain();
     }
-    std::uint32_t min_version() const {
-        if (keep_value || existing || with_version || version_for_lease(lease))
-            return kKnowsKeyVersions;
-        return plain() ? 0 : keep_ttl ? kKnowsBounds : kKnowsLeases;
-    }
 };
 inline constexpr std::size_t kSequenceDigits = 16;
 struct Get {
@@ -113,9 +101,6 @@ struct Delete {
     Condition condition;
     bool previous = false;
     bool with_version = false;
-    std::uint32_t min_version() const {
-        return with_version ? kKnowsKeyVersions : previous ? kKnowsLeases : 0;
-    }
 };
 struct DeleteRange {
     KeySpan keys = required_field<KeySpan>();
@@ -163,24 +148,17 @@ struct GrantLease {
     // A restore chooses the id, the remaining time and the owner's place in the keyring.
     std::uint64_t lease = 0, left_ms = 0, owner = 0;
     std::uint64_t chosen = 0;  // The id that the client has chosen for a new lease; 0: none.
-    std::uint32_t min_version() const {
-        if (chosen || version_for_lease(lease)) return kKnowsKeyVersions;
-        return lease ? kKnowsBounds : 0;
-    }
 };
 // A valid renewal, whose leases read_renewal() lists.
 struct Renew {
-    std::string_view map;     // the request
-    bool many = false;        // it has a list
-    std::uint32_t count = 0;  // of its leases
-    std::uint32_t version = 0;
+    std::string_view map;       // the request
+    bool many = false;          // it has a list
+    std::uint32_t count = 0;    // of its leases
     bool with_version = false;  // The reply to a list has `applied`.
-    std::uint32_t min_version() const { return version; }
 };
 inline constexpr std::size_t kRenewedMax = 100'000;  // leases in that list
 struct Revoke {
     std::uint64_t lease = required_field<std::uint64_t>();
-    std::uint32_t min_version() const { return version_for_lease(lease); }
 };
 struct ListLeases {
     std::uint64_t lease = 0;  // only this one; 0: all
@@ -201,13 +179,11 @@ struct SetQuota {
     std::uint64_t keys_max = 0, bytes_max = 0;  // 0: no limit; both: the quota is removed
     QuotaAction action = QuotaAction::set;
     NodeId node = {};  // The member for which a resulting alarm is listed.
-    std::uint32_t min_version() const { return action == QuotaAction::set ? 0 : kKnowsAlarms; }
 };
 struct ListQuotas {};
 struct Configure {
     std::string_view name = required_field<std::string_view>();  // of a Tunable
     std::optional<std::uint64_t> value;  // within its range; nullopt: the nodes' options count
-    std::uint32_t min_version() const { return find_tunable(name) ? find_tunable(name)->since : 0; }
 };
 
 struct Status {};
@@ -228,7 +204,6 @@ struct Add {
     std::string_view client;                                     // ZeroMQ endpoint
     bool learner = false;                                        // it stays a learner
     std::string_view peer_urls = {};  // With these URLs, `client` may be empty.
-    std::uint32_t min_version() const { return peer_urls.empty() ? 0 : kKnowsMemberLabels; }
 };
 struct Remove {
     NodeId node = required_field<NodeId>();
@@ -238,7 +213,6 @@ struct Promote {
 };
 struct OpenSession {
     std::uint64_t ttl_ms = 0;  // of a lease with the session's id, and its end; 0: it has none
-    std::uint32_t min_version() const { return ttl_ms ? kKnowsLeases : 0; }
 };
 struct Demote {
     NodeId node = required_field<NodeId>();
@@ -292,12 +266,10 @@ struct Nested {
     std::uint32_t group = 0;  // Nested transactions are numbered from 1.
     std::uint32_t then = 0,
                   otherwise = 0;  // These numbers include the steps that are nested deeper.
-    static std::uint32_t min_version() { return kKnowsKeyVersions; }
     bool operator==(const Nested&) const = default;
 };
 // Clients decode replies to a limited depth, and each level adds two to the depth of the reply.
 inline constexpr std::size_t kTxnNestingMax = 16;
-inline constexpr std::size_t kShallowTxnNestingMax = 5;  // The limit before kKnowsDeepTransactions.
 // The operations that a transaction may contain. Their conditions and consistency are ignored.
 using TxnStep = std::variant<Set, Delete, Get, Scan, DeleteRange, Count, Increment, Append, Nested>;
 // If all conditions hold the steps of `then` are carried out, or else those of `otherwise`.
@@ -310,13 +282,9 @@ struct TxnParts {
 // A valid transaction. Its parts are on the heap, because they would make every request larger.
 struct Txn {
     std::shared_ptr<const TxnParts> parts;
-    std::uint32_t version = 0;  // the oldest cluster version that supports all of its parts
-    std::uint32_t min_version() const { return version; }
 };
-// Conditions and steps of one transaction, unless the setting txn-parts-max admits more; and the
-// limit before kKnowsLeases.
+// Conditions and steps of one transaction, unless the setting txn-parts-max admits more.
 inline constexpr std::size_t kTxnPartsMax = find_tunable("txn-parts-max")->least;
-inline constexpr std::size_t kPlainTxnPartsMax = 128;
 
 // Has an id, which all its replies carry.
 struct Watch {
@@ -349,16 +317,12 @@ struct Update {
     std::string_view client;
     std::string_view name = {}, peer_urls = {}, client_urls = {};
     bool has_labels() const { return !name.empty() || !peer_urls.empty() || !client_urls.empty(); }
-    std::uint32_t min_version() const { return has_labels() ? kKnowsMemberLabels : 0; }
 };
 // Begins another incarnation, whose revisions are above all of this one and above `above`.
 struct Incarnate {
     LogIndex above;
     bool skip_only = false;  // the incarnation continues, with revisions above `above`
     WallTime epoch = {};     // the cluster's new epoch; 0 keeps the present one
-    std::uint32_t min_version() const {
-        return epoch != WallTime() ? kKnowsEpochs : skip_only ? kKnowsBounds : 0;
-    }
 };
 
 struct Keys {
@@ -369,7 +333,6 @@ struct Keys {
 struct ChangeKey {
     std::string_view map;  // the request
     bool of_account = false;
-    std::uint32_t min_version() const { return of_account ? kKnowsAccounts : 0; }
 };
 struct Audit {
     LogIndex from;
@@ -402,10 +365,6 @@ struct LoadMachine {
     std::optional<std::uint64_t> image_bytes;  // It is set in the last piece.
     std::uint64_t time_us = 0;         // In the last piece: the machine's time at the backup, or 0.
     std::string_view image_info = {};  // In the last piece: the image's record, if it has one.
-    std::uint32_t min_version() const {
-        if (!image_info.empty()) return kKnowsImageInfo;
-        return time_us ? kKnowsMachineActions : 0;
-    }
 };
 
 // ---- the table of operations
@@ -447,7 +406,7 @@ struct OpInfo {
     auth::Role role;            // the lowest role that may send it; gate.cpp checks its keys
     auth::Certainty certainty;  // how current the keyring must be for that check
     Retry retry;
-    std::uint32_t since = 0;  // an older cluster version refuses it; 0: no version does
+    std::uint32_t since = 0;  // an older cluster version refuses it; 0: no supported version does
     unsigned flags = 0;       // a set of OpFlag
     constexpr bool has(OpFlag flag) const { return (flags & flag) != 0; }
 };
@@ -499,29 +458,26 @@ inline constexpr OpTable kOperations = [] {
         Row<Backup>{{"BACKUP", backup, operator_, recent, once, 0, kAllKeys | kLong | kState}},
         Row<KeepAlive>{{"KEEPALIVE", local, watcher, none, once}},
         Row<Incarnate>{{"INCARNATE", membership, admin, confirmed, once}},
-        Row<Update>{{"UPDATE", membership, operator_, confirmed, idempotent, kKnowsUpdate}},
+        Row<Update>{{"UPDATE", membership, operator_, confirmed, idempotent}},
         Row<Keys>{{"KEYS", local, admin, confirmed, read, 0, kLong}},
         Row<ChangeKey>{{"CHANGE-KEY", sessionless, admin, at_apply, once}},
         Row<Audit>{{"AUDIT", local, operator_, confirmed, read, 0, kAllKeys | kLong | kState}},
-        Row<DeleteRange>{
-            {"DELETE-RANGE", write, app, at_apply, in_session, kKnowsLeases, kInternal}},
+        Row<DeleteRange>{{"DELETE-RANGE", write, app, at_apply, in_session, 0, kInternal}},
         Row<Count>{{"COUNT", query, watcher, at_apply, read}},
         Row<History>{{"HISTORY", query, watcher, at_apply, read}},
-        Row<Increment>{{"INCREMENT", write, app, at_apply, in_session, kKnowsLeases}},
-        Row<Append>{{"APPEND", write, app, at_apply, in_session, kKnowsLeases}},
-        Row<GrantLease>{{"LEASE", write, app, at_apply, in_session, kKnowsLeases}},
-        Row<Renew>{{"RENEW", renewal, app, at_apply, read, kKnowsLeases, kLong | kState}},
-        Row<Revoke>{{"REVOKE", write, app, at_apply, in_session, kKnowsLeases}},
+        Row<Increment>{{"INCREMENT", write, app, at_apply, in_session}},
+        Row<Append>{{"APPEND", write, app, at_apply, in_session}},
+        Row<GrantLease>{{"LEASE", write, app, at_apply, in_session}},
+        Row<Renew>{{"RENEW", renewal, app, at_apply, read, 0, kLong | kState}},
+        Row<Revoke>{{"REVOKE", write, app, at_apply, in_session}},
         Row<ListLeases>{{"LEASES", query, app, at_apply, read}},
-        Row<SetQuota>{{"QUOTA", write, operator_, at_apply, in_session, kKnowsLeases, kAllKeys}},
+        Row<SetQuota>{{"QUOTA", write, operator_, at_apply, in_session, 0, kAllKeys}},
         Row<ListQuotas>{{"QUOTAS", query, operator_, at_apply, read, 0, kAllKeys}},
-        Row<Configure>{{"CONFIG", write, operator_, at_apply, in_session, kKnowsLeases}},
-        Row<Compact>{{"COMPACT", write, operator_, at_apply, in_session, kKnowsKeyVersions}},
-        Row<ApplyToMachine>{
-            {"APPLY", write, app, at_apply, in_session, kKnowsMachines, kLong | kMachine}},
+        Row<Configure>{{"CONFIG", write, operator_, at_apply, in_session}},
+        Row<Compact>{{"COMPACT", write, operator_, at_apply, in_session}},
+        Row<ApplyToMachine>{{"APPLY", write, app, at_apply, in_session, 0, kLong | kMachine}},
         Row<QueryMachine>{{"QUERY", query, watcher, at_apply, read, 0, kMachine}},
-        Row<LoadMachine>{
-            {"LOAD", write, operator_, at_apply, in_session, kKnowsMachines, kMachine}},
+        Row<LoadMachine>{{"LOAD", write, operator_, at_apply, in_session, 0, kMachine}},
     };
 }();
 using Operation = decltype(kOperations)::Variant;

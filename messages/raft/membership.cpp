@@ -59,9 +59,7 @@ std::string endpoint_in_use(const Configuration& now, const Member& wanted) {
     return {};
 }
 
-std::string why_not_to_label(const Configuration& now, const MemberLabels& labels) {
-    if (!labels.empty() && now.version < kKnowsMemberLabels)
-        return "the names and URLs of members need cluster version 12: upgrade all nodes";
+std::string why_not_to_label(const MemberLabels& labels) {
     if (std::max({labels.name.size(), labels.peer_urls.size(), labels.client_urls.size()}) >
         MemberLabels::kBytesMax)
         return "a member's name, and each list of its URLs, may have at most " +
@@ -95,7 +93,7 @@ std::string why_not_to_add(const Configuration& now, const Member& wanted) {
     const bool has_client = !wanted.client.empty() || wanted.labels.peer_urls.empty();
     if (const std::string fault = endpoint_fault(wanted.client); has_client && !fault.empty())
         return "field 'client': " + fault;
-    if (std::string why = why_not_to_label(now, wanted.labels); !why.empty()) return why;
+    if (std::string why = why_not_to_label(wanted.labels); !why.empty()) return why;
     if (wanted.peer == wanted.client) return "the peer and client endpoints must differ";
     if (now.members.size() >= kMembersMax)
         return "this cluster has " + std::to_string(now.members.size()) +
@@ -148,9 +146,6 @@ Result<Configuration> plan_demote(Configuration now, const Member& wanted) {
 
 std::string why_not_to_update(const Configuration& now, const MemberChange& change) {
     const Member& wanted = change.member;
-    if (now.version < 2)
-        return "changing a member's address requires cluster version 2, but the cluster is at "
-               "version 1: upgrade all nodes";
     if (now.was_removed(wanted.node))
         return named(wanted.node) +
                " was removed from this cluster, so its address cannot be changed";
@@ -161,7 +156,7 @@ std::string why_not_to_update(const Configuration& now, const MemberChange& chan
         if (const std::string fault = endpoint->empty() ? "" : endpoint_fault(*endpoint);
             !fault.empty())
             return "field '" + std::string(field) + "': " + fault;
-    if (std::string why = why_not_to_label(now, wanted.labels); !why.empty()) return why;
+    if (std::string why = why_not_to_label(wanted.labels); !why.empty()) return why;
     // A node knows its own address best: the member that was known there has moved, too, or is
     // down. So two members can exchange their addresses.
     if (change.kind == ChangeKind::moved) return {};
@@ -187,10 +182,6 @@ WallTime epoch_after(const MemberChange& change, const Configuration& now) {
 
 // The leader sets its first index when it appends the configuration.
 Result<Configuration> plan_incarnation(Configuration now, const MemberChange& change) {
-    if (now.version < 2)
-        return Error{
-            "incarnations require cluster version 2, but the cluster is at version 1: upgrade all "
-            "nodes"};
     if (change.above.value >= kIndexEnd / 2)
         return Error{"the revision is too high: no revisions are left above it"};
     now.incarnation =
@@ -200,8 +191,6 @@ Result<Configuration> plan_incarnation(Configuration now, const MemberChange& ch
 }
 
 Result<Configuration> plan_skip(Configuration now, const MemberChange& change) {
-    if (now.version < kKnowsBounds)
-        return Error{"skipping revisions needs cluster version 9: upgrade all nodes"};
     if (change.above.value >= kIndexEnd / 2) return Error{"no revisions are left above that one"};
     now.epoch = epoch_after(change, now);
     return now;
@@ -255,9 +244,7 @@ std::uint64_t Configuration::disk_of(NodeId node) const {
 }
 
 bool Configuration::counts(NodeId node, std::uint64_t disk) const {
-    if (!cluster) return true;
-    if (!disk) return version < kKnowsDisks;
-    return disk == disk_of(node);
+    return !cluster || (disk != 0 && disk == disk_of(node));
 }
 
 Configuration configuration_of(std::vector<Member> members) {

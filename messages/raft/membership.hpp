@@ -23,7 +23,7 @@
 
 namespace raftbus {
 
-// How etcd's API describes a member. Raft does not use these texts. They need kKnowsMemberLabels.
+// How etcd's API describes a member. Raft does not use these texts.
 struct MemberLabels {
     static constexpr std::size_t kBytesMax = 1'024;  // This limit applies to each field.
 
@@ -86,8 +86,8 @@ struct Configuration {
     std::vector<NodeId> voters() const;
     // The data directory that the node is bound to, as a voter if it is one; 0: none.
     std::uint64_t disk_of(NodeId node) const;
-    // Whether the node's answers count in a majority when they name this data directory (0: an
-    // older release, which names none). A member that is bound to no directory never counts: so two
+    // Whether the node's answers count in a majority when they name this data directory.
+    // A member that is bound to no directory never counts: so two
     // majorities always share a directory, not only a node's id.
     bool counts(NodeId node, std::uint64_t disk) const;
 };
@@ -151,8 +151,8 @@ struct StoredConfiguration {
 
 // ---- changes
 
-// `incarnate`, `update` and `moved` need version 2. `update`: an operator gives a member another
-// address; `moved`: the member itself does. `skip` needs kKnowsBounds: the leader leaves out the
+// `update`: an operator gives a member another
+// address; `moved`: the member itself does. `skip`: the leader leaves out the
 // indexes up to `above`, and appends a configuration after them.
 enum class ChangeKind : std::uint8_t {
     add,
@@ -196,7 +196,7 @@ Configuration completed(const Configuration& joint);
 // What a node says of itself in everything that it sends to others.
 struct Credentials {
     std::uint64_t cluster = 0;  // that it belongs to; 0: not formed, as far as it knows
-    std::uint64_t disk = 0;     // of its data directory; 0: an older release
+    std::uint64_t disk = 0;     // of its data directory; 0: it has none
     LogIndex configured;        // of the configuration in force there
 };
 enum class Stranger : std::uint8_t { no, another_cluster, another_disk };

@@ -128,7 +128,7 @@ struct AppendEntriesReply {
     // The ID of the sender's data directory, which reveals a replaced disk.
     std::uint64_t disk = 0;
     bool nearly_full = false;  // Whether the sender's log is nearly full, as in LogRoom.
-    // The bytes that the sender's log can still store, as in LogRoom. Older releases omit it.
+    // The bytes that the sender's log can still store, as in LogRoom.
     std::optional<std::uint64_t> room = {};
     RAFTBUS_FIELDS(AppendEntriesReply, term, outcome, disk, nearly_full, room);
 };
@@ -145,7 +145,7 @@ struct Heartbeat {
     Round round;  // The number of this round of heartbeats.
     // Whether the leader refuses writes for lack of space. The follower then frees what it can.
     bool room_wanted = false;
-    // The members that have a full disk, or a damaged or diverged state. Older releases omit it.
+    // The members that have a full disk, or a damaged or diverged state.
     std::vector<NodeAlarm> alarms = {};
     RAFTBUS_FIELDS(Heartbeat, term, commit, round, room_wanted, alarms);
     std::size_t fields_in_use() const { return alarms.empty() ? 4 : 5; }
@@ -167,20 +167,20 @@ struct HeartbeatReply {
     // The ID of the sender's data directory, which reveals a replaced disk.
     std::uint64_t disk = 0;
     // Unless it is 0, the follower's state is damaged, and it needs a snapshot that reaches at
-    // least this index. Leaders of older releases ignore it.
+    // least this index.
     LogIndex state_wanted = {};
     // For how long the sender promises not to vote, which gives the leader its lease. It is 0
     // without a promise.
     Duration promised{};
     bool overloaded = false;   // Whether the sender's state machine is overloaded, as in Applied.
     bool nearly_full = false;  // Whether the sender's log is nearly full, as in LogRoom.
-    // The bytes that the sender's log can still store, as in LogRoom. Older releases omit it.
+    // The bytes that the sender's log can still store, as in LogRoom.
     std::optional<std::uint64_t> room = {};
     // The sender's bound on its clock drift, in percent. It accompanies only a promise that
-    // survives a restart, which older releases do not make.
+    // survives a restart.
     std::optional<std::uint64_t> drift = {};
     // The last entry that the sender has applied. A stalled leader hands over to a node that has
-    // applied more. Older releases omit it.
+    // applied more.
     LogIndex applied = {};
     RAFTBUS_FIELDS(HeartbeatReply, term, round, last, matched, priority, disk, state_wanted,
                    promised, overloaded, nearly_full, room, drift, applied);

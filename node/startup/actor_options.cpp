@@ -21,10 +21,6 @@ Duration network_timeout(const RaftOptions& raft) {
     return raft.lease ? std::min(timeout, kTimeoutMaxWithLease) : timeout;
 }
 
-std::uint64_t announced_disk(const NodeData& data) {
-    return data.versions.newest >= kKnowsDisks ? data.identity.disk : 0;
-}
-
 // Returns true if a TCP port accepts clients without authentication.
 bool has_open_ports(const NodeSettings& settings, const NodeData& data) {
     const auto is_tcp = [](const std::string& bind) { return bind.find("tcp://") != bind.npos; };
@@ -52,7 +48,7 @@ RaftOptions raft_options_for(const NodeSettings& settings, const NodeData& data)
     raft.versions = data.versions;
     raft.members = data.identity.members;
     raft.rejoin_at = data.identity.rejoin_at;
-    raft.disk = announced_disk(data);
+    raft.disk = data.identity.disk;
     return raft;
 }
 
@@ -97,7 +93,7 @@ NodeConfig bus_config_for(const NodeSettings& settings, const NodeData& data,
     config.moved = data.address.news;
     config.listed = settings.members;
     config.versions = data.versions;
-    config.disk = announced_disk(data);
+    config.disk = data.identity.disk;
     config.peer_bind = settings.peer_bind.empty() ? data.address.at : settings.peer_bind;
     config.client_bind = settings.client_bind;
     config.trace_bind = withholds_traces(settings, data) ? "" : settings.trace_bind;

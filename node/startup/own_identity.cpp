@@ -127,7 +127,11 @@ Identity find_identity(Disk& disk, const NodeSettings& settings,
 void give_id(Disk& disk, Identity& identity, const std::string& data) {
     if (identity.disk) return;
     identity.disk = draw_id();
-    expect_saved(save_identity(disk, identity), data);
+    bool saved = save_identity(disk, identity);
+    // A full disk must not prevent the upgrade.
+    for (const bool last : {false, true})
+        if (!saved && disk.release_reserve(last)) saved = save_identity(disk, identity);
+    expect_saved(saved, data);
 }
 
 }  // namespace

@@ -31,7 +31,7 @@ RAFTBUS_PARTS(HistoryLimits, time_ms, revisions, bytes);
 RAFTBUS_PARTS(GatewayOptions, cluster, version, versions, client, trace, moved, life, leases, keys,
               open_ports, security, key_bytes_max, value_bytes_max, requests_max,
               requests_per_client_max, bytes_max, unread_bytes_max, unread_bytes_per_client_max,
-              batch_bytes_max, scan_items_max, scan_bytes_max, session_patience, session_life_ms,
+              batch_bytes_max, scan_items_max, scan_bytes_max, version_patience, session_life_ms,
               watches_max, watches_per_client_max, watch_bytes_max, watch_id_bytes_max,
               proxied_silence_max, proxied_silence_scarce, watch_leaderless_max, streams, pieces,
               timeout_default, timeout_max, history, collect_rate, catches_up, key_versions, etcd,

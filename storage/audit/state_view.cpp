@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <set>
 
-#include "messages/raft/versions.hpp"
 #include "storage/kv/metadata/parts.hpp"
 
 namespace raftbus {
@@ -123,7 +122,7 @@ void StateView::each_change(LogIndex revision,
 }
 
 // The history has the clock only for revisions that changed a key. For the others, this errs on the
-// early side, so that no time to live gets shorter. Since kKnowsBounds the log gets an entry every
+// early side, so that no time to live gets shorter. The log gets an entry every
 // second while anything can expire, which gives a closer bound than the last change.
 WallTime StateView::clock_at(LogIndex revision) const {
     constexpr std::int64_t kEntryEveryUs = 1'000'000;
@@ -143,9 +142,9 @@ WallTime StateView::clock_at(LogIndex revision) const {
     return std::max(earlier, WallTime(later.value - entries * kEntryEveryUs));
 }
 
-// True unless the cluster had reached kKnowsBounds at that revision for certain.
+// True unless the cluster had a complete history at that revision for certain.
 bool StateView::may_be_old(LogIndex revision) const {
-    return parts_->version < kKnowsBounds || revision < parts_->progress.configuration.index;
+    return parts_->old.incomplete_history || revision < parts_->progress.configuration.index;
 }
 
 // The id of a lease follows from the revision that granted it. A lease that is missed here has no

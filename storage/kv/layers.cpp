@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "messages/check.hpp"
-#include "messages/raft/versions.hpp"
 #include "storage/disk/disk.hpp"
 #include "storage/kv/deletion/long_deletion.hpp"
 #include "storage/kv/history/node_segments.hpp"
@@ -132,7 +131,7 @@ bool KvLayers::apply_some(const Batch& batch, std::vector<CommandOutcome>* outco
         execution_.emplace(batch, target, parts_);
         parts_.last_change.begin_batch();
         parts_.history.set_last_change({});
-        values_.applying(parts_.version >= kKnowsReferences ? &batch : nullptr);
+        values_.applying(&batch);
     }
     CHECK(batch.header.first == parts_.progress.applied.index.next(),
           "a batch that is not done comes again before the next one");
@@ -436,8 +435,7 @@ ChangePlaces KvLayers::places_of(std::string_view key, std::string_view value, s
     if (values_.in_log(value))
         places.value = {values_.reference_to(value, crc), values_.file_of_batch(),
                         values_.share(value)};
-    places.may_refer = parts_.version >= kKnowsHistoryReferences;
-    places.vacates_file = places.may_refer && places.before.pin && parts_.deletion &&
+    places.vacates_file = places.before.pin && parts_.deletion &&
                           parts_.deletion->vacates(places.before.ref.place.file, values_.index());
     return places;
 }

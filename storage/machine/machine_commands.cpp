@@ -59,8 +59,8 @@ MachineReply machine_reply_to(const Command& command, KvParts& parts, std::uint6
     const WallTime clock = parts.progress.clock;
     if (command.kind == CommandKind::load)
         return parts.machine.restore(MachinePiece::decode(command.value).value(), index, clock,
-                                     /*checks_replies=*/parts.version >= kKnowsSaveTurns);
-    const bool acts = parts.version >= kKnowsMachineActions;
+                                     /*checks_replies=*/!parts.old.unchecked_machine_restores);
+    const bool acts = !parts.old.no_machine_actions;
     MachineReply reply =
         parts.machine.apply(command.value, index, clock, acts ? command.author.time() : WallTime());
     if (acts) return reply;
@@ -105,12 +105,11 @@ std::unique_ptr<CommandExecution> execute_on_machine(const Command& command, Key
 
 std::unique_ptr<CommandExecution> wake_machine_if_due(KeyWriter& keys) {
     KvParts& parts = keys.parts;
-    if (!parts.machine.exists() || parts.version < kKnowsMachineActions) return nullptr;
+    if (!parts.machine.exists() || parts.old.no_machine_actions) return nullptr;
     const std::optional<WallTime> time = parts.machine.wake_time();
     if (!time || *time > parts.progress.clock) return nullptr;
-    MachineReply reply =
-        parts.machine.wake(keys.revision(), parts.progress.clock,
-                           /*peers_count_calls=*/parts.version < kKnowsSilentWakes);
+    MachineReply reply = parts.machine.wake(keys.revision(), parts.progress.clock,
+                                            /*peers_count_calls=*/parts.old.digests_silent_wakes);
     return std::make_unique<MachineExecution>(keys, Written{keys.revision(), false},
                                               std::move(reply.events));
 }

@@ -91,13 +91,6 @@ std::uint32_t MachineReply::checksum() const {
     return std::max(sum, 1U);
 }
 
-std::optional<ImageInfo::Punctuation> global_punctuation() {
-    const std::locale global;
-    if (global == std::locale::classic()) return std::nullopt;
-    const auto& signs = std::use_facet<std::numpunct<char>>(global);
-    return ImageInfo::Punctuation{signs.decimal_point(), signs.thousands_sep(), signs.grouping()};
-}
-
 std::unique_ptr<Machine> make_machine(const MachineType& type) try {
     std::unique_ptr<Machine> machine = type.make();
     if (!machine) throw std::invalid_argument("the function that makes it has returned null");

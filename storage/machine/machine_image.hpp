@@ -46,9 +46,6 @@ struct MachineLoadOptions {
     std::function<void(std::uint64_t)> on_new_reply = {};
 };
 
-// Returns nullopt if the global locale is the classic one.
-std::optional<ImageInfo::Punctuation> global_punctuation();
-
 // All these functions throw MachineFailed if the user's code throws or exceeds a limit.
 std::unique_ptr<Machine> make_machine(const MachineType& type);
 MachineReply apply_to_machine(const MachineType& type, Machine& machine,

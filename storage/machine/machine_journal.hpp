@@ -32,7 +32,7 @@ struct JournalRecord {
     std::uint32_t checksum = 0;  // Of the first reply; 0 if the record does not have it.
     bool initial = false;        // The command met a new instance, so the journal needs no image.
 
-    // Returns true if a release that knows only cluster version 12 cannot read the record.
+    // Returns true if the record needs the prefix with the flags.
     bool extended() const { return initial || command.wakes || bool(command.wall_time); }
     void append_to(std::string& journal) const;
 };

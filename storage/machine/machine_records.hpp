@@ -42,9 +42,9 @@ struct MachinePiece {
     // It is set in the last piece only: this many bytes of the sequence are the image.
     std::optional<std::uint64_t> image_bytes;
     std::string_view bytes;
-    // In the last piece, since kKnowsMachineActions: the machine's time at the backup, or 0.
+    // In the last piece: the machine's time at the backup, or 0.
     std::uint64_t time_us = 0;
-    // In the last piece, since kKnowsImageInfo: the encoded ImageInfo, if the image has one.
+    // In the last piece: the encoded ImageInfo, if the image has one.
     std::string_view image_info = {};
 
     std::string encode() const {

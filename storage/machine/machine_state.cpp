@@ -342,7 +342,7 @@ bool MachineState::wants_save() const {
     constexpr int kReplayPerSave = 5;
     if (has_new_replies_) return true;
     // Without its record, the image depends on the locale of the next start.
-    if (uses_classic_locale_ && image_.bytes > 0 && !head_.image) return true;
+    if (image_.bytes > 0 && !head_.image) return true;
     if (head_.replay_time >= std::max(type_->replay_time_max, kReplayPerSave * head_.last_save))
         return true;
     const std::uint64_t stored = journal_.bytes - journal_.added_bytes;
@@ -360,7 +360,6 @@ ImageInfo MachineState::describe_image() const {
     ImageInfo info{.version = type_->version};
     if (head_.versions.in_force() == type_->version)
         info.hash = hash_of(*type_, *instance_, head_.last_index);
-    if (!uses_classic_locale_) info.punctuation = global_punctuation();
     return info;
 }
 

@@ -56,7 +56,7 @@ public:
     MachineAnswer query(std::string_view question) const;
     // Returns the cluster's time at which wake() is due.
     std::optional<WallTime> wake_time();
-    // `peers_count_calls`: the cluster's version is below kKnowsSilentWakes.
+    // `peers_count_calls`: see OldRules::digests_silent_wakes.
     MachineReply wake(std::uint64_t index, WallTime clock, bool peers_count_calls);
     // Returns the time for the next tick. This is wake_time(), unless wake() has not changed that.
     std::optional<WallTime> tick_time();
@@ -82,8 +82,6 @@ public:
     // From now on the size of the journal causes no save; the owner asks wants_save() instead.
     void defer_saves() { defers_saves_ = true; }
     bool defers_saves() const { return defers_saves_; }
-    // Call it once no node can read an image in its global locale anymore (kKnowsImageInfo).
-    void use_classic_locale() { uses_classic_locale_ = true; }
     bool wants_save() const;
     // Returns true if a start would replay commands that the next flush does not save.
     bool has_journal() const { return journal_.bytes > 0; }
@@ -147,7 +145,6 @@ private:
     bool save_due_ = false;
     std::shared_ptr<Save> save_;
     bool defers_saves_ = false;
-    bool uses_classic_locale_ = false;
     // Since the last save, the operator has accepted a new reply or a new state.
     bool has_new_replies_ = false;
     std::uint64_t saves_ = 0, wakes_ = 0, events_ = 0;  // Since the state was opened or installed.

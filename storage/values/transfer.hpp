@@ -2,15 +2,13 @@
 // transfer: large values in snapshots and backups. They travel as attachments, without garbage. The
 // places that the sender's references name mean nothing to the receiver, which works out new ones.
 //
-// From kKnowsPackedValues on, the attachments hold each value once (packed_values.hpp). In earlier
-// cluster versions they hold the values of the keys in the order of the keys, and an attachment
-// ends where a value does. One further attachment then follows for each segment of the history that
-// refers to values, the oldest first, and the receiver copies those values into the segment.
+// From cluster version 12 on, the attachments hold each value once (packed_values.hpp). Earlier
+// versions have another form (storage/old/attached_values.hpp).
 //
-// Owns: the choice between these forms, and the older one. Must not know: how a snapshot is stored
-// or sent.
+// Owns: the choice between these forms. Must not know: how a snapshot is stored or sent.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <vector>
 
@@ -21,6 +19,7 @@
 namespace raftbus {
 
 class KvBase;
+struct HistoryValue;
 struct KvProgress;
 struct SegmentInfo;
 
@@ -37,22 +36,13 @@ std::vector<SegmentInfo> segments_with_references(KvBase& base);
 std::shared_ptr<Attachments> attach_values(KvBase& base, std::shared_ptr<ValueFiles> files,
                                            std::uint64_t bytes_each, bool with_history);
 
-// Finds the values of keys in attachments of the older form, which have these sizes.
-class AttachedPlaces {
-public:
-    explicit AttachedPlaces(std::vector<std::uint64_t> sizes) : sizes_(std::move(sizes)) {}
-    // Of the next key's value; `file` counts attachments from 0. Throws StateDamaged if it has
-    // none.
-    ValuePlace next(std::uint32_t size);
-
-private:
-    const std::vector<std::uint64_t> sizes_;
-    ValuePlace next_;
-};
-
 // Verifies the values of a state that was received, stores them in `files`, and makes that state
 // refer to them. Returns their pins. The error says why the snapshot cannot be used.
 Result<std::vector<FilePin>> adopt_values(KvBase& incoming, ReceivedAttachments& attachments,
                                           ValueFiles* files);
+
+// As everywhere, a history that does not fit on the disk loses its oldest part.
+Status rewrite_or_drop(KvBase& incoming, const SegmentInfo& segment,
+                       const std::function<void(HistoryValue&)>& change);
 
 }  // namespace raftbus

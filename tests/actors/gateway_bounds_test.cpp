@@ -60,8 +60,7 @@ TEST(GatewayBounds, EntriesThatStorageDoesNotRead) {
     EXPECT_EQ(node.reply().at("id"), 7) << "the others are forgotten";
 }
 
-// In version 1 an id may be used again in another cluster.
-TEST(GatewayBounds, SessionsThatWaitForVersion2AreRequestsInFlightAndDoNotWaitForLong) {
+TEST(GatewayBounds, WritesThatWaitForTheFloorAreRequestsInFlight) {
     GatewayOptions options;
     options.requests_max = 3;
     GatewayScene node(options, 1);
@@ -71,7 +70,7 @@ TEST(GatewayBounds, SessionsThatWaitForVersion2AreRequestsInFlightAndDoNotWaitFo
     expect_failure(refused, "BUSY", "no");
     EXPECT_EQ(refused.at("id"), 4);
     EXPECT_EQ(node.count<Propose>(), 0u);
-    node.pass(options.session_patience);
+    node.speaks(kVersions.oldest);
     EXPECT_EQ(node.sent<Propose>().count, 3u);
 }
 

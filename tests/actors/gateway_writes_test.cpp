@@ -409,17 +409,14 @@ TEST(GatewayWrites, LongRepliesBeyondTwiceWhatAClientMayLeaveUnreadAreDropped) {
     EXPECT_NE(replies[2].second.value("message", "").find("not been read"), std::string::npos);
 }
 
-TEST(GatewayChecksums, ALargeValueIsSummedOnceIfTheClusterKnowsThat) {
+TEST(GatewayChecksums, ALargeValueIsSummedOnce) {
     const std::string value(kSummedOnceFrom, 'v');
-    for (const std::uint32_t version : {kKnowsPieces - 1, kKnowsPieces}) {
-        GatewayScene scene({}, version);
-        scene.leader(1, 1);
-        scene.ask_all({set(1, "a", value), set(2, "b"), set(3, "c", value)});
-        const auto propose = scene.sent<Propose>();
-        EXPECT_EQ(propose.body_crc, crc32c(propose.body.view()));
-        EXPECT_EQ(CommandReader(propose.body.view()).next()->value_crc == crc32c(value),
-                  version == kKnowsPieces);
-    }
+    GatewayScene scene;
+    scene.leader(1, 1);
+    scene.ask_all({set(1, "a", value), set(2, "b"), set(3, "c", value)});
+    const auto propose = scene.sent<Propose>();
+    EXPECT_EQ(propose.body_crc, crc32c(propose.body.view()));
+    EXPECT_EQ(CommandReader(propose.body.view()).next()->value_crc, crc32c(value));
 }
 
 TEST(GatewayPieces, AHugeBodyGoesFirstAndOtherProposalsPassIt) {

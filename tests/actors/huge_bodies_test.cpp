@@ -19,12 +19,11 @@ protected:
     static constexpr std::size_t kSmall = 10, kLarge = 2'000, kHuge = 10'000;
     static constexpr Term kTerm{2};
 
-    void lead(std::uint32_t version = kKnowsPieces) {
+    void lead() {
         options.pieces = {kHuge, 1'000};
         options.throttle.round_bytes = kLarge;
-        options.versions.newest = version;
         Configuration configuration = configuration_of(options.members);
-        configuration.version = version;
+        configuration.version = kVersions.newest;
         configuration.incarnation.id = 7;
         const EntryId first{LogIndex(1), Term(1)};
         actor.emplace(node, options, kCommandPolicy, RecoveredLog{{Term(1), {}}, first, first},
@@ -91,13 +90,6 @@ TEST_F(HugeBodies, APeerThatAcknowledgesNothingIsSentOnlyAFew) {
         acknowledge({2});
     }
     EXPECT_EQ(node.take<AppendEntries>().size(), 9U + 4U);
-}
-
-TEST_F(HugeBodies, AnOlderClusterGetsThemWhole) {
-    lead(kKnowsPieces - 1);
-    propose(1, kHuge);
-    EXPECT_GT(node.take<AppendEntries>().at(0).batches.at(0).body.size(), kHuge);
-    EXPECT_TRUE(node.take<Sideload>().empty());
 }
 
 TEST_F(HugeBodies, ASilentPeerIsWaitedForAsLongAsTheMajorityTook) {

@@ -152,16 +152,35 @@ TEST_F(Forming, APeerThatLostAcknowledgedEntriesCountsOnceItHasThemAgain) {
     EXPECT_GT(replicator_->log().commit(), had);
 }
 
-TEST_F(Forming, WithPeersOfAnOlderReleaseTheIdComesLater) {
+TEST_F(Forming, AQuorumBeginsAtTheOldestSupportedVersion) {
     lead();
-    sync();
-    matched(2, 0);
-    EXPECT_EQ(now().cluster, 0u);
-    EXPECT_EQ(replicator_->log().commit(), LogIndex(1));
     speaks(2);
+    settle(2, kTwo);
+    EXPECT_EQ(now().version, kVersions.oldest);
     speaks(3);
-    EXPECT_EQ(now().version, kVersions.newest) << "once all members know it";
+    EXPECT_EQ(now().version, kVersions.newest);
+}
+
+// The log of the first release has commands, but no configuration.
+TEST_F(Forming, AnOldLogGetsItsIdOnlyWithAQuorumOfDirectories) {
+    const EntryId last{LogIndex(100), Term(1)};
+    replicator_.emplace(context_, options_, kCommandPolicy, RecoveredLog{{Term(1), {}}, last, last},
+                        last.index, WallTime());
+    replicator_->start();
+    give(Fence{Term(2)}, at(1, ActorName::election));
+    give(TermSaved{Term(2)}, at(1, ActorName::election));
+    give(Lead{Term(2)}, at(1, ActorName::election));
+    const AppendEntriesReply no_op_stored{Term(2), Matched{last.index.next()}, kTwo};
+    give(no_op_stored, at(2, ActorName::replicator));
+    EXPECT_EQ(now().version, 1u) << "the no-op is not committed";
+    context_.pass(options_.election_timeout_min * 2);
+    sync();
+    ASSERT_EQ(replicator_->log().commit(), last.index.next());
+    EXPECT_EQ(now().cluster, 0u) << "node 2 has been silent, and would not be bound";
+    give(no_op_stored, at(2, ActorName::replicator));
     EXPECT_NE(now().cluster, 0u);
+    EXPECT_EQ(now().disk_of(NodeId(2)), kTwo);
+    EXPECT_EQ(now().version, kVersions.oldest);
 }
 
 TEST_F(Forming, NoChangeLeavesTheMajorityToAVoterThatCouldNotVote) {
@@ -230,7 +249,7 @@ TEST_F(Forming, ANewNodeThatIsKeptOutTakesNoPart) {
 TEST(BoundVotes, CountWithTheDirectoryThatTheVoterIsBoundTo) {
     Configuration now = configuration_of({{NodeId(1)}, {NodeId(2)}, {NodeId(3)}});
     now.cluster = 77;
-    now.version = kKnowsDisks;
+    now.version = kVersions.oldest;
     now.members[0].disk = kOwn;
     now.members[1].disk = kTwo;
     VoteTally tally(now);

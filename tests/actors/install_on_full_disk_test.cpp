@@ -5,6 +5,7 @@
 #include "actors/replicator/raft_log.hpp"
 #include "tests/testing/fake_context.hpp"
 #include "tests/testing/makers.hpp"
+#include "tests/testing/old_versions.hpp"
 
 namespace raftbus::testing {
 namespace install_on_full_disk_test {
@@ -14,7 +15,7 @@ constexpr std::size_t kAppends = 3;
 // Storage accepts the first `accepted` appends, and its first `early` answers precede the install.
 void expect_recovery(EntryId snapshot_last, std::size_t accepted, std::size_t early) {
     FakeContext context{{NodeId(1), ActorName::replicator}};
-    RaftOptions options;
+    RaftOptions options{.versions = kWithoutFloor};
     options.members = {{NodeId(1)}};
     RaftLog log(context, options, RecoveredLog{}, LogIndex(), WallTime(), StoredConfiguration{});
     for (std::uint64_t index = 1; index <= kAppends; ++index) {

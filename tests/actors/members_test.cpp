@@ -12,6 +12,7 @@
 #include "storage/kv/commands/command_body.hpp"
 #include "tests/testing/fake_context.hpp"
 #include "tests/testing/makers.hpp"
+#include "tests/testing/old_versions.hpp"
 #include "tests/testing/stage.hpp"
 
 namespace raftbus::testing {
@@ -145,7 +146,7 @@ protected:
     bool changed() { return !context_.take<MembersChanged>().empty(); }
 
     FakeContext context_{replicator(1)};
-    RaftOptions options_;
+    RaftOptions options_{.versions = kWithoutFloor};
     std::optional<Replicator> replicator_;
     ChangeNumber last_change_;
 };

@@ -10,6 +10,7 @@
 #include "storage/kv/commands/command_body.hpp"
 #include "tests/testing/fake_context.hpp"
 #include "tests/testing/gateway_scene.hpp"
+#include "tests/testing/old_versions.hpp"
 
 namespace raftbus::testing {
 namespace versions_test {
@@ -21,7 +22,7 @@ constexpr Address at(std::uint32_t node, ActorName actor) {
 class Raising : public ::testing::Test {
 protected:
     Raising() {
-        options_.versions = {1, 3};
+        options_.versions = {14, 16};
         options_.members = {{NodeId(1)}, {NodeId(2)}, {NodeId(3), false}};
     }
     void give(const AnyMessage& message, Address from) {
@@ -65,45 +66,45 @@ protected:
     std::optional<Replicator> replicator_;
 };
 
-TEST_F(Raising, WaitsUntilAllMembersAreKnownToKnowIt) {
+TEST_F(Raising, TheFloorComesAtOnceAndMoreWhenAllMembersSupportIt) {
     lead();
-    speaks(2, 1, 3);
+    speaks(2, 14, 16);
     commit();
-    EXPECT_EQ(in_force(), 1u) << "a learner has the log, too";
-    speaks(3, 1, 2);
-    EXPECT_EQ(in_force(), 2u) << "what all of them know";
+    EXPECT_EQ(in_force(), 14u) << "a learner has the log, too";
     EXPECT_EQ(told(), std::vector<std::uint32_t>()) << "not committed";
     commit();
-    EXPECT_EQ(told(), std::vector<std::uint32_t>{2});
-    speaks(3, 2, 3);
-    EXPECT_EQ(in_force(), 3u);
+    EXPECT_EQ(told(), std::vector<std::uint32_t>{14});
+    speaks(3, 1, 14);
+    EXPECT_EQ(in_force(), 14u);
+    speaks(3, 14, 15);
+    EXPECT_EQ(in_force(), 15u) << "what all of them know";
     commit();
-    EXPECT_EQ(told(), std::vector<std::uint32_t>{3});
+    EXPECT_EQ(told(), std::vector<std::uint32_t>{15});
 }
 
 TEST_F(Raising, NothingIsRaisedBeforeTheTermHasCommitted) {
     lead();
-    speaks(2, 1, 3);
-    speaks(3, 1, 3);
+    speaks(2, 14, 16);
+    speaks(3, 14, 16);
     EXPECT_EQ(in_force(), 1u);
     commit();
-    EXPECT_EQ(in_force(), 3u);
+    EXPECT_EQ(in_force(), 16u);
 }
 
 TEST_F(Raising, ItNeverFalls) {
     lead();
-    speaks(2, 1, 3);
-    speaks(3, 1, 3);
+    speaks(2, 14, 16);
+    speaks(3, 14, 16);
     commit();
     commit();
-    speaks(3, 1, 1);
+    speaks(3, 1, 14);
     commit();
-    EXPECT_EQ(in_force(), 3u);
+    EXPECT_EQ(in_force(), 16u);
     EXPECT_EQ(
         decode_configuration(
             encode_configuration(replicator_->log().configurations().in_force().configuration))
             ->version,
-        3u);
+        16u);
 }
 
 // ---- incarnations
@@ -116,10 +117,8 @@ ChangeMembers incarnate(std::uint64_t id, std::uint64_t above) {
     return ask;
 }
 
-TEST_F(Raising, AnIncarnationIsDrawnWithVersion2) {
+TEST_F(Raising, AnIncarnationIsDrawnWithTheFloor) {
     lead();
-    speaks(2, 1, 2);
-    speaks(3, 1, 2);
     commit();
     const Incarnation drawn =
         replicator_->log().configurations().in_force().configuration.incarnation;
@@ -131,8 +130,6 @@ TEST_F(Raising, AnIncarnationIsDrawnWithVersion2) {
 
 TEST_F(Raising, ARestoredOneBeginsAfterAGap) {
     lead();
-    speaks(2, 1, 2);
-    speaks(3, 1, 2);
     commit();
     commit();
     give(incarnate(99, 5'000), at(2, ActorName::gateway));
@@ -151,17 +148,6 @@ TEST_F(Raising, ARestoredOneBeginsAfterAGap) {
     give(incarnate(99, 5'000), at(2, ActorName::gateway));
     EXPECT_EQ(replicator_->log().last().index, entry.index);
     EXPECT_EQ(context_.take<MembersChanged>().size(), 1u);
-}
-
-TEST_F(Raising, VersionOneHasNoIncarnations) {
-    lead();
-    speaks(2, 1, 1);
-    speaks(3, 1, 1);
-    commit();
-    give(incarnate(99, 5'000), at(2, ActorName::gateway));
-    const auto refused = context_.take<ChangeRefused>();
-    ASSERT_EQ(refused.size(), 1u);
-    EXPECT_NE(refused[0].message.find("version 1"), std::string::npos);
 }
 
 TEST_F(Raising, TheGatewayIsToldThatThisNodeWasRemoved) {
@@ -205,6 +191,25 @@ TEST(GatewayVersions, WhatNeedsANewerVersionIsRefusedUntilTheClusterSpeaksIt) {
                   GatewayScene::neighbour(ActorName::replicator));
     scene.ask(request);
     EXPECT_EQ(scene.count<Propose>(), 1u);
+}
+
+TEST(GatewayVersions, BelowTheFloorOnlyWhatAppendsToTheLogWaits) {
+    GatewayOptions options;
+    GatewayScene scene(options, kKnowsLeases);
+    scene.leader(1, 2);
+    scene.ask({{"op", "SET"}, {"key", "k"}, {"value", "v"}, {"timeout_ms", 20'000}});
+    scene.ask({{"op", "REMOVE"}, {"node", 3}, {"timeout_ms", 20'000}});
+    scene.ask({{"op", "DELETE"}, {"key", "k"}, {"timeout_ms", 10'000}});
+    scene.pass(10s);
+    expect_failure(scene.reply(), "NO_LEADER", "no");
+    EXPECT_EQ(scene.count<Propose>() + scene.count<ChangeMembers>(), 0u);
+
+    scene.ask({{"op", "GET"}, {"key", "k"}, {"consistency", "local"}, {"needs_version", 11}});
+    EXPECT_EQ(scene.count<ReadState>(), 1u);
+
+    scene.speaks(kVersions.oldest);
+    EXPECT_EQ(scene.sent<Propose>().count, 1u);
+    EXPECT_EQ(scene.count<ChangeMembers>(), 1u);
 }
 
 }  // namespace versions_test

@@ -125,10 +125,24 @@ includes() {
         grep -vE '"net/(byte_queue|http_parser|http_session|session).hpp' | none
 }
 
+@test "only the old rules know the cluster versions below the oldest supported one" {
+    local oldest version='\b(of_|cluster_)?version(_|\(\)|\]\.number\(\))?|versions_?\.(oldest|newest|cluster\(\))'
+    oldest=$(grep -oP 'kVersions\{\K\d+' messages/raft/versions.hpp)
+    # Every gate has its constant in versions.hpp, and ends when its version becomes the oldest.
+    grep -rnoP 'constexpr.* kKnows\w+ = \d+' "${layers[@]}" |
+        awk -v oldest="$oldest" '$NF <= oldest || !/^messages.raft.versions.hpp/' | none
+    grep -oP '= of_version < \K\d+' storage/old/old_rules.hpp | awk -v oldest="$oldest" '$1 > oldest' | none
+    # The other files compare the versions of a format, a key, or a user's machine.
+    grep -rlP "($version) *([<>]=?|[=!]=) *([1-9]|k(?!Knows|Versions\b))|\bof_version\b" "${layers[@]}" --include='*.?pp' |
+        only storage/old/old_rules.hpp cli/migrate/redis_dump.cpp messages/codec.cpp net/http_parser.cpp \
+            node/{backup/backup_file,takeover/converted_state}.cpp sim/machine/machine_check.cpp \
+            storage/{kv/rocksdb/file_format,log/format}.cpp
+}
+
 @test "only these places start threads or lock" {
     grep -rlE 'std::(jthread|thread\b[^:]|async|mutex|shared_mutex|condition_variable|counting_semaphore)' "${layers[@]}" --exclude-dir=cpp |
         only bus/workers/{job_runner.cpp,job_runner.hpp,worker.cpp,worker.hpp} os/resolver.cpp bus/client_port/receive_hook.cpp \
-            bus/client_port/local_clients.hpp net/{relay,server}.?pp etcd/transport/scrapes.?pp node/etcd_port.?pp node/drop_in/{peer_leniency.hpp,tls_tunnels.hpp,peer_survey.?pp} etcd/auth/password_hasher.?pp \
+            bus/client_port/local_clients.hpp net/{relay,server}.?pp etcd/transport/scrapes.?pp node/etcd_port.?pp node/drop_in/{tls_tunnels.hpp,peer_survey.?pp} etcd/auth/password_hasher.?pp \
             storage/values/{files.hpp,posix_value_disk.cpp} bus/recent_marks.hpp bus/metrics/{client_sockets,journal,vitals}.hpp node/http/metrics.cpp observe/page/{login,sampler}.?pp node/backup/scheduler.?pp \
             storage/disk/posix_{disk.cpp,reserve.hpp} cli/sim/seeds.cpp node/{black_box.hpp,host/{data_watch,log_writer}.?pp,inspector.?pp,instance.cpp,logger.cpp,value_recording.?pp} \
             bus/metrics/load_meter.hpp observe/page/{calls,faults,feed,gatherer,server,site,trends}.hpp cli/running/demo.cpp node/library/{private_logging.cpp,embedded/{call_thread.hpp,callback_thread.hpp,exit_hook.cpp,late_callbacks.hpp,running_node.?pp}} node/machine/call_watch.?pp

@@ -31,7 +31,7 @@ protected:
     }
 
     std::string preamble() const {
-        return encode_preamble({.version = kWireVersion,
+        return encode_preamble({.version = kVersions.newest,
                                 .cluster = cluster_hash("toys"),
                                 .from = NodeId(2),
                                 .life = 9,

@@ -250,7 +250,7 @@ TEST(Preamble, IsReadAsWrittenAndNothingElseIs) {
 class Admission : public ::testing::Test {
 protected:
     PeerAdmission admission{{NodeId(1), 77, 5}, {NodeId(2), NodeId(3)}, 1s};
-    Preamble from_two{kWireVersion, 77, NodeId(2), 100, NodeId(1)};
+    Preamble from_two{kVersions.newest, 77, NodeId(2), 100, NodeId(1)};
 
     bool admitted(const Preamble& p, Duration when) {
         return std::holds_alternative<PeerAdmission::Admitted>(admission.judge(p, at(when)));
@@ -314,10 +314,13 @@ TEST_F(Admission, TellsOfEachNewProcessOnce) {
 }
 
 TEST(Refusal, OfVersionsNamesBothAndTheNextStep) {
+    const std::string advice =
+        "these releases cannot run in one cluster: stop all nodes, and start each with the newer "
+        "release (docs/operations/upgrade.md)";
     const Preamble old{.version = 1, .from = NodeId(3), .oldest = 1};
-    EXPECT_EQ(tell_refusing(RefusalCause::wrong_version, old, NodeId(1), {2, 3}, 2),
-              "refused node 3, which supports cluster version 1: this node supports 2..3; upgrade "
-              "the peer to a release that supports the cluster versions of both nodes");
+    EXPECT_EQ(
+        tell_refusing(RefusalCause::wrong_version, old, NodeId(1), {2, 3}, 2),
+        "refused node 3, which supports cluster version 1: this node supports 2..3; " + advice);
     EXPECT_EQ(tell_refusing(RefusalCause::wrong_version, old, NodeId(1), {1, 2}, 2),
               "refused node 3, which supports cluster version 1: the cluster is at version 2; "
               "install a newer release on that node");
@@ -325,8 +328,8 @@ TEST(Refusal, OfVersionsNamesBothAndTheNextStep) {
     refusal.oldest = 2;
     EXPECT_EQ(tell_refused(refusal, NodeId(3), "c", NodeId(1), "tcp://a:1", {1, 1}),
               "peer 1 at tcp://a:1 refuses this node: it supports cluster version 2..3, but this "
-              "node supports 1; upgrade this node to a release that supports the cluster versions "
-              "of both nodes");
+              "node supports 1; " +
+                  advice);
     refusal.oldest = 1;
     refusal.spoken = 3;
     EXPECT_EQ(tell_refused(refusal, NodeId(3), "c", NodeId(1), "tcp://a:1", {1, 2}),

@@ -218,8 +218,8 @@ TEST_F(TwoNodes, AnOlderReleaseIsToldSo) {
     EXPECT_EQ(refusal->cause, RefusalCause::wrong_version);
     EXPECT_EQ(refusal->version, kVersions.newest);
     two.logged("refused node 1, which supports cluster version " +
-               std::to_string(kVersions.newest + 1) + ": this node supports 1.." +
-               std::to_string(kVersions.newest) + "; upgrade this node");
+               std::to_string(kVersions.newest + 1) + ": this node supports " + to_text(kVersions) +
+               "; these releases cannot run in one cluster");
 }
 
 TEST_F(TwoNodes, OfTwoProcessesWithOneIdTheLaterOneIsTold) {
@@ -244,7 +244,7 @@ TEST_F(TwoNodes, OfTwoProcessesWithOneIdTheLaterOneIsTold) {
 TEST_F(TwoNodes, ANodeThatMeetsItselfSaysSo) {
     two.start();
     Wire twin(zmq::socket_type::dealer, two.config.peer_bind);
-    twin.send({encode_preamble({.version = kWireVersion,
+    twin.send({encode_preamble({.version = kVersions.newest,
                                 .cluster = cluster_hash("toys"),
                                 .from = NodeId(2),
                                 .life = 5,

@@ -72,8 +72,7 @@ protected:
     std::size_t listed_max = SIZE_MAX;  // A GET of several keys returns only this many.
     bool refuses_lists = false;
     Traffic traffic;
-    std::string operations;  // The names of the call's native requests.
-    int cluster_version = 13;
+    std::string operations;     // The names of the call's native requests.
     bool refuses_sets = false;  // Each SET finds another revision than a later read does.
 
 private:
@@ -92,9 +91,7 @@ private:
         const std::string_view op = request["op"].text();
         Value::Map reply{{"ok", true}, {"at", 7}, {"applied", 7}};
         if (op == "STATUS")
-            reply.insert(
-                reply.end(),
-                {{"leader", 2}, {"commit", 7}, {"last", 7}, {"cluster_version", cluster_version}});
+            reply.insert(reply.end(), {{"leader", 2}, {"commit", 7}, {"last", 7}});
         else if (op == "SET" && (refuses_sets || request["if_revision"].number() != 5))
             reply = {{"ok", false}, {"error", "CONDITION_FAILED"}};
         else if (op == "SET" || op == "TXN")
@@ -179,12 +176,6 @@ TEST_F(EtcdTrips, OfAGuardedUpdateWhoseComparisonHoldsAgainAtTheRead) {
     refuses_sets = true;
     EXPECT_TRUE(txn(update_if(5)).succeeded);
     EXPECT_EQ(operations, "SET GET TXN");
-}
-
-TEST_F(EtcdTrips, OfAGuardedUpdateInAnOlderCluster) {
-    cluster_version = 12;
-    EXPECT_TRUE(txn(update_if(5)).succeeded);
-    EXPECT_EQ(operations, "TXN");
 }
 
 TEST_F(EtcdTrips, OfATxnOfGets) {

@@ -177,8 +177,6 @@ TEST(ClientRequest, AnUpdateSaysWhereAMemberIsNow) {
     EXPECT_EQ(taken<Update>(moves).node, NodeId(2));
     EXPECT_EQ(taken<Update>(moves).peer, "");
     EXPECT_EQ(taken<Update>(moves).client, "tcp://h:2");
-    const Decoded decoded = decode_request(moves, {});
-    EXPECT_EQ(std::get<Request>(decoded.outcome).needs_version, 2u);
 }
 
 TEST(ClientRequest, ABackupBeginsOrGoesOn) {

@@ -78,7 +78,7 @@ Configuration formed() {
     Configuration now = kThree;
     now.cluster = 77;
     now.formed = true;
-    now.version = kKnowsDisks;
+    now.version = kVersions.oldest;
     for (Member& member : now.members)
         if (member.node != NodeId(3)) member.disk = 100 + member.node.value;
     return now;
@@ -89,11 +89,7 @@ TEST(Identities, AMemberCountsWithTheDirectoryThatItIsBoundTo) {
     EXPECT_TRUE(now.counts(NodeId(1), 101));
     EXPECT_FALSE(now.counts(NodeId(1), 999)) << "emptied";
     EXPECT_FALSE(now.counts(NodeId(3), 103)) << "not bound yet";
-    EXPECT_FALSE(now.counts(NodeId(1), 0)) << "no release of version 3 is without one";
-    Configuration mixed = now;
-    mixed.version = 1;
-    EXPECT_TRUE(mixed.counts(NodeId(3), 0)) << "an older release knows no directories";
-    EXPECT_FALSE(mixed.counts(NodeId(1), 999));
+    EXPECT_FALSE(now.counts(NodeId(3), 0)) << "without a directory";
     EXPECT_TRUE(kThree.counts(NodeId(1), 999)) << "not formed: a first start";
 }
 
@@ -229,14 +225,9 @@ MemberChange update(std::uint32_t n, const std::string& peer, const std::string&
                     ChangeKind kind = ChangeKind::update) {
     return {kind, {.node = NodeId(n), .peer = peer, .client = client}};
 }
-Configuration three_of_version_2() {
-    Configuration three = kThree;
-    three.version = 2;
-    return three;
-}
 
 TEST(Membership, AMemberMovesByOneEntryThatKeepsTheVoters) {
-    const Configuration now = three_of_version_2();
+    const Configuration now = kThree;
     const MemberChange change = update(2, "tcp://new:7239");
     EXPECT_FALSE(fulfilled(now, change));
     const Configuration next = *planned(now, change);
@@ -250,7 +241,7 @@ TEST(Membership, AMemberMovesByOneEntryThatKeepsTheVoters) {
 }
 
 TEST(Membership, AMemberMovesNowhereThatMakesNoSense) {
-    const Configuration now = three_of_version_2();
+    const Configuration now = kThree;
     EXPECT_NE(refusal(now, update(9, "tcp://n:1")).find("not a member"), std::string::npos);
     Configuration without = completed(*planned(now, remove(2)));
     EXPECT_NE(refusal(without, update(2, "tcp://n:1")).find("was removed"), std::string::npos);
@@ -262,11 +253,10 @@ TEST(Membership, AMemberMovesNowhereThatMakesNoSense) {
     EXPECT_NE(refusal(now, update(2, voter(1).client)).find("in use by node 1"), std::string::npos);
     EXPECT_NE(refusal(now, update(2, "", voter(2).peer)).find("endpoints must differ"),
               std::string::npos);
-    EXPECT_NE(refusal(kThree, update(2, "tcp://n:1")).find("is at version 1"), std::string::npos);
 }
 
 TEST(Membership, TwoMembersThatSayWhereTheyAreTakeEachOthersPlace) {
-    Configuration now = three_of_version_2();
+    Configuration now = kThree;
     for (const std::uint32_t n : {1U, 2U}) {
         const Member other = voter(3 - n);
         now = *planned(now, update(n, other.peer, other.client, ChangeKind::moved));

@@ -65,7 +65,7 @@ std::string tables_text() {
             add({{"name", op.name},
                  {"role", to_string(op.role)},
                  {"retry", kRetryNames[static_cast<std::size_t>(op.retry)]},
-                 {"since", std::max(op.since, 1U)},
+                 {"since", std::max(op.since, kVersions.oldest)},
                  {"in_txn", names_in(step_names()).contains(std::string(op.name))}});
     text += "\n  ],\n  \"errors\": [";
     for (std::uint8_t code = 0; code < std::uint8_t{std::size(kErrors)}; ++code)

@@ -333,7 +333,7 @@ mutate(retried_lock_withdrawn etcd/services/locks.cpp
 # ---- limits
 
 mutate(renewed_in_request_order storage/kv/commands/store_commands.cpp
-    AFTER [[std::size_t{0}); if (]] REPLACE [[parts_.version >= kKnowsBounds]] BY false)
+    AFTER [[std::size_t{0}); if (]] REPLACE [[!parts_.old.renews_in_request_order]] BY false)
 mutate(append_keeps_copies storage/kv/commands/outcome_notes.cpp
     REPLACE [[value.size() > limits_.inline_bytes_max]] BY false)
 mutate(step_pays_first storage/kv/commands/transaction_execution.cpp

@@ -88,6 +88,7 @@ TEST_P(Elections, E5_AFollowerThatWasAloneForAThousandTimeoutsDisturbsNobody) {
 
 TEST_P(Elections, E6_TheShortLogOfTheHigherTermWinsOverTheLongOne) {
     Scene scene(3, seed());
+    scene.client.set("k", "first");
     const std::uint32_t longer = scene.wait_for_leader();
     scene.isolate({longer});
     for (int i = 0; i < 20; ++i) scene.client.send(NodeId(longer), Set{"lost", {}}, "k", 100ms);

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "tests/sim/scene.hpp"
+#include "tests/testing/old_versions.hpp"
 
 namespace raftbus::sim {
 namespace scenes_replication_test {
@@ -66,6 +67,8 @@ TEST_P(Replication, R2_ALongTailOfManyTermsIsReplacedInAFewRoundTrips) {
     KeepsEntriesTo tamper;
     ClusterOptions options = Scene::options(3, seed());
     options.tamper = &tamper;
+    // Nothing commits at first, so the gateways would hold all writes.
+    options.node.raft.versions = options.node.gateway.versions = kWithoutFloor;
     Scene scene(options);
     scene.cluster.kill(2);
     // Nodes 1 and 2 lead by turns, each while the other is down.

@@ -6,6 +6,7 @@
 #include <filesystem>
 
 #include "storage/kv/rocksdb/archive.hpp"
+#include "tests/testing/old_versions.hpp"
 #include "tests/testing/past_reads.hpp"
 #include "tests/testing/value_store.hpp"
 
@@ -79,14 +80,6 @@ TEST(HistoryReferences, NeitherTheNewNorTheOldValueIsCopied) {
     GetQuery query{SharedBytes::copy("key"), LogIndex(11)};
     const Answer answer = testing::finish_read(get_as_of, *store.state, query);
     EXPECT_EQ(std::get<GetAnswer>(answer).item.value().value.view(), values[9]);
-}
-
-TEST(HistoryReferences, AnOlderClusterVersionCopiesTheValues) {
-    Store store({.revisions = 1'000}, kKnowsHistoryReferences - 1);
-    const Values values = store.overwrite("key", 20);
-    store.flush();
-    EXPECT_EQ(store.referenced_bytes(), 0U);
-    EXPECT_EQ(store.changes(), values);
 }
 
 TEST(HistoryReferences, TheFilesLeaveWithTheirSegments) {

@@ -2,6 +2,7 @@
 // The marks that stood for the backend quota and its alarms before cluster version 14.
 #include <gtest/gtest.h>
 
+#include "tests/testing/old_versions.hpp"
 #include "tests/testing/replica.hpp"
 
 namespace raftbus {

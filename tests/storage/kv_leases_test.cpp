@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "tests/storage/kv_subject.hpp"
+#include "tests/testing/old_versions.hpp"
 
 namespace raftbus {
 namespace kv_leases_test {
@@ -83,14 +84,6 @@ TEST_F(KvLeasesTest, OnlyALeaseWithMoreKeysThanAPortionIsSplitAndItIsDeadFromThe
     state.restart();
     EXPECT_EQ(keys_at(2'000), 2 * kMost + 1 - 2 * kSplitOtherwise - kSplitBeforeCommands);
     EXPECT_EQ(keys_at(2'000), 0U);
-    EXPECT_EQ(state->due(), std::nullopt);
-}
-
-TEST(KvLeases, AreNotGrantedBeforeAllMembersKnowThem) {
-    testing::Subject state(testing::Kind::memory);
-    state.speak(kKnowsLeases - 1);
-    EXPECT_EQ(state.apply({.kind = CommandKind::lease, .ttl_ms = 5}),
-              CommandOutcome(ConditionFailed{}));
     EXPECT_EQ(state->due(), std::nullopt);
 }
 

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "storage/kv/metadata/outcome_codec.hpp"
+#include "tests/testing/old_versions.hpp"
 #include "tests/testing/past_reads.hpp"
 #include "tests/testing/replica.hpp"
 
@@ -42,12 +43,12 @@ std::size_t count(Replica& replica, std::string_view prefix) {
 
 TEST(StoredOutcomes, Version8KeepsItsTextAndLaterVersionsStoreNumbers) {
     const Obstructed refusal{Obstacle::quota_bytes, 10, 12, SharedBytes::copy("app/")};
-    const auto old = decode_outcome(encode_outcome(refusal, kKnowsLeases)).value();
+    const auto old = decode_outcome(encode_outcome(refusal, OldRules{kKnowsLeases})).value();
     EXPECT_EQ(
         std::get<Obstructed>(old).stored_text.view(),
         "the quota on 'app/' allows 10 bytes, and this write would make 12: delete keys there, "
         "or have it raised (raftbus quota)");
-    const std::string stored = encode_outcome(refusal, kKnowsBounds);
+    const std::string stored = encode_outcome(refusal, OldRules{kKnowsBounds});
     EXPECT_EQ(stored,
               "\x95\x05\x04\x0a\x0c\xc4\x04"
               "app/");
@@ -56,16 +57,13 @@ TEST(StoredOutcomes, Version8KeepsItsTextAndLaterVersionsStoreNumbers) {
 
 // ---- transactions
 
-TEST(KeepTtl, KeepsTheExpiryTimeAndHasNoEffectInVersion8) {
+TEST(KeepTtl, KeepsTheExpiryTime) {
     const Transaction edit =
         steps({{.kind = StepKind::set, .key = "k", .value = "new", .keep_ttl = true},
                {.kind = StepKind::get, .key = "k", .with_ttl = true}});
     Replica replica({}, kKnowsLeases);
     replica.tick(1'000);
     replica.run(testing::ttl(5'000, set("k", "old")));
-    EXPECT_TRUE(replica.run(edit) == CommandOutcome(ConditionFailed{}));
-    EXPECT_EQ(replica->get("k")->value.view(), "old");
-
     replica.configure(kKnowsBounds);
     replica.restart();
     replica.tick(3'000);
@@ -96,18 +94,6 @@ TEST(Appends, TakeMemoryForTheValueAndNotForEachStep) {
     for (int i = 0; i < 50; ++i) replica.run(steps({append("journal")}));
     EXPECT_EQ(replica->get("journal")->value.size(), value.size() + 250);
     EXPECT_LT(replica->unflushed_bytes() + replica->outcome_notes().bytes(), 6 * value.size());
-}
-
-TEST(Appends, AreNotedAsOlderReleasesReadThemUntilOneTransactionIsTooLarge) {
-    Replica replica({}, kKnowsLeases);
-    replica.run(set("journal", std::string(900'000, 'j')));
-    replica.run(steps({append("journal"), append("journal")}));
-    std::vector<std::size_t> sizes;
-    for (const OutcomeNote& note : replica->outcome_notes().between(LogIndex(1), LogIndex(100)))
-        if (note.kind == OutcomeNote::Kind::detail) sizes.push_back(note.key.size());
-    EXPECT_EQ(sizes, (std::vector<std::size_t>{900'001, 900'002}));
-    replica.run(steps(std::vector(100, append("journal"))));
-    EXPECT_LT(replica->outcome_notes().bytes(), 40u << 20);
 }
 
 TEST(Appends, AreRefusedBeyondTheBytesThatOneCommandMayWrite) {

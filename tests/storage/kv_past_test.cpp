@@ -4,6 +4,7 @@
 
 #include "messages/random.hpp"
 #include "tests/storage/kv_subject.hpp"
+#include "tests/testing/old_versions.hpp"
 #include "tests/testing/past_reads.hpp"
 
 namespace raftbus {

@@ -8,6 +8,7 @@
 #include "messages/random.hpp"
 #include "storage/kv/commands/change_history.hpp"
 #include "storage/kv/deletion/long_deletion.hpp"
+#include "tests/testing/old_versions.hpp"
 #include "tests/testing/past_reads.hpp"
 #include "tests/testing/replica.hpp"
 

@@ -389,7 +389,7 @@ TEST_P(KvSessionsTest, EndWhereTheHistoryBreaksOff) {
 TEST_F(SessionsTest, LargeOutcomesOfTheLeastRecentlyUsedAreForgottenFirst) {
     limits = {.bytes_max = 1 << 20};
     sessions = Sessions(limits);
-    sessions.set_version(kVersions.newest);
+    sessions.set_rules(OldRules{kVersions.newest});
     const auto large = [] { return Transacted{SharedBytes::own(std::string(300 << 10, 'r'))}; };
     for (std::uint64_t id = 1; id <= 5; ++id) {
         sessions.open(id, ++index, 1s, WallTime(1));
@@ -409,7 +409,7 @@ TEST_F(SessionsTest, LargeOutcomesOfTheLeastRecentlyUsedAreForgottenFirst) {
 TEST_F(SessionsTest, ManySmallOnesAreDroppedWhole) {
     limits = {.bytes_max = 64 << 10};
     sessions = Sessions(limits);
-    sessions.set_version(kVersions.newest);
+    sessions.set_rules(OldRules{kVersions.newest});
     std::size_t gone = 0;
     for (std::uint64_t id = 1; id <= 1'000; ++id) {
         gone += sessions.open(id, ++index, 1s, WallTime(1)).size();

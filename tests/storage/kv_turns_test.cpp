@@ -6,6 +6,7 @@
 #include "messages/raft/membership.hpp"
 #include "storage/kv/commands/transaction.hpp"
 #include "tests/storage/kv_subject.hpp"
+#include "tests/testing/old_versions.hpp"
 
 namespace raftbus {
 namespace kv_turns_test {

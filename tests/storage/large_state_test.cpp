@@ -7,6 +7,7 @@
 #include "storage/kv/deletion/long_deletion.hpp"
 #include "storage/kv/rocksdb/file_format.hpp"
 #include "storage/kv/rocksdb/merged_files.hpp"
+#include "tests/testing/old_versions.hpp"
 #include "tests/testing/past_reads.hpp"
 #include "tests/testing/value_store.hpp"
 

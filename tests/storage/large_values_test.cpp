@@ -70,14 +70,6 @@ TEST(LargeValues, AFewFilesStayOpenUntilTheyAreRemoved) {
     EXPECT_EQ(open_value_files(), 0U);
 }
 
-TEST(LargeValues, NoneAreMadeWhileAMemberMayNotKnowThem) {
-    ValueStore store(kKnowsReferences - 1);
-    store.write(set("a", large('a')));
-    store.flush();
-    EXPECT_EQ(store.file_bytes(), 0U);
-    EXPECT_EQ(kv::encode(KvArchive::open(store.path() + "/state").value()->progress())[0], 2);
-}
-
 TEST(LargeValues, AStateWithThemHasAFormatThatOlderReleasesRefuse) {
     ValueStore store;
     store.write(set("a", large('a')));

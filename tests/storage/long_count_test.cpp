@@ -4,6 +4,7 @@
 
 #include "storage/kv/past_reads.hpp"
 #include "tests/storage/kv_subject.hpp"
+#include "tests/testing/old_versions.hpp"
 
 namespace raftbus {
 namespace long_count_test {

@@ -5,6 +5,7 @@
 #include <locale>
 
 #include "tests/testing/counter_machine.hpp"
+#include "tests/testing/old_versions.hpp"
 #include "tests/testing/replica.hpp"
 
 namespace raftbus {
@@ -225,22 +226,26 @@ private:
 
 TEST(MachineState, AnImageIsReadAsItWasWrittenWhateverTheLocaleIs) {
     const MachineType type = counter();
-    Node modern(type), among_older(type, kKnowsImageInfo - 1);
-    modern->machine().use_classic_locale();
-    for (Node* const node : {&modern, &among_older}) {
-        {
-            const GroupedDigits locale;
-            node->command("add 1200");
-            node->flush();
-        }
-        Node installed(type);
-        installed.install_from(*node);
-        node->restart();
-        EXPECT_EQ(node->ask("total"), "1200");
-        EXPECT_EQ(installed.ask("total"), "1200");
+    Node node(type), installed(type);
+    {
+        const GroupedDigits locale;
+        node.command("add 1200");
+        node.flush();
     }
-    EXPECT_EQ(modern.stored(MachineRecord::image), "1200 1 0");
-    EXPECT_EQ(among_older.stored(MachineRecord::image), "1,200 1 0");
+    installed.install_from(node);
+    node.restart();
+    EXPECT_EQ(node.ask("total"), "1200");
+    EXPECT_EQ(installed.ask("total"), "1200");
+    EXPECT_EQ(node.stored(MachineRecord::image), "1200 1 0");
+}
+
+TEST(MachineState, AnImageOfClusterVersion13IsReadWithItsRecordedPunctuation) {
+    const MachineType type = counter();
+    const std::string info =
+        ImageInfo{.version = 1, .punctuation = ImageInfo::Punctuation{'.', ',', "\3"}}.encode();
+    Node node(type);
+    node.load({0, 9, "1,200 1 0", 0, info});
+    EXPECT_EQ(node.ask("total"), "1200");
 }
 
 TEST(MachineState, AnImageOfAnOlderReleaseIsReadInTheGlobalLocale) {

@@ -4,6 +4,7 @@
 #include "messages/crc32c.hpp"
 #include "messages/text.hpp"
 #include "tests/testing/commands.hpp"
+#include "tests/testing/old_versions.hpp"
 
 namespace raftbus::testing {
 namespace {
@@ -13,6 +14,7 @@ sim::ClusterOptions by_hand(std::size_t nodes, RaftOptions options, sim::Tamper&
     cluster.nodes = nodes;
     options.members.clear();  // the cluster names them itself
     cluster.node.raft = std::move(options);
+    cluster.node.gateway.versions = cluster.node.raft.versions;
     cluster.node.gateway.catches_up = false;
     cluster.by_hand = true;
     cluster.tamper = &tamper;
@@ -27,7 +29,7 @@ bool is_quiet(ActorName actor) {
 }  // namespace
 
 RaftOptions stage_options(std::size_t nodes) {
-    RaftOptions options;
+    RaftOptions options{.versions = kWithoutFloor};
     options.pacing.delay = 0s;
     options.pacing.commit_delay.reset();
     for (std::size_t n = 1; n <= nodes; ++n)

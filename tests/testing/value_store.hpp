@@ -12,6 +12,7 @@
 #include "storage/kv/rocksdb/rocksdb_state.hpp"
 #include "storage/startup.hpp"
 #include "tests/testing/commands.hpp"
+#include "tests/testing/old_versions.hpp"
 #include "tests/testing/temp_directory.hpp"
 
 namespace raftbus::testing {
@@ -25,7 +26,7 @@ public:
     static constexpr std::uint64_t kSegmentBytes = 16 << 10;
     static constexpr std::size_t kOpenFilesMax = 2;
 
-    explicit ValueStore(std::uint32_t version = kKnowsReferences) {
+    explicit ValueStore(std::uint32_t version = kKnowsLeases) {
         open();
         Configuration configuration =
             configuration_of({{NodeId(1), true, "tcp://127.0.0.1:1", ""}});

@@ -7,7 +7,7 @@ namespace raftbus {
 namespace {
 
 // The log holds nothing but the no-op of each new leader. Any other log without a cluster id was
-// begun by an older release, and gets the id when all members support version kKnowsDisks.
+// begun by an older release, and gets the id from complete().
 bool holds_only_no_ops(const RaftLog& log) {
     constexpr LogIndex kFormedBy(64);  // Leaders that fail to form a cluster leave fewer entries.
     const Configurations::Entry& in_force = log.configurations().in_force();
@@ -16,6 +16,14 @@ bool holds_only_no_ops(const RaftLog& log) {
     for (LogIndex index(1); index < log.last().index; index = index.next())
         if (log.tail().term_at(index) == log.tail().term_at(index.next())) return false;
     return true;
+}
+
+// Only bound directories count once a cluster has an id, so it could never commit without them.
+bool has_bound_quorum(const Configuration& configuration) {
+    const std::vector<NodeId> voters = configuration.voter_sets().front();
+    std::size_t bound = 0;
+    for (const NodeId voter : voters) bound += configuration.disk_of(voter) != 0;
+    return bound * 2 > voters.size();
 }
 
 }  // namespace
@@ -29,26 +37,21 @@ Formation::Formation(Context& context, const RaftOptions& options, const RaftLog
       forming_(options.disk != 0 && holds_only_no_ops(log)) {}
 
 // The cluster gets its id once a majority answers. Until the id is committed another leader may
-// choose another one, so proposals have to wait. While some peers run an older release, the cluster
-// gets its id later, from complete().
+// choose another one, so proposals have to wait.
 std::optional<Configuration> Formation::form(const Peers& peers) {
     if (!forming_) return std::nullopt;
     const Configuration& now = log_.configuration();
     const Survey found = survey(peers);
-    forming_ = !now.formed && !has_older_release(found) && !log_.out_of_space() && !now.joint();
+    forming_ = !now.formed && !log_.out_of_space() && !now.joint();
     if (!forming_) return std::nullopt;
     Configuration next = with_disks(found);
     if (now.cluster) return next != now ? std::optional(next) : std::nullopt;
-    const std::vector<NodeId> voters = next.voter_sets().front();
-    std::size_t bound = 0;
-    for (const NodeId voter : voters) bound += next.disk_of(voter) != 0;
-    if (bound * 2 <= voters.size()) return std::nullopt;
+    if (!has_bound_quorum(next)) return std::nullopt;
     CHECK(found.cluster_id, "0 means that there is no id");
     next.cluster = found.cluster_id;
-    if (options_.versions.newest >= kKnowsEpochs)
-        next.epoch = epoch_of_new_cluster(context_.wall_time());
-    // A leader of an older version would drop the directories.
-    next.version = std::max(next.version, kKnowsDisks);
+    next.epoch = epoch_of_new_cluster(context_.wall_time());
+    // The log has no commands and no change of the members, so no entry has to commit first.
+    next.version = options_.versions.oldest;
     context_.log(LogLevel::info, "the cluster has formed with ID " + id_text(next.cluster));
     return next;
 }
@@ -69,18 +72,17 @@ std::optional<Configuration> Formation::complete(const Peers& peers) const {
     const std::uint32_t version = std::max(now.version, common_version());
     if (version == now.version && !lacks_facts) return std::nullopt;
     const Survey found = survey(peers);
-    const bool binds = options_.disk && version >= kKnowsDisks;
-    Configuration next = binds ? with_disks(found) : now;
+    Configuration next = options_.disk ? with_disks(found) : now;
     next.version = version;
-    if (version != now.version)
-        context_.log(LogLevel::info, "all members support cluster version " +
-                                         std::to_string(version) + ": switching to that version");
-    if (binds && now.cluster) {
+    if (options_.disk && now.cluster) {
         next.formed = true;
-    } else if (binds) {
+    } else if (options_.disk) {
+        if (!has_bound_quorum(next)) return std::nullopt;
         next.cluster = found.cluster_id;
         context_.log(LogLevel::info, "assigning the cluster ID " + id_text(next.cluster));
     }
+    if (version != now.version)
+        context_.log(LogLevel::info, "switching to cluster version " + std::to_string(version));
     return next;
 }
 
@@ -95,18 +97,10 @@ Formation::Survey Formation::survey(const Peers& peers) const {
     return found;
 }
 
-bool Formation::has_older_release(const Survey& survey) const {
-    return std::ranges::any_of(survey.disks, [](const auto& known) { return !known.second; }) ||
-           std::ranges::any_of(log_.configuration().members, [&](const Member& member) {
-               const auto known = speaks_.find(member.node);
-               return known != speaks_.end() && known->second.newest < kKnowsDisks;
-           });
-}
-
 // The configuration in force is not marked as formed, or lacks the directory of a responsive peer.
 bool Formation::incomplete(const Peers& peers) const {
     const Configuration& now = log_.configuration();
-    if (!options_.disk || now.version < kKnowsDisks) return false;
+    if (!options_.disk) return false;
     return !now.formed || std::ranges::any_of(now.members, [&](const Member& member) {
         const auto peer = member.disk ? peers.end() : peers.find(member.node);
         return peer != peers.end() && reports_disk(peer->second) && *peer->second.disk;
@@ -125,11 +119,10 @@ Configuration Formation::with_disks(const Survey& survey) const {
     return next;
 }
 
-// Returns the newest version that all members are known, or assumed, to support.
+// Returns the newest version that all members support. A member that has not been heard counts as
+// supporting the oldest one, because this node would refuse the member otherwise.
 std::uint32_t Formation::common_version() const {
-    // In a cluster that has served, a member that is down may really run an older release.
-    const std::uint32_t assumed =
-        log_.configuration().version < kKnowsMachines ? options_.assumed_version : 0;
+    const std::uint32_t assumed = options_.versions.oldest;
     std::uint32_t version = options_.versions.newest;
     for (const Member& member : log_.configuration().members) {
         if (member.node == context_.self().node) continue;

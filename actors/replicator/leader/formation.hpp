@@ -37,14 +37,13 @@ public:
 
 private:
     struct Survey {
-        // The data directory of each responsive peer; 0 if the peer runs an older release.
+        // The data directory of each responsive peer.
         std::map<NodeId, std::uint64_t> disks;
         std::uint64_t cluster_id = 0;  // A random id, in case the cluster needs one.
     };
 
     Survey survey(const Peers& peers) const;
     bool reports_disk(const PeerProgress& peer) const;
-    bool has_older_release(const Survey& survey) const;
     bool incomplete(const Peers& peers) const;
     Configuration with_disks(const Survey& survey) const;
     std::uint32_t common_version() const;

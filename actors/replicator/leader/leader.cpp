@@ -231,8 +231,7 @@ bool Leader::something_is_behind() const {
 
 bool Leader::huge(const Batch& batch) const {
     return batch.body.size() >= options_.pieces.huge_bytes &&
-           batch.header.kind == BatchKind::commands &&
-           log_.committed_configuration().configuration.version >= kKnowsPieces;
+           batch.header.kind == BatchKind::commands;
 }
 
 // Returns whether a huge body has reached enough nodes for its entry to be appended.
@@ -640,7 +639,7 @@ void Leader::on(const ChangeMembers& ask, const Envelope& envelope) {
     const auto next = changes_.on(ask, envelope, members_view());
     if (!next) return;
     // A gap raises the store's revision, and only its length distinguishes it from a tick.
-    const LogIndex least = next->version >= kKnowsLastChange ? log_.last().index + 2 : LogIndex();
+    const LogIndex least = log_.last().index + 2;
     if (ask.wanted.kind == ChangeKind::skip) append_gap(std::max(ask.wanted.above, least));
     append_configuration(*next, ask.by);
 }
@@ -662,7 +661,7 @@ void Leader::append_configuration(Configuration configuration, const std::string
     configuration.by = by;
     configuration.asked = by.empty() ? WallTime() : context_.wall_time();
     Incarnation& incarnation = configuration.incarnation;
-    if (configuration.version >= 2 && !incarnation.id)
+    if (configuration.version >= kVersions.oldest && !incarnation.id)
         incarnation = next_incarnation(context_.random(kIndexEnd), {}, Incarnation::Cause::formed);
     if (incarnation.id != now.incarnation.id && incarnation.cause != Incarnation::Cause::formed) {
         const std::uint64_t gap = options_.incarnation_gap;

@@ -4,15 +4,13 @@
 #include <algorithm>
 #include <utility>
 
-#include "messages/raft/versions.hpp"
 #include "storage/kv/metadata/parts.hpp"
 #include "storage/machine/machine_host.hpp"
 
 namespace raftbus {
 
 void MachineKeeper::begin() {
-    if (state_.parts().version >= kKnowsSaveTurns) state_.machine().defer_saves();
-    if (state_.parts().version >= kKnowsImageInfo) state_.machine().use_classic_locale();
+    state_.machine().defer_saves();
     applying_since_.reset();
     hashed_at_.reset();
     wakes_ = events_ = 0;
@@ -21,8 +19,7 @@ void MachineKeeper::begin() {
 // A node that catches up passes many periods in a moment, and must not hash in each of them.
 void MachineKeeper::applying() {
     MachineState& machine = state_.machine();
-    if (state_.parts().version >= kKnowsDivergenceSearch &&
-        (!hashed_at_ || context_.now() - *hashed_at_ >= machine.hash_period() / 2))
+    if (!hashed_at_ || context_.now() - *hashed_at_ >= machine.hash_period() / 2)
         machine.permit_hash();
     if (applying_since_) return;
     applying_since_ = context_.now();
@@ -35,14 +32,13 @@ void MachineKeeper::complete(Applied& applied) {
     if (!state_.damage().empty()) return;  // The machine may not have been loaded.
     MachineState& machine = state_.machine();
     if (MachineHost* host = machine.type().host) host->store_replies();
-    if (state_.parts().version >= kKnowsSaveTurns) machine.defer_saves();
-    if (state_.parts().version >= kKnowsImageInfo) machine.use_classic_locale();
+    machine.defer_saves();
     report_hash();
     machine.hash_if_due(applied.clock);
     report_hash();
     mark_actions();
     applied.due = applied.due.value_or(WallTime(INT64_MAX));
-    if (state_.parts().version < kKnowsMachineActions) return;
+    if (state_.parts().old.no_machine_actions) return;
     if (const std::optional<WallTime> tick = machine.tick_time(); tick && tick <= applied.due) {
         applied.due = tick;
         applied.needs_ticks = true;

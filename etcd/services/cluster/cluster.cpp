@@ -6,7 +6,6 @@
 #include "etcd/services/cluster/guarded_status.hpp"
 #include "etcd/services/health.hpp"
 #include "etcd/translator/failures.hpp"
-#include "messages/raft/versions.hpp"
 
 namespace raftbus::etcd {
 namespace {
@@ -113,11 +112,7 @@ void raise_alarm(Exchange& exchange, const AlarmRequest& request, const ValueVie
     const AlarmMember alarm{names_node ? request.member_id : status[Field::node].number(),
                             request.alarm};
     BackendQuota& quota = exchange.translator().quota();
-    const auto reply = [&exchange, &quota, alarm](const ValueView& after) {
-        if (!quota.state().by_hand && after[Field::cluster_version].number() < kKnowsAlarms)
-            return exchange.finish(own_error(
-                Code::failed_precondition,
-                "raftbus quota has set a quota on all keys: lower that quota, or remove it first"));
+    const auto reply = [&exchange, alarm](const ValueView&) {
         exchange.reply(AlarmResponse{exchange.header(), {alarm}});
     };
     quota.raise_by_hand(alarm.member_id, with_status_after_change(exchange, reply));

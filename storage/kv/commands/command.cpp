@@ -249,21 +249,6 @@ std::optional<std::vector<std::uint64_t>> unpack_numbers(std::string_view bytes)
     return in.ok() ? std::optional(std::move(numbers)) : std::nullopt;
 }
 
-std::uint32_t version_for_numbers(const Command& command) {
-    std::uint32_t version = info_of(command.kind).since;
-    if (restores_lease(command)) version = kKnowsBounds;
-    if (chooses_lease(command)) version = kKnowsKeyVersions;
-    if (const Tunable* tunable = find_tunable(command.key);
-        tunable && command.kind == CommandKind::setting)
-        version = std::max(version, tunable->since);
-    const std::vector<std::uint64_t> numbers = unpack_numbers(command.value).value();
-    if (command.kind == CommandKind::quota && quota_action(numbers) != QuotaAction::set)
-        version = kKnowsAlarms;
-    for (const std::uint64_t number : numbers)
-        version = std::max(version, client::version_for_lease(number));
-    return version;
-}
-
 const char* validate(const Command& command) {
     return complaint(command, has_key(command.kind), has_value(command.kind));
 }

@@ -13,7 +13,6 @@
 #include <vector>
 
 #include "messages/protocol/flag_quota.hpp"
-#include "messages/raft/versions.hpp"
 #include "messages/result.hpp"
 #include "messages/types.hpp"
 
@@ -26,15 +25,14 @@ enum class CommandKind : std::uint8_t {
     session = 4,      // opens a session; Sessions::fresh_id() gives its id
     transaction = 5,  // its value says which (storage/kv/commands/transaction.hpp)
     keys = 6,         // its value is a change of the keyring (messages/auth/keyring.hpp)
-    // Since kKnowsLeases. The value of each is numbers, see pack_numbers().
+    // The value of each of the next six is numbers, see pack_numbers().
     lease = 7,     // grants one of `ttl_ms`; with a number, also opens a session of that life
     renew = 8,     // the leases
     revoke = 9,    // the lease
     quota = 10,    // on the prefix `key`: its keys and bytes; see also quota_action()
     setting = 11,  // of the name `key`: its value, or none
-    // Since kKnowsKeyVersions.
     compact = 12,  // raises the compaction floor to its one number
-    // Since kKnowsMachines (storage/machine/machine_commands.hpp).
+    // See storage/machine/machine_commands.hpp.
     apply = 13,     // Its value is a command for the user's machine.
     announce = 14,  // Its two numbers are a node, and the version of that node's machine.
     load = 15,      // Its value is a MachinePiece.
@@ -46,7 +44,6 @@ struct CommandInfo {
     enum Flag : unsigned { kHasKey = 1, kHasValue = 2, kDigestsValue = 4 };
     std::string_view name;  // in a LOG reply; empty: this release does not know the kind
     unsigned flags = 0;
-    std::uint32_t since = 0;  // in an older cluster version, the command has no effect
     constexpr bool has(Flag flag) const { return (flags & flag) != 0; }
 };
 [[gnu::always_inline]] constexpr CommandInfo info_of(CommandKind kind) {
@@ -59,18 +56,15 @@ struct CommandInfo {
         case CommandKind::session: return {"session"};
         case CommandKind::transaction: return {"txn", kHasValue | kDigestsValue};
         case CommandKind::keys: return {"keys", kHasValue};
-        case CommandKind::lease: return {"lease", kHasValue | kDigestsValue, kKnowsLeases};
-        case CommandKind::renew: return {"renew", kHasValue | kDigestsValue, kKnowsLeases};
-        case CommandKind::revoke: return {"revoke", kHasValue | kDigestsValue, kKnowsLeases};
-        case CommandKind::quota:
-            return {"quota", kHasKey | kHasValue | kDigestsValue, kKnowsLeases};
-        case CommandKind::setting:
-            return {"setting", kHasKey | kHasValue | kDigestsValue, kKnowsLeases};
-        case CommandKind::compact:
-            return {"compact", kHasValue | kDigestsValue, kKnowsKeyVersions};
-        case CommandKind::apply: return {"apply", kHasValue | kDigestsValue, kKnowsMachines};
-        case CommandKind::announce: return {"announce", kHasValue | kDigestsValue, kKnowsMachines};
-        case CommandKind::load: return {"load", kHasValue | kDigestsValue, kKnowsMachines};
+        case CommandKind::lease: return {"lease", kHasValue | kDigestsValue};
+        case CommandKind::renew: return {"renew", kHasValue | kDigestsValue};
+        case CommandKind::revoke: return {"revoke", kHasValue | kDigestsValue};
+        case CommandKind::quota: return {"quota", kHasKey | kHasValue | kDigestsValue};
+        case CommandKind::setting: return {"setting", kHasKey | kHasValue | kDigestsValue};
+        case CommandKind::compact: return {"compact", kHasValue | kDigestsValue};
+        case CommandKind::apply: return {"apply", kHasValue | kDigestsValue};
+        case CommandKind::announce: return {"announce", kHasValue | kDigestsValue};
+        case CommandKind::load: return {"load", kHasValue | kDigestsValue};
             // clang-format on
     }
     return {};
@@ -114,21 +108,19 @@ struct Command {
     bool operator==(const Command&) const = default;
 };
 
-// True for a lease with three numbers: its id, its remaining ms and its owner. Since kKnowsBounds.
+// True for a lease with three numbers: its id, its remaining ms and its owner.
 inline bool restores_lease(const Command& command) {
     return command.kind == CommandKind::lease && unpack_numbers(command.value).value().size() == 3;
 }
 
-// True for a lease with two numbers: the id that its client chose, and 0. Since kKnowsKeyVersions.
+// True for a lease with two numbers: the id that its client chose, and 0.
 inline bool chooses_lease(const Command& command) {
     return command.kind == CommandKind::lease && unpack_numbers(command.value).value().size() == 2;
 }
-// Since kKnowsAlarms, a quota on all keys may have two more numbers: an action and a node.
+// A quota on all keys may have two more numbers: an action and a node.
 inline QuotaAction quota_action(std::span<const std::uint64_t> numbers) {
     return numbers.size() == 4 ? static_cast<QuotaAction>(numbers[2]) : QuotaAction::set;
 }
-// Returns the oldest cluster version that executes a valid command of numbers.
-std::uint32_t version_for_numbers(const Command& command);
 
 // Returns why the log cannot hold the command, or null if the command is valid.
 const char* validate(const Command& command);

@@ -5,7 +5,6 @@
 #include <array>
 
 #include "messages/crc32c.hpp"
-#include "messages/raft/versions.hpp"
 #include "storage/kv/commands/command_body.hpp"
 #include "storage/kv/commands/lease_expiry.hpp"
 #include "storage/kv/commands/leased_sessions.hpp"
@@ -59,16 +58,8 @@ bool holds(const Command& command, const std::optional<KvFound>& found) {
     return true;
 }
 
-// The oldest cluster version that executes the command. In an older one the command has no effect.
-std::uint32_t version_for(const Command& command, const Transaction& transaction) {
-    if (command.kind == CommandKind::transaction) return transaction.min_version();
-    if (command.kind == CommandKind::apply || command.kind == CommandKind::load)
-        return kKnowsMachines;
-    return info_of(command.kind).since ? version_for_numbers(command) : 0;
-}
-
-auth::SignerRetention signer_retention(const Configuration& configuration) {
-    if (configuration.version < kKnowsEarlierSigners) return {.nodes = configuration.voters()};
+auth::SignerRetention signer_retention(const Configuration& configuration, const OldRules& old) {
+    if (old.one_signer_per_voter) return {.nodes = configuration.voters()};
     auth::SignerRetention retention{.per_node = auth::SignerRetention::kPerMember};
     for (const Member& member : configuration.everybody()) retention.nodes.push_back(member.node);
     return retention;
@@ -174,7 +165,7 @@ private:
         Result<Transaction> transaction = read_transaction(command->value);
         if (!transaction) return command.reset();
         transaction_ = std::move(*transaction);
-        may_detach_ = may_detach_deletions(transaction_, parts_.version);
+        may_detach_ = may_detach_deletions(transaction_, parts_.old);
     }
 
     // A command that cannot be read, or is denied: takes its index, and does nothing.
@@ -194,7 +185,7 @@ private:
         keys_.begin(index);
 
         while (const auto deleted = parts_.deleted_counts.take_due(clock)) digest(*deleted);
-        const bool portions = parts_.version >= kPortionsVersion;
+        const bool portions = !parts_.old.expires_all_at_once;
         // With key versions, an expiry never shares its revision with a command.
         const bool expires = !parts_.key_versions || header.kind != BatchKind::commands;
         if (expires && !expire_due(index, portions ? kKeysGoneAtOnce : SIZE_MAX, work))
@@ -286,9 +277,6 @@ private:
                 return pass_over(*std::move(denied), index, work);
         }
         if (!running_ && command.if_value && !fetch_for(command)) return std::nullopt;
-        if (!running_ && parts_.version < kVersions.newest &&
-            parts_.version < version_for(command, transaction_))
-            return pass_over(ConditionFailed{}, index, work);
         const bool writes_key =
             command.kind == CommandKind::set || command.kind == CommandKind::erase;
         if (writes_key && !keys_.ready(command.key, work)) {
@@ -400,7 +388,7 @@ private:
     std::optional<CommandOutcome> change_quota(const Command& command, Work& work) {
         if (!running_) running_ = execute_on_store(command, caller_, keys_);
         std::optional<CommandOutcome> outcome = running_->go_on(work);
-        if (outcome && parts_.version >= kKnowsAlarms) parts_.quotas.convert_mark(origin_);
+        if (outcome && !parts_.old.quota_marks) parts_.quotas.convert_mark(origin_);
         return outcome;
     }
 
@@ -467,7 +455,7 @@ private:
         const Duration life = std::chrono::milliseconds(command.ttl_ms);
         std::uint64_t id = parts_.sessions.fresh_id(parts_.incarnation.id, index);
         // A client may have chosen this id for a lease.
-        while (parts_.version >= kKnowsKeyVersions && parts_.leases.find(id)) do
+        while (!parts_.old.session_ids_ignore_leases && parts_.leases.find(id)) do
                 id = id % (kIndexEnd - 1) + 1;
             while (parts_.sessions.owner(id));
         sessions_ended(
@@ -482,7 +470,7 @@ private:
         const auth::Keyring::Occasion occasion{
             LogIndex(index), command.author.time(), caller_,
             configuration ? configuration->voters() : std::vector<NodeId>(),
-            configuration ? signer_retention(*configuration) : auth::SignerRetention()};
+            configuration ? signer_retention(*configuration, parts_.old) : auth::SignerRetention()};
         std::optional<auth::Rejection> rejection;
         if (change.action == auth::Action::account)
             rejection = parts_.keyring.apply(change.account, occasion);
@@ -519,9 +507,6 @@ private:
         digest(command.seq);
         digest(outcome.index());
     }
-
-    // Of the cluster, from which on no batch lets more go than a portion.
-    static constexpr std::uint32_t kPortionsVersion = 2;
 
     CommandTarget& target_;
     KvParts& parts_;
@@ -564,7 +549,7 @@ bool BatchExecution::go_on(const Batch& batch, std::vector<CommandOutcome>* outc
         progress.configuration = {batch.header.first, batch.body};
         parts_.read_configuration();
         parts_.machine.follow(progress.configuration);
-        if (parts_.version >= kKnowsAlarms) parts_.quotas.convert_mark(batch.header.leader);
+        if (!parts_.old.quota_marks) parts_.quotas.convert_mark(batch.header.leader);
         const Incarnation& now = parts_.incarnation;
         if (now.since == batch.header.first && now.cause != Incarnation::Cause::formed)
             executor_->begin_incarnation(batch.header.first.value);

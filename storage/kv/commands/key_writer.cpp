@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "storage/kv/commands/key_writer.hpp"
 
-#include "messages/raft/versions.hpp"
 #include "storage/kv/deletion/long_deletion.hpp"
 
 namespace raftbus {
@@ -117,7 +116,6 @@ ChangeRecord::Leased KeyWriter::lease_of(std::string_view key, KvFound& found) c
     if (!id) return {};
     const Leases::Lease& lease = *parts.leases.find(id);
     found.expires_at = lease.expires_at;
-    if (parts.version < kKnowsBounds) return {};  // Older releases cannot read a lease in a record.
     found.lease = id;
     return {id, lease.ttl_ms, lease.owner, parts.sessions.owner(id).has_value()};
 }

@@ -2,7 +2,7 @@
 // lease_expiry: chooses which leases and keys of leases expire before one batch.
 //
 // A lease expires in one piece if it is small enough. A larger one loses a portion of its keys with
-// each batch. From kKnowsBounds on, small leases do not wait for large ones.
+// each batch. Small leases do not wait for large ones.
 //
 // Owns: that choice, which depends only on the state and not on the turns. Must not know: how keys
 // are deleted.
@@ -10,7 +10,6 @@
 
 #include <cstdint>
 
-#include "messages/raft/versions.hpp"
 #include "storage/kv/metadata/parts.hpp"
 
 namespace raftbus {
@@ -23,7 +22,7 @@ public:
     // Returns the lease that loses its first key next, or that ends if it has no key; 0 if nothing
     // more expires. The caller does that and calls done(), or asks again in a later turn.
     std::uint64_t next() {
-        return parts_.version >= kKnowsBounds ? next_small_first() : next_due();
+        return parts_.old.expires_leases_in_order ? next_due() : next_small_first();
     }
     void done(bool lease_ended) {
         ++gone_;

@@ -3,21 +3,20 @@
 //
 // A lease must not end early, because its holder may rely on a lock. So when its session is evicted
 // from memory, the lease keeps the session's highest number, and the next write opens the session
-// again. Only the remembered outcomes are lost. All of this holds from kKnowsBounds on.
+// again. Only the remembered outcomes are lost.
 // Must not know: commands.
 #pragma once
 
 #include <cstdint>
 #include <optional>
 
-#include "messages/raft/versions.hpp"
 #include "storage/kv/metadata/parts.hpp"
 
 namespace raftbus {
 
 // Lets the leases of these sessions, which were just removed, stand in for them.
 inline void keep_leased_sessions(const Sessions::Ended& ended, KvParts& parts) {
-    if (parts.version < kKnowsBounds) return;
+    if (parts.old.sessions_ignore_leases) return;
     for (const Sessions::Last& session : ended)
         if (parts.leases.alive(session.id, parts.progress.clock))
             parts.leases.set_evicted(session.id, session.newest);
@@ -44,7 +43,7 @@ inline std::optional<Sessions::Ended> reopen_session(std::uint64_t session, std:
 
 // Ends all sessions, and with them their leases.
 inline void end_all_sessions(KvParts& parts) {
-    if (parts.version >= kKnowsBounds)
+    if (!parts.old.sessions_ignore_leases)
         for (const std::uint64_t id : parts.leases.ids())
             if (parts.sessions.owner(id) || lease_of_evicted(id, parts))
                 parts.leases.end(id, parts.progress.clock);

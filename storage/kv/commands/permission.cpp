@@ -118,8 +118,7 @@ std::optional<Denied> denial(const Command& command, const Transaction& transact
         auth::Needs needs = keyring.needs(caller);
         if (user != 0) add_needs(command, transaction, needs);
         // Any other user may read what it may write.
-        if (user == Leases::kAnyAccount && command.if_revision &&
-            parts.version >= kKnowsGuardPermissions)
+        if (user == Leases::kAnyAccount && command.if_revision && !parts.old.unchecked_guards)
             needs.read(command.key);
         if (user == Leases::kAnyAccount && command.kind == CommandKind::transaction)
             add_needs_of_leases(transaction, parts.leases, needs);

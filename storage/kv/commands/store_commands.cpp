@@ -71,7 +71,7 @@ private:
         if (all >= limit) return Obstructed{Obstacle::too_many_leases, limit};
         const std::uint32_t user = lease_user(caller_, parts_.keyring);
         const std::uint64_t own = parts_.leases.owned_by(user);
-        if (user == 0 || parts_.version < kKnowsBounds || auth::within_fair_share(own, all, limit))
+        if (user == 0 || parts_.old.no_lease_shares || auth::within_fair_share(own, all, limit))
             return std::nullopt;
         return Obstructed{Obstacle::lease_share, limit, own};
     }
@@ -156,14 +156,13 @@ private:
         renewed_.ttl_ms.resize(numbers_.size());
         order_.resize(numbers_.size());
         std::iota(order_.begin(), order_.end(), std::size_t{0});
-        if (parts_.version >= kKnowsBounds)
+        if (!parts_.old.renews_in_request_order)
             std::ranges::sort(order_, {}, [&](std::size_t place) { return numbers_[place]; });
     }
 
     std::optional<CommandOutcome> renew(Work& work) {
         const std::uint32_t user = lease_user(caller_, parts_.keyring);
-        const bool checks_keys =
-            user == Leases::kAnyAccount && parts_.version >= kKnowsRenewalPermissions;
+        const bool checks_keys = user == Leases::kAnyAccount && !parts_.old.unchecked_renewals;
         if (order_.empty()) begin_renewal();
         for (; next_ < order_.size(); ++next_) {
             if (!work.left()) return std::nullopt;
@@ -188,7 +187,8 @@ private:
     // A REVOKE deletes keys, so its author must be allowed to write each of them. False: not done
     // yet.
     bool check_permissions(const Leases::Lease& lease, Work& work) {
-        if (checked_all_ || parts_.version < kKnowsBounds || !lease_user(caller_, parts_.keyring))
+        if (checked_all_ || parts_.old.unchecked_revocations ||
+            !lease_user(caller_, parts_.keyring))
             return true;
         auth::Needs needs = parts_.keyring.needs(caller_);
         for (auto key = lease.keys.upper_bound(checked_); key != lease.keys.end() && needs.met();

@@ -57,10 +57,10 @@ bool nests_properly(std::span<const TransactionStep> steps, std::uint32_t& group
     return true;
 }
 
-bool nests_properly(const Transaction& transaction, std::size_t levels = client::kTxnNestingMax) {
+bool nests_properly(const Transaction& transaction) {
     std::uint32_t groups = 0;
-    return nests_properly(transaction.then, groups, levels) &&
-           nests_properly(transaction.otherwise, groups, levels) &&
+    return nests_properly(transaction.then, groups, client::kTxnNestingMax) &&
+           nests_properly(transaction.otherwise, groups, client::kTxnNestingMax) &&
            (groups == 0 || !transaction.alone) &&
            std::ranges::all_of(transaction.conditions, [&](const TransactionCondition& one) {
                return one.group <= groups;
@@ -263,7 +263,7 @@ public:
         if (!get(step.key) || !get(step.value) || !get(step.ttl_ms) || step.ttl_ms > kIndexEnd ||
             !get(step.end) || !get(step.limit) || !get(step.keys_only))
             return false;
-        if (info_of(step.kind).since >= kKnowsKeyVersions && size != kExtendedStepFields)
+        if (info_of(step.kind).has(StepInfo::kExtended) && size != kExtendedStepFields)
             return false;
         if (size == kStepFields) return true;
         if (size != kLongStepFields && size != kTtlStepFields && size != kExtendedStepFields)
@@ -283,7 +283,8 @@ public:
     bool get(std::vector<T>& all) {
         std::uint64_t size;
         if (!array(size) || size > kStoredPartsMax) return false;
-        all.reserve(std::min<std::uint64_t>(size, client::kPlainTxnPartsMax));
+        constexpr std::uint64_t kReservedMax = 128;  // The size is not verified yet.
+        all.reserve(std::min<std::uint64_t>(size, kReservedMax));
         for (; size > 0; --size)
             if (!get(all.emplace_back())) return false;
         return true;
@@ -301,27 +302,6 @@ std::string sequence_key(std::string_view key, std::uint64_t revision) {
     static_assert(kIndexEnd <= 10'000'000'000'000'000, "every revision fits into the digits");
     const std::string digits = std::to_string(revision);
     return std::string(key).append(client::kSequenceDigits - digits.size(), '0') + digits;
-}
-
-std::uint32_t Transaction::min_version() const {
-    if (std::ranges::any_of(then, &TransactionStep::up_to_limit) ||
-        std::ranges::any_of(otherwise, &TransactionStep::up_to_limit))
-        return kKnowsWholePages;
-    if (then.size() + otherwise.size() > client::kShallowTxnNestingMax &&
-        !nests_properly(*this, client::kShallowTxnNestingMax))
-        return kKnowsDeepTransactions;
-    if (std::max({conditions.size(), then.size(), otherwise.size()}) > client::kTxnPartsMax)
-        return kKnowsLargeTransactions;
-    if (std::ranges::any_of(conditions, &TransactionCondition::extended) ||
-        std::ranges::any_of(then, &TransactionStep::extended) ||
-        std::ranges::any_of(otherwise, &TransactionStep::extended))
-        return kKnowsKeyVersions;
-    std::uint32_t version = 0;
-    for (const auto* steps : {&then, &otherwise})
-        for (const TransactionStep& step : *steps)
-            version =
-                std::max(version, step.uses_ttl_field() ? kKnowsBounds : info_of(step.kind).since);
-    return version;
 }
 
 std::uint32_t Transaction::groups() const {

@@ -26,12 +26,10 @@ enum class StepKind : std::uint8_t {
     erase,
     get,
     scan,
-    // Since kKnowsLeases:
     erase_range,
     count,
     increment,
     append,
-    // Since kKnowsKeyVersions:
     touch,  // sets an existing key to the value that it has
     nested
 };
@@ -46,13 +44,11 @@ struct StepInfo {
         kHasValue = 1,     // the step carries a value, which a LOG reply shows
         kExpensive = 2,    // its work does not follow from its size, so the gateway paces it
         kReturnsSize = 4,  // the result of an update has the new value's size instead of the value
+        kExtended = 8,     // the log has the step only in its extended form
     };
     std::string_view name;  // in a LOG reply; empty: this release does not know the kind
     StepAction action = StepAction::get;
     unsigned flags = 0;
-    // In an older cluster version, the transaction has no effect. Only the gateway checks the
-    // version for the steps of kKnowsLeases.
-    std::uint32_t since = 0;
     constexpr bool has(Flag flag) const { return (flags & flag) != 0; }
 };
 [[gnu::always_inline]] constexpr StepInfo info_of(StepKind kind) {
@@ -68,8 +64,8 @@ struct StepInfo {
         case StepKind::count: return {"count", count, kExpensive};
         case StepKind::increment: return {"increment", update};
         case StepKind::append: return {"append", update, kHasValue | kExpensive | kReturnsSize};
-        case StepKind::touch: return {"touch", update, kExpensive, kKnowsKeyVersions};
-        case StepKind::nested: return {"txn", nest, 0, kKnowsKeyVersions};
+        case StepKind::touch: return {"touch", update, kExpensive | kExtended};
+        case StepKind::nested: return {"txn", nest, kExtended};
             // clang-format on
     }
     return {};
@@ -83,22 +79,18 @@ struct TransactionStep {
     std::optional<std::string_view> end;  // of a range: exclusive; nullopt: to the last key
     // scan: items. erase_range: keys; 0: all. append: bytes that the value may have.
     std::uint64_t limit = 0;
-    bool keys_only = false;  // scan
-    // Since kKnowsLeases:
-    std::uint64_t lease = 0;  // set; 0: none
-    std::int64_t by = 0;      // increment
-    bool previous = false;    // set, erase: the result tells what the key held
-    bool sequence = false;    // set: see sequence_key()
-    bool reverse = false;     // scan
-    // Since kKnowsBounds:
-    bool keep_ttl = false;  // set: the key keeps its expiry time or its lease
-    bool with_ttl = false;  // get: the result has the key's remaining time and its lease
-    // Since kKnowsKeyVersions:
+    bool keys_only = false;     // scan
+    std::uint64_t lease = 0;    // set; 0: none
+    std::int64_t by = 0;        // increment
+    bool previous = false;      // set, erase: the result tells what the key held
+    bool sequence = false;      // set: see sequence_key()
+    bool reverse = false;       // scan
+    bool keep_ttl = false;      // set: the key keeps its expiry time or its lease
+    bool with_ttl = false;      // get: the result has the key's remaining time and its lease
     bool with_version = false;  // The keys in the result have their origins and leases.
     bool existing = false;      // set, touch: the transaction is refused if the key is absent.
     bool whole = false;         // scan: it returns all keys, or the transaction is refused.
     client::Nested nested = {};
-    // Since kKnowsWholePages:
     bool up_to_limit = false;  // `whole` applies only to the first `limit` keys.
     bool operator==(const TransactionStep&) const = default;
 
@@ -132,8 +124,6 @@ struct Transaction {
     bool alone = false;
     bool operator==(const Transaction&) const = default;
 
-    // The oldest cluster version that executes the steps of both branches.
-    std::uint32_t min_version() const;
     // The number of nested transactions in both branches.
     std::uint32_t groups() const;
 };

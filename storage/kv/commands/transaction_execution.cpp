@@ -5,18 +5,12 @@
 #include <utility>
 
 #include "messages/crc32c.hpp"
-#include "messages/raft/versions.hpp"
 #include "storage/kv/commands/transaction_plan.hpp"
 #include "storage/kv/deletion/long_deletion.hpp"
 #include "storage/kv/metadata/key_ttl.hpp"
 
 namespace raftbus {
 namespace {
-
-// Of the cluster, from which on all that scans read counts against bytes_max, even values that they
-// do not return; and the bytes that GETs would return are added up only until they are too many.
-constexpr std::uint32_t kCountsVersion = 2;
-constexpr std::uint64_t kWholeValuesBytesMax = 32 << 20;  // in the notes on one transaction
 
 bool holds_for(const TransactionCondition& condition, const std::optional<KvFound>& found) {
     if (condition.value) return found && found->value == *condition.value;
@@ -54,11 +48,11 @@ public:
     TransactionExecution(const Command& command, Transaction transaction, KeyWriter& keys)
         : command_(command),
           transaction_(std::move(transaction)),
-          may_detach_(may_detach_deletions(transaction_, keys.parts.version)),
+          may_detach_(may_detach_deletions(transaction_, keys.parts.old)),
           keys_(keys),
           target_(keys.target),
           revision_(keys.revision()),
-          counts_all_(keys.parts.version >= kCountsVersion),
+          counts_all_(!keys.parts.old.counts_only_returned_bytes),
           verdicts_(transaction_.groups() + 1, '1'),
           note_{revision_, OutcomeNote::Kind::transaction},
           budget_(keys.parts) {}
@@ -303,19 +297,8 @@ private:
         else
             reply_->updated(revision_, value);
         keys_.set(step.key, value, crc32c(value), lifetime_after(step, found));
-        note_computed(step.key, value);
-    }
-
-    // Older releases cannot read a note that refers to a run. As long as a node may be downgraded,
-    // notes hold whole values, unless one transaction would take too much memory that way.
-    void note_computed(std::string_view key, std::string_view value) {
-        OutcomeNotes& notes = keys_.parts.outcome_notes;
-        const auto step = static_cast<std::uint32_t>(at_);
-        computed_bytes_ += value.size();
-        if (keys_.parts.version >= kKnowsBounds || computed_bytes_ > kWholeValuesBytesMax)
-            return notes.add_computed(revision_, step, key, value);
-        notes.add(
-            {.index = revision_, .kind = OutcomeNote::Kind::detail, .key = value, .step = step});
+        keys_.parts.outcome_notes.add_computed(revision_, static_cast<std::uint32_t>(at_), step.key,
+                                               value);
     }
 
     // ---- steps on ranges
@@ -349,7 +332,7 @@ private:
             reply_->erased_all(revision_, erasure_->erased());
             keys_.parts.deleted_counts.add(
                 keys_.parts.progress.clock,
-                std::min(erasure_->erased(), DeletedCounts::keys_max(keys_.parts.version)));
+                std::min(erasure_->erased(), DeletedCounts::keys_max(keys_.parts.old)));
         }
         erasure_.reset();
         return true;
@@ -459,9 +442,8 @@ private:
     std::optional<TransactionPlan> plan_;            // once the branch is chosen
     std::optional<client::TxnReplyWriter> reply_;    // once the plan has found nothing in the way
     OutcomeNote note_;
-    WalkBudget budget_;                 // of the conditions
-    std::uint32_t erases_ = 0;          // steps that delete one key, so far
-    std::uint64_t computed_bytes_ = 0;  // of the results of INCREMENTs and APPENDs so far
+    WalkBudget budget_;         // of the conditions
+    std::uint32_t erases_ = 0;  // steps that delete one key, so far
     std::uint64_t bytes_left_ = 0, items_left_ = 0;
 
     // Of the condition or step under way.

@@ -58,7 +58,7 @@ std::vector<KeyInterval> spared_by(std::span<const TransactionStep> steps, KeyIn
 }  // namespace
 
 WalkBudget::WalkBudget(const KvParts& parts)
-    : limit_(parts.version >= kKnowsBounds ? parts.limits.walked_keys_max : UINT64_MAX) {}
+    : limit_(parts.old.unbounded_transactions ? UINT64_MAX : parts.limits.walked_keys_max) {}
 
 std::optional<Obstructed> WalkBudget::obstacle() const {
     if (sum_ - largest_ <= limit_) return std::nullopt;
@@ -97,7 +97,7 @@ bool TransactionPlan::plan(const TransactionStep& step, Work& work) {
     if (returns || counts || needs_key || step.action() == StepAction::update)
         held = before(step, work);
     if (!held) return false;
-    if (needs_key && !held->size && !(obstacle_ && parts.version >= kKnowsLeaseBeforeKey))
+    if (needs_key && !held->size && (!obstacle_ || parts.old.reports_key_before_lease))
         obstacle_ = {.by = Obstacle::key_not_found, .subject = Obstructed::subject_of(step.key)};
     if (returns) bytes_ += held->size.value_or(0);
     written_.push_back(after(step, *held));
@@ -160,7 +160,7 @@ bool TransactionPlan::measure_whole(const TransactionStep& step, Work& work) {
 void TransactionPlan::count_written(std::uint64_t bytes) {
     const std::uint64_t limit = keys_.parts.limits.written_bytes_max;
     written_bytes_ += bytes;
-    if (!obstacle_ && written_bytes_ > limit && keys_.parts.version >= kKnowsBounds)
+    if (!obstacle_ && written_bytes_ > limit && !keys_.parts.old.unbounded_transactions)
         obstacle_ = {Obstacle::too_much_written, limit, written_bytes_};
 }
 

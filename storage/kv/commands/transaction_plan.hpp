@@ -31,7 +31,7 @@ public:
         sum_ += keys;
         largest_ = std::max(largest_, keys);
     }
-    // False before kKnowsBounds.
+    // False under OldRules::unbounded_transactions.
     bool limited() const { return limit_ != UINT64_MAX; }
     bool used() const { return sum_ > 0; }
     std::optional<Obstructed> obstacle() const;

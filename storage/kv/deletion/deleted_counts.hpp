@@ -7,9 +7,9 @@
 #include <map>
 #include <optional>
 
-#include "messages/raft/versions.hpp"
 #include "messages/types.hpp"
 #include "storage/kv/numbers.hpp"
+#include "storage/old/old_rules.hpp"
 
 namespace raftbus {
 
@@ -17,8 +17,8 @@ class DeletedCounts {
 public:
     // A deletion counts with at most this many keys, so that its count is known soon after its
     // beginning, however long it runs.
-    static std::uint64_t keys_max(std::uint32_t version) {
-        return version >= kKnowsCappedDeletions ? 10'000 : UINT64_MAX;
+    static std::uint64_t keys_max(const OldRules& old) {
+        return old.digests_whole_counts ? UINT64_MAX : 10'000;
     }
     // Counts keys of the deletion that began at `clock`. It may be called again with further keys.
     void add(WallTime clock, std::uint64_t keys) { by_minute_[minute_of(clock)] += keys; }

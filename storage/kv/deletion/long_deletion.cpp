@@ -1,17 +1,16 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "storage/kv/deletion/long_deletion.hpp"
 
-#include "messages/raft/versions.hpp"
 #include "storage/values/index.hpp"
 
 namespace raftbus {
 
-bool may_detach_deletions(const Transaction& transaction, std::uint32_t version) {
+bool may_detach_deletions(const Transaction& transaction, const OldRules& old) {
     const auto deletes_all = [](const TransactionStep& step) {
         return step.kind == StepKind::erase_range && step.limit == 0;
     };
     const bool plain = transaction.alone && transaction.conditions.empty();
-    return version >= (plain ? kKnowsLongDeletions : kKnowsLongTransactions) &&
+    return !(plain ? old.no_long_deletions : old.no_long_transactions) &&
            (std::ranges::any_of(transaction.then, deletes_all) ||
             std::ranges::any_of(transaction.otherwise, deletes_all));
 }
@@ -44,7 +43,7 @@ std::optional<Transacted> LongDeletion::go_on(ChangeSink* changes, Work& work) {
     if (pauses_left_ > 0) --pauses_left_;
     const bool done = erasure_->go_on(keys_, work);
     KvParts& parts = keys_.parts;
-    const std::uint64_t counted_max = DeletedCounts::keys_max(parts.version);
+    const std::uint64_t counted_max = DeletedCounts::keys_max(parts.old);
     if (!counted_ && (done || erasure_->erased() >= counted_max)) {
         parts.deleted_counts.add(began_, std::min(erasure_->erased(), counted_max));
         counted_ = true;
@@ -59,7 +58,7 @@ std::optional<Transacted> LongDeletion::go_on(ChangeSink* changes, Work& work) {
 
 bool LongDeletion::is_retry(const Command& command) const {
     return has_own_number(command) && command.kind == CommandKind::transaction &&
-           may_detach_deletions(read_transaction(command.value).value(), keys_.parts.version);
+           may_detach_deletions(read_transaction(command.value).value(), keys_.parts.old);
 }
 
 bool LongDeletion::vacates(FileNumber file, const ValueIndex& index) {

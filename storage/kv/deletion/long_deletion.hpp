@@ -15,14 +15,15 @@
 
 #include "storage/kv/deletion/conflicts.hpp"
 #include "storage/kv/deletion/range_erasure.hpp"
+#include "storage/old/old_rules.hpp"
 
 namespace raftbus {
 
 class ValueIndex;
 
-// Returns true if the transaction's unlimited range deletions may be detached in that cluster
-// version. Its reply is then not part of the digest, whether or not a node detaches them.
-bool may_detach_deletions(const Transaction& transaction, std::uint32_t version);
+// Returns true if the transaction's unlimited range deletions may be detached under these rules.
+// Its reply is then not part of the digest, whether or not a node detaches them.
+bool may_detach_deletions(const Transaction& transaction, const OldRules& old);
 
 // Writes the number of deleted keys into the eight bytes of the reply that end at `end`.
 Transacted with_deleted_count(const Transacted& outcome, std::size_t end, std::uint64_t deleted);

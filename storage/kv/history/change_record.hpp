@@ -25,7 +25,6 @@ struct HistoryValue {
 // The two values of a change, as far as they are in value files.
 struct ChangePlaces {
     HistoryValue before, value;
-    bool may_refer = false;     // The cluster version allows a stored segment to refer to `value`.
     bool vacates_file = false;  // A long deletion removes most values of the file of `before`.
 };
 
@@ -33,7 +32,7 @@ struct ChangePlaces {
 struct ChangeRecord {
     // The lease that a key had.
     struct Leased {
-        std::uint64_t id = 0;  // 0 means no lease, or that the record is older than kKnowsBounds.
+        std::uint64_t id = 0;  // 0 means no lease, or that the record is of cluster version 8.
         std::uint64_t ttl_ms = 0, owner = 0;
         bool session = false;  // The lease is also a session.
     };

@@ -66,8 +66,7 @@ std::uint64_t HistoryPage::append(const ChangeRecord& record, const ChangePlaces
                      places.vacates_file ? FileClaim::vacated : FileClaim::none);
     }
     if (record.value) {
-        append_value(*record.value, places.value,
-                     places.may_refer ? FileClaim::written : FileClaim::none);
+        append_value(*record.value, places.value, FileClaim::written);
         append_sized(records, record.traceparent);
     }
 

@@ -18,7 +18,7 @@ struct CommandLimits {
     std::uint64_t portion_before_commands = 100;
     std::uint64_t portion_otherwise = 1'000;
 
-    // These two hold for each transaction from kKnowsBounds on.
+    // These two hold for each transaction.
     // Bytes of the values that its steps write. An APPEND counts the whole resulting value.
     std::uint64_t written_bytes_max = 1 << 30;
     // Keys that its conditions on prefixes and its COUNTs visit, besides its largest range.

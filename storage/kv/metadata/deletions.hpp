@@ -31,8 +31,8 @@ public:
 
     // Deletions are added from this revision on. Only the first call counts.
     void begin_at(std::uint64_t revision) { begun_ = begun_.value_or(revision); }
-    // From kKnowsBounds on, a deletion replaces only its own part of an older interval. Before, the
-    // intervals that it touched became one, so a wide interval stayed new for ever.
+    // From cluster version 9 on, a deletion replaces only its own part of an older interval.
+    // Before, the intervals that it touched became one, so a wide interval stayed new for ever.
     void split_intervals(bool split) { split_ = split; }
     // Keys from `first` to `last`, inclusive, were deleted. Revisions never fall.
     void add(std::string_view first, std::string_view last, std::uint64_t revision);

@@ -7,7 +7,6 @@
 #include "messages/check.hpp"
 #include "messages/msgpack/reader.hpp"
 #include "messages/protocol/protocol.hpp"
-#include "messages/raft/versions.hpp"
 #include "storage/kv/commands/packer.hpp"
 
 namespace raftbus {
@@ -19,7 +18,7 @@ enum OutcomeKind : std::uint8_t {
     kConditionFailed,
     kTransacted,
     kAnswerTooLarge,
-    kObstructedWithText,  // before kKnowsBounds
+    kObstructedWithText,  // See OldRules::refusals_as_text.
     kObstructed
 };
 
@@ -95,7 +94,7 @@ Version8Refusal in_version_8(const Obstructed& refusal) {
 
 }  // namespace
 
-std::string encode_outcome(const CommandOutcome& outcome, std::uint32_t version) {
+std::string encode_outcome(const CommandOutcome& outcome, const OldRules& rules) {
     if (const auto* written = std::get_if<Written>(&outcome)) return encode_written(*written);
     std::string bytes;
     Sink sink{bytes};
@@ -115,7 +114,7 @@ std::string encode_outcome(const CommandOutcome& outcome, std::uint32_t version)
     } else if (const auto* large = std::get_if<AnswerTooLarge>(&outcome)) {
         begin(kAnswerTooLarge, 2);
         packer.pack_uint64(large->bytes).pack_uint64(large->limit);
-    } else if (refusal && version < kKnowsBounds) {
+    } else if (refusal && rules.refusals_as_text) {
         const Version8Refusal old = in_version_8(*refusal);
         begin(kObstructedWithText, 2);
         packer.pack_uint8(static_cast<std::uint8_t>(old.by));

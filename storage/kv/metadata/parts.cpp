@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "storage/kv/metadata/parts.hpp"
 
-#include "messages/raft/versions.hpp"
 #include "storage/disk/disk.hpp"
 #include "storage/kv/numbers.hpp"
 #include "storage/kv/table.hpp"
@@ -33,14 +32,15 @@ void KvParts::read_configuration() {
     const auto read = decode_configuration(progress.configuration.body.view());
     if (!read) return;
     version = read->version;
+    old = OldRules{version};
     incarnation = read->incarnation;
-    sessions.set_version(version);
-    deletions.split_intervals(version >= kKnowsBounds);
-    if (version >= kKnowsLeases) deletions.begin_at(progress.configuration.index.value);
+    sessions.set_rules(old);
+    deletions.split_intervals(!old.merges_deleted_intervals);
+    if (!old.lacks_later_parts) deletions.begin_at(progress.configuration.index.value);
 }
 
 bool KvParts::tracks_last_change() const {
-    return key_versions && version >= kKnowsLastChange;
+    return key_versions && !old.no_last_change;
 }
 
 std::uint64_t KvParts::unflushed_bytes() const {
@@ -107,13 +107,12 @@ void KvParts::load(const std::function<void(char space, const UseStoredNote& use
 }
 
 void KvParts::note_whole(KvTable& table) const {
-    if (version < kKnowsLeases) return;
+    if (old.lacks_later_parts) return;
     table.note(std::string(1, kSettingsSpace), encode_settings(settings));
     table.note(std::string(1, Quotas::kSpace), quotas.encode());
-    if (version >= kKnowsAlarms)
-        table.note(std::string(Quotas::kAlarmsNote), quotas.encode_alarms());
+    if (!old.quota_marks) table.note(std::string(Quotas::kAlarmsNote), quotas.encode_alarms());
     table.note(std::string(1, Deletions::kSpace), deletions.encode());
-    if (version >= kKnowsLongDeletions)
+    if (!old.no_long_deletions)
         table.note(std::string(1, DeletedCounts::kSpace), deleted_counts.encode());
     if (key_versions)
         table.note(std::string(1, KeyRuns::kSpace),

@@ -25,6 +25,7 @@
 #include "storage/kv/metadata/sessions.hpp"
 #include "storage/kv/progress.hpp"
 #include "storage/machine/machine_state.hpp"
+#include "storage/old/old_rules.hpp"
 
 namespace raftbus {
 
@@ -61,6 +62,7 @@ struct KvParts {
     std::shared_ptr<LongDeletion> deletion;  // The deletion that has done so; null if none is left.
     // From the configuration. One that cannot be read leaves them as they are.
     std::uint32_t version = 1;
+    OldRules old;
     Incarnation incarnation;
 
     // Returns true if a write must know what the key held.

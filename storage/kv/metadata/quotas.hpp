@@ -62,7 +62,7 @@ public:
     static constexpr char kSpace = 'q';
     std::string encode() const;
     bool load(std::string_view content);
-    // Since kKnowsAlarms, a second note follows. It is empty without a backend quota and alarms.
+    // A second note follows, which is empty without a backend quota and alarms.
     static constexpr std::string_view kAlarmsNote = "qa";
     std::string encode_alarms() const;
     bool load_alarms(std::string_view content);

@@ -6,7 +6,6 @@
 #include <functional>
 
 #include "messages/msgpack/reader.hpp"
-#include "messages/raft/versions.hpp"
 #include "storage/kv/commands/packer.hpp"
 #include "storage/kv/metadata/outcome_codec.hpp"
 #include "storage/kv/numbers.hpp"
@@ -20,18 +19,16 @@ constexpr std::uint64_t kSessionCost = 256;
 constexpr std::uint64_t kOutcomeCost = 64;
 // A session with more bytes of outcomes than this loses its outcomes before others do.
 constexpr std::uint64_t kHeavyBytes = 64 << 10;
-// From this cluster version on, the bytes of all sessions are limited.
-constexpr std::uint32_t kBoundedVersion = 2;
 
 }  // namespace
 
-void Sessions::set_version(std::uint32_t version) {
-    const bool reorders = version_ < kKnowsBounds && version >= kKnowsBounds;
-    version_ = version;
+void Sessions::set_rules(const OldRules& old) {
+    const bool reorders = old_.renews_in_request_order && !old.renews_in_request_order;
+    old_ = old;
     if (reorders) sort_by_use();
 }
 
-// The stored form determines this order. Before kKnowsBounds, a running node kept the sessions of
+// The stored form determines this order. Under the old rules, a running node kept the sessions of
 // one renewal in the order of the request.
 void Sessions::sort_by_use() {
     for (auto& [owner, share] : shares_)
@@ -163,7 +160,7 @@ Sessions::Verdict Sessions::use(std::uint64_t id, std::uint64_t seq, std::uint64
 Sessions::Ended Sessions::remember(std::uint64_t id, std::uint64_t seq,
                                    const CommandOutcome& outcome) {
     Session& session = *by_id_.at(id);
-    std::string bytes = encode_outcome(outcome, version_);
+    std::string bytes = encode_outcome(outcome, old_);
     session.bytes += bytes.size();
     session.newest = std::max(session.newest, seq);
     const bool fresh = session.outcomes.add(seq, std::move(bytes));
@@ -179,7 +176,7 @@ void Sessions::amend(std::uint64_t id, std::uint64_t seq, const CommandOutcome& 
     for (auto& [number, remembered] : found->second->outcomes) {
         if (number != seq || remembered.empty()) continue;
         changing(id);
-        std::string bytes = encode_outcome(outcome, version_);
+        std::string bytes = encode_outcome(outcome, old_);
         CHECK(bytes.size() == remembered.size(), "the limits have counted the old size");
         remembered = std::move(bytes);
     }
@@ -205,7 +202,7 @@ void Sessions::count(Session& session) {
 // Spares what was remembered last. That the numbers were executed is not forgotten.
 Sessions::Ended Sessions::forget_beyond_all(std::uint64_t kept) {
     Ended gone;
-    while (version_ >= kBoundedVersion && bytes_ > limits_.bytes_max) {
+    while (!old_.unbounded_sessions && bytes_ > limits_.bytes_max) {
         CHECK(!shares_.empty(), "only what sessions hold is counted");
         if (!heavy_.empty() && heavy_.begin()->second != kept) {
             Session& session = *by_id_.at(heavy_.begin()->second);

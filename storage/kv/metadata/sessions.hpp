@@ -24,6 +24,7 @@
 #include "messages/local/local.hpp"
 #include "storage/kv/metadata/session_outcomes.hpp"
 #include "storage/kv/work.hpp"
+#include "storage/old/old_rules.hpp"
 
 namespace raftbus {
 
@@ -71,8 +72,8 @@ public:
         const auto found = by_id_.find(id);
         return found == by_id_.end() ? std::nullopt : std::optional(found->second->owner);
     }
-    // These two do nothing if there is no such session. The first counts as a use of it. From
-    // kKnowsBounds on, one command must use its sessions in the order of their ids.
+    // These two do nothing if there is no such session. The first counts as a use of it. One
+    // command must use its sessions in the order of their ids.
     void keep_alive(std::uint64_t id, std::uint64_t index, WallTime clock) {
         if (const auto found = by_id_.find(id); found != by_id_.end())
             touch(found->second, index, clock);
@@ -82,8 +83,8 @@ public:
     }
     // Removes all.
     void clear();
-    // Sets the cluster version, which never falls.
-    void set_version(std::uint32_t version);
+    // Sets the rules of the cluster version, which never falls.
+    void set_rules(const OldRules& old);
 
     // Removes the sessions that were not used for their lifetime, in the order of their ends, until
     // `gone` has `most` of them. False: not done yet; go on in a later turn.
@@ -171,7 +172,7 @@ private:
     // Those with many bytes of outcomes: the index of their last use, and their id.
     absl::btree_set<std::pair<std::uint64_t, std::uint64_t>> heavy_;
     std::uint64_t bytes_ = 0;
-    std::uint32_t version_ = 1;
+    OldRules old_;
 };
 
 }  // namespace raftbus

@@ -16,6 +16,7 @@
 #include "storage/kv/rocksdb/file_format.hpp"
 #include "storage/kv/rocksdb/segment_files.hpp"
 #include "storage/kv/rocksdb/state_files.hpp"
+#include "storage/old/attached_values.hpp"
 #include "storage/values/packed_values.hpp"
 #include "storage/values/transfer.hpp"
 

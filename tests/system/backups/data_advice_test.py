@@ -208,7 +208,7 @@ class OtherClusters(WithClusters):
 
     def test_a_refusal_that_cluster_version_8_has_stored(self):
         cluster = Cluster(1)
-        cluster.node(1).hooks = {"RAFTBUS_FAKE_VERSIONS": "1..8"}
+        cluster.node(1).hooks = {"RAFTBUS_FAKE_VERSIONS": "8"}
         self.enterContext(cluster).wait_until_ready()
         self.cli(cluster, "set", "saved", "v")
         eventually(lambda: cluster.ask(1, "QUOTA", prefix="", keys_max=1)["ok"], "the cluster has its version")

@@ -18,10 +18,11 @@ SMALL = ["--segment-bytes", "1MiB", "--flush-bytes", "1MiB", "--log-keep-bytes",
 class FullDisks:
     """A cluster whose nodes' directories are on small file systems, one for each."""
 
-    def __init__(self, nodes=3, size=SIZE, options=(), reserve="4MiB"):
+    def __init__(self, nodes=3, size=SIZE, options=(), reserve="4MiB", prepare=lambda cluster: None):
         self.options = [*SMALL, "--disk-reserve", reserve, *options]
         self.nodes = nodes
         self.size = size
+        self.prepare = prepare  # It gets the cluster before the first start.
 
     def __enter__(self):
         self.cluster = Cluster(self.nodes, options=self.options)
@@ -30,6 +31,7 @@ class FullDisks:
             directory.mkdir()
             subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={self.size}", "tmpfs", directory],
                            check=True)
+        self.prepare(self.cluster)
         self.cluster.start()
         return self
 

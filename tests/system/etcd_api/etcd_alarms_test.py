@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MPL-2.0
-"""Every member lists the same alarms, which are independent of an operator's quotas, and outlast an upgrade."""
+"""Every member lists the same alarms, which are independent of an operator's quotas."""
 
 import json
 import unittest
@@ -78,21 +78,6 @@ class Alarms(WithMembers):
         old.tool("backup", self.directory / "old.rbb")
         new.tool("restore", self.directory / "old.rbb")
         self.assertEqual((limits(new), error_of_put(new, "k1")), ([(None, 15_000)], NO_SPACE))
-
-    def test_a_manual_alarm_and_the_quota_outlast_the_upgrade(self):
-        new, old = members = [self.member(QUOTA) for _ in range(2)]
-        old.program, old.hooks = TEST_PROGRAM, {"RAFTBUS_FAKE_VERSIONS": "1..13"}
-        self.start(*members)
-        for upgrades in False, True:
-            alarms(new, action="ACTIVATE", alarm="NOSPACE")
-            if upgrades:
-                restart(old, members)
-                eventually(lambda: alarms(old) == alarms(new) != [], "the mark is converted")
-            self.assertEqual(error_of_put(new, "k0"), NO_SPACE)
-            self.assertIn("alarm:NOSPACE", new.ctl("alarm", "disarm"))
-            self.assertEqual(limits(new), [(None, 15_000)])
-        self.assertEqual([error_of_put(old, key) for key in ("k0", "k1")], [None, NO_SPACE])
-        self.expect(members, [(id_of(old), "NOSPACE")])
 
 
 if __name__ == "__main__":

@@ -12,7 +12,7 @@ import socket
 import subprocess
 import unittest
 
-from harness.cluster import PATIENCE, TEST_PROGRAM, eventually
+from harness.cluster import PATIENCE, eventually
 from harness.terminal import open_terminal
 from etcd_api.etcd_members import WithMembers, cluster_of, fetch
 from etcd_api.etcd_port import JsonClient
@@ -266,12 +266,6 @@ class PagesInTransactions(WithMembers):
         self.assertEqual(self.page(limit=99, keys_only=True), (list(range(36)), False))
         large = {"request_delete_range": {"key": "p/01", "range_end": "p/16"}}
         self.assertEqual(self.page(large, limit=17), ([0, *range(16, 32)], True))
-
-    def test_an_older_cluster_version_fails_instead_of_returning_a_short_page(self):
-        member = self.member()
-        member.program, member.hooks = TEST_PROGRAM, {"RAFTBUS_FAKE_VERSIONS": "1..13"}
-        self.fill(*self.start(member))
-        self.assertEqual((self.page(limit=1), self.page(limit=17)), (([0], True), 13))
 
 
 class Memory(WithMembers):

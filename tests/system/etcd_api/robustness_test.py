@@ -3,7 +3,7 @@
 
 The program in robustness/ sends the traffic, causes the faults and checks the recorded history.
 `tests/soak.sh robustness` runs many seeds, and also tests the checker with falsified histories.
-With RAFTBUS_OLD_BIN, the members begin with that release and are upgraded one by one.
+With RAFTBUS_OLD_BIN, the members begin with that release, which must be the previous one, and are upgraded one by one.
 """
 
 import os

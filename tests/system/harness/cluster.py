@@ -27,7 +27,7 @@ MODULE_ENVIRONMENT = {"PYTHONPATH": str(ROOT / "tests/system")}
 PROGRAM = os.environ.get("RAFTBUS_BIN") or str(ROOT / "build" / "raftbus")
 # The same with hooks for tests (docs/internals/development.md, "Faults to inject").
 TEST_PROGRAM = os.path.join(os.path.dirname(PROGRAM), "raftbus-test")
-NEWEST = 15  # version of the messages between nodes
+OLDEST, NEWEST = 14, 15  # the cluster versions that the program supports
 PATIENCE = 30  # seconds until "eventually" has failed
 _STEP = 0.01  # seconds between two looks
 _PR_SET_PDEATHSIG = 1

@@ -7,7 +7,6 @@ import unittest
 from harness.cluster import NEWEST, Cluster, eventually
 from harness.secure import SecureCluster
 from protocol.store_test import OnStore, op
-from upgrades.versions_test import pretend
 from protocol.watch_test import receive_events
 
 HOUR = 3_600_000
@@ -97,17 +96,6 @@ class AcrossFaults(unittest.TestCase):
             cluster.node(leader).kill()
             other = cluster.others(leader)[0]
             eventually(lambda: cluster.ask(other, "GET", key="k").get("found") is False, "the key expires")
-
-    def test_nothing_new_reaches_the_log_while_a_member_is_of_an_older_release(self):
-        cluster = Cluster()
-        pretend(cluster, 3, "1..7")  # the last version without leases
-        with cluster:
-            cluster.wait_until_ready()
-            for name, fields in [("LEASE", dict(ttl_ms=5)), ("DELETE", dict(prefix="k")),
-                                 ("SET", dict(key="k", value="", prev=True)),
-                                 ("TXN", dict(then=[op("GET", key="k")] * 129))]:
-                self.assertEqual(cluster.ask(1, name, **fields).get("error"), "UNSUPPORTED", name)
-            self.assertEqual(cluster.ask(1, "COUNT", prefix="")["count"], 0)
 
     def test_a_name_uses_only_its_own_leases_and_ranges(self):
         with SecureCluster(1) as cluster:

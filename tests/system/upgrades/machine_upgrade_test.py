@@ -7,7 +7,7 @@ RAFTBUS_OLD_MACHINE names raftbus-test-machine of that release.
 import os
 import unittest
 
-from harness.cluster import NEWEST, PROGRAM, Cluster, eventually
+from harness.cluster import NEWEST, OLDEST, PROGRAM, Cluster, eventually
 from user_machine.machines import COUNTER, MachineClient, run, with_machine
 
 OLD = os.environ.get("RAFTBUS_OLD_MACHINE")
@@ -46,6 +46,8 @@ class ReleasedMachine(unittest.TestCase):
         self.add()
 
     def test_a_rolling_upgrade_with_a_step_back_and_a_new_member(self):
+        if self.cluster.status(1)["speaks"][1] < OLDEST:
+            self.skipTest("only the previous release can be upgraded node by node")
         for program, number in (COUNTER, 1), (OLD, 1), (COUNTER, 1), (COUNTER, 2), (COUNTER, 3):
             self.restart(program, number)
             self.assertTrue(self.cluster.ask(number, "SNAPSHOT", timeout_ms=19_000)["ok"])

@@ -12,7 +12,7 @@ import os
 import threading
 import unittest
 
-from harness.cluster import NEWEST, PATIENCE, PROGRAM, eventually
+from harness.cluster import NEWEST, PROGRAM, eventually
 from etcd_api.etcd_port import EtcdCluster, JsonClient
 
 OLD = os.environ.get("RAFTBUS_OLD_BIN")
@@ -25,7 +25,7 @@ class RevisionUpgrade(unittest.TestCase):
     def setUp(self):
         self.cluster = EtcdCluster(version=13)
         for node in self.cluster.nodes.values():
-            node.program, node.hooks = (OLD, {}) if OLD else (PROGRAM, {"RAFTBUS_FAKE_VERSIONS": "1..13"})
+            node.program, node.hooks = (OLD, {}) if OLD else (PROGRAM, {"RAFTBUS_FAKE_VERSIONS": "13"})
         self.enterContext(self.cluster)
         self.seen = []  # The node and the revision of each response, in order.
         self.stop = threading.Event()
@@ -51,12 +51,11 @@ class RevisionUpgrade(unittest.TestCase):
             client.put("k")
         observer = self.enterContext(concurrent.futures.ThreadPoolExecutor(1)).submit(self.observe)
         self.addCleanup(self.stop.set)
+        self.assertGreater(len(self.wait_for_responses()), 1)
+        self.cluster.kill_all()
         for node in self.cluster.nodes.values():
-            self.assertGreater(len(self.wait_for_responses()), 1)
-            node.terminate()
-            node.process.wait(PATIENCE)
             node.program, node.hooks = PROGRAM, {}
-            self.cluster.start(node.number)
+        self.cluster.start()
         eventually(lambda: all((self.cluster.status(i) or {}).get("cluster_version") == NEWEST
                                for i in self.cluster.nodes), self.cluster.describe)
         self.wait_for_responses()  # The new version is now committed.

@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: MPL-2.0
-"""The rolling upgrade of docs/operations/upgrade.md: nodes change between an old release and this one
+"""The rolling upgrade of docs/operations/upgrade.md: nodes change between the previous release and this one
 while clients write.
 
 Owns: the writers, and the faults of the mixed cluster. RAFTBUS_OLD_BIN names the old program, which
 `tests/soak.sh upgrade` builds from old_releases.txt;
-without it this one pretends to know only version 1.
+without it this one pretends to know only the previous cluster version.
 RAFTBUS_MIXED_SECONDS: how long the mixed cluster lasts (default: each fault once).
 """
 
@@ -18,13 +18,13 @@ import time
 import unittest
 
 from harness.client import NoAnswer
-from harness.cluster import NEWEST, PATIENCE, PROGRAM, Cluster, eventually
+from harness.cluster import NEWEST, OLDEST, PATIENCE, PROGRAM, Cluster, eventually
 from harness.timing import FREQUENT_ELECTIONS
 
 OLD = os.environ.get("RAFTBUS_OLD_BIN")
 MIXED_SECONDS = float(os.environ.get("RAFTBUS_MIXED_SECONDS", "0"))
 SHORT_LOGS = ["--segment-bytes", "1MiB", "--log-keep-bytes", "1MiB", "--log-keep-entries", "100"]
-SIZES = [1, 10, 100, 5_000] * 4  # of a writer's values; from version 4 on the large stay in the log
+SIZES = [1, 10, 100, 5_000] * 4  # of a writer's values; the large ones stay in the log
 AT_REST = [(b"rest/%05d" % i, b"%d" % i) for i in range(1_000)]
 PASSING = {"TIMEOUT", "NO_LEADER", "BUSY"}
 # (the releases of n1 to n3, whether faults follow, the cluster's version, the last safe point in `status`)
@@ -86,6 +86,7 @@ class Upgrade(unittest.TestCase):
         for number in self.releases:
             self.install(number, "old")
         self.enterContext(self.cluster).wait_until_ready()
+        self.cluster.wait_for_version()
         self.version = {"old": self.cluster.status(1, PATIENCE)["speaks"][1], "new": NEWEST}
         # Between releases of one cluster version, the way back stays open.
         self.reversible = self.version["old"] == NEWEST
@@ -103,7 +104,7 @@ class Upgrade(unittest.TestCase):
         if OLD:
             node.program = OLD if release == "old" else PROGRAM
         else:
-            node.hooks = {"RAFTBUS_FAKE_VERSIONS": "1"} if release == "old" else {}
+            node.hooks = {"RAFTBUS_FAKE_VERSIONS": str(OLDEST)} if release == "old" else {}
 
     def restart(self, number, release):
         self.cluster.node(number).terminate()

@@ -8,9 +8,8 @@ import subprocess
 import unittest
 
 from harness.client import NO
-from harness.cluster import NEWEST, PROGRAM, TEST_PROGRAM, Cluster, eventually
-from etcd_api.etcd_members import cluster_of
-from etcd_api.etcd_users_test import DENIED, Scene
+from harness.cluster import NEWEST, OLDEST, PROGRAM, TEST_PROGRAM, Cluster, eventually
+from harness.timing import FREQUENT_ELECTIONS
 
 
 def pretend(cluster, number, versions):
@@ -43,66 +42,54 @@ class TheReleasedProgram(unittest.TestCase):
             self.assertTrue(name in with_hooks, name)
 
 
-class MembersOfEtcd(Scene):
-    def member(self, *flags):
-        member = super().member(*flags)
-        if member.number == 2:
-            member.program, member.hooks = TEST_PROGRAM, {"RAFTBUS_FAKE_VERSIONS": "1..12"}
-        return member
-
-    def test_renewals_need_permissions_once_all_members_check_them(self):
-        self.prepare(2)
-        self.enable()
-        lease = self.root.done("lease/grant", TTL=600)["ID"]
-        self.root.put("bank", lease=lease)
-        for at in 1, 1, 2:
-            self.assertEqual(self.guest(at, self.shop.token).renew(lease), [600])
-        old = self.members[1]
-        old.stop()
-        self.assertNotIn("dropped a message", old.log.read_text())
-        old.program, old.hooks = PROGRAM, {}
-        old.start(cluster_of(*self.members))
-        old.wait()
-        for at in 1, 2:
-            eventually(lambda at=at: self.guest(at, self.shop.token).renew(lease) == [DENIED], "the version has risen")
+class FoundedWithAQuorum(unittest.TestCase):
+    def test_has_leases_at_once(self):
+        cluster = Cluster(options=["--found-with-quorum", *FREQUENT_ELECTIONS])
+        self.addCleanup(cluster.close)
+        cluster.start(1, 2)
+        reply = cluster.ask(1, "LEASE", ttl_ms=60_000, timeout_ms=15_000)
+        self.assertTrue(reply["ok"], reply)
+        self.assertEqual(cluster.status(1)["cluster_version"], OLDEST)
+        cluster.start(3)
+        eventually(lambda: spoken(cluster) == {NEWEST}, "the last member has been heard")
 
 
 class RollingUpgrade(unittest.TestCase):
     def test_the_cluster_speaks_what_all_know(self):
         cluster = Cluster()
-        pretend(cluster, 3, "1")
+        pretend(cluster, 3, str(OLDEST))
         with cluster:
             cluster.wait_until_ready()
             with cluster.client(1) as client:
                 client.done("SET", key=b"k", value=b"v")
                 reply = eventually(
-                    lambda: (r := client.ask("SET", key=b"k", value=b"w", needs_version=2))
+                    lambda: (r := client.ask("SET", key=b"k", value=b"w", needs_version=NEWEST))
                     and "node 3" in r.get("message", "") and r,
                     "node 1 knows who holds the cluster back")
                 self.assertEqual((reply["error"], reply["executed"]), ("UNSUPPORTED", NO))
-                self.assertIn("cluster version is 1", reply["message"])
-                self.assertEqual(client.done("GET", key=b"k", needs_version=1)["value"], b"v")
-            self.assertEqual(spoken(cluster), {1})
-            self.assertEqual(cluster.status(1)["speaks"], [1, NEWEST])
-            self.assertEqual(cluster.status(3)["speaks"], [1, 1])
+                self.assertIn(f"cluster version is {OLDEST}", reply["message"])
+                self.assertEqual(client.done("GET", key=b"k", needs_version=9)["value"], b"v")
+            self.assertEqual(spoken(cluster), {OLDEST})
+            self.assertEqual(cluster.status(1)["speaks"], [OLDEST, NEWEST])
+            self.assertEqual(cluster.status(3)["speaks"], [OLDEST, OLDEST])
             eventually(lambda: [m["speaks"] for m in cluster.ask(1, "MEMBERS")["members"]]
-                       == [[1, NEWEST], [1, NEWEST], [1, 1]], "MEMBERS tells each node's versions")
+                       == [[OLDEST, NEWEST], [OLDEST, NEWEST], [OLDEST, OLDEST]], "MEMBERS tells each node's versions")
 
             cluster.node(3).kill()
             cluster.node(3).hooks = {}
             cluster.start(3)
             eventually(lambda: spoken(cluster) == {NEWEST}, "the cluster speaks the newest")
-            self.assertTrue(cluster.ask(1, "SET", key=b"k", value=b"w", needs_version=2)["ok"])
+            self.assertTrue(cluster.ask(1, "SET", key=b"k", value=b"w", needs_version=NEWEST)["ok"])
 
             # It never goes back: neither in a restart of all, nor for one of an older release.
             cluster.kill_all()
             cluster.start()
             eventually(lambda: spoken(cluster) == {NEWEST}, "it still speaks the newest")
             cluster.node(3).kill()
-            pretend(cluster, 3, "1")
+            pretend(cluster, 3, str(OLDEST))
             cluster.start(3)
             self.assertNotEqual(cluster.node(3).process.wait(30), 0)
-            self.assertTrue(says(cluster, 3, f"at version {NEWEST}, but this release supports 1", "newer release"))
+            self.assertTrue(says(cluster, 3, f"at version {NEWEST}, but this release supports {OLDEST}", "newer release"))
             cluster.node(3).hooks = {}
             cluster.start(3)
             cluster.wait_until_equal()
@@ -115,11 +102,12 @@ class NothingInCommon(unittest.TestCase):
             cluster.node(3).kill()
             pretend(cluster, 3, "99")
             cluster.start(3)
-            eventually(lambda: says(cluster, 3, f"refuses this node: it supports cluster version 1..{NEWEST}, but this node supports 99; upgrade the peer"),
+            eventually(lambda: says(cluster, 3, f"refuses this node: it supports cluster version {OLDEST}..{NEWEST}, "
+                                                "but this node supports 99; these releases cannot run in one cluster"),
                        "the node says why it is refused")
             for i in (1, 2):
                 eventually(lambda i=i: says(cluster, i, "refused node 3, which supports cluster version 99: this node "
-                                                        f"supports 1..{NEWEST}; upgrade this node"),
+                                                        f"supports {OLDEST}..{NEWEST}; these releases"),
                            f"node {i} says why it refuses")
             self.assertTrue(cluster.ask(1, "SET", key=b"k", value=b"v")["ok"], "two of three go on")
             cluster.node(3).kill()
@@ -191,7 +179,7 @@ class FilesOfAReleaseToCome(unittest.TestCase):
     def test_data_of_a_newer_cluster_version_is_called_newer(self):
         for flushed in False, True:
             cluster = Cluster(size=1)
-            pretend(cluster, 1, f"1..{NEWEST + 1}")
+            pretend(cluster, 1, f"{NEWEST}..{NEWEST + 1}")
             with self.subTest(flushed=flushed), cluster:
                 eventually(lambda cluster=cluster: spoken(cluster) == {NEWEST + 1}, "the version is raised")
                 if flushed:
