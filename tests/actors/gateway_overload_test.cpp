@@ -136,7 +136,7 @@ TEST_F(SlowMachine, RefusesNothingBecauseOfSlowSyncs) {
 
 // A client keeps its retry at a node that names the stage, so a stalled node must not do that.
 TEST_F(SlowMachine, NamesNoStageForATimeoutDuringAStall) {
-    offer(3, 4s, 2'000);
+    offer(3, 1s, 2'000);
     ended.clear();
     free_at += 1h;
     run(3s);

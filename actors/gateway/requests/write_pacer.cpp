@@ -41,12 +41,9 @@ void WritePacer::hold(Write write) {
 void WritePacer::release(Moment now, const std::function<void(const Write&)>& propose,
                          const std::function<bool(const Write&)>& refuse) {
     if (!std::exchange(may_release_, false)) return;
-    // The latency rises to the target before ServiceTime has measured it twice. Beyond the target,
-    // the newest latency may be that of a single stall.
-    const Duration at_least = std::min(newest_latency_, latency_target());
     const auto too_late = [&](const Write& write) {
         const InFlightRequest& request = *in_flight_.find(write.key);
-        return time_in_log_.too_late(request.taken, request.deadline, now, at_least);
+        return time_in_log_.too_late(request.taken, request.deadline, now, newest_latency_);
     };
     const auto cost_of = [&](const Write& write) {
         return too_late(write) ? 0 : share_of(write.cost);
@@ -71,7 +68,8 @@ void WritePacer::begin_batch(BatchNumber batch, Moment now) {
         if (earlier.at != now) break;
         earlier.unloaded = false;
     }
-    proposed_.push_back({.batch = batch, .at = now, .other_bytes = other_bytes_});
+    proposed_.push_back(
+        {.batch = batch, .at = now, .target = latency_target(), .other_bytes = other_bytes_});
 }
 
 void WritePacer::committing(Duration time, Moment now) {
@@ -121,7 +119,9 @@ void WritePacer::adapt(const Proposed& done, Moment now) {
     if (done.own.walks > 0)
         walks_.measured(done.own.walks, done.ahead.walks, applying, kWorkInLog, now);
     time_in_log_.served(done.at, now);
-    newest_latency_ = took;
+    // The latency rises to the target before ServiceTime has measured it twice. A longer one may
+    // be that of a single stall, which can also have raised the present target.
+    newest_latency_ = std::min(took, done.target);
     last_applied_ = now;
     commit_dominates_ = done.committing > applying;
 }

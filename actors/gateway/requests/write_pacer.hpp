@@ -96,13 +96,14 @@ private:
     struct Proposed {
         BatchNumber batch;
         Moment at;
+        Duration target;                // The value of latency_target() at that time.
         std::uint64_t other_bytes = 0;  // The value of other_bytes_ at that time.
         WriteCost own = {};
         WriteCost ahead = {};           // The batch, and those that were unfinished before it.
         bool unloaded = false;          // No smaller window would have delayed the batch.
         Duration committing = {};       // The part of its latency in which nothing was applied.
         ProposalNumber abandoned = {};  // It is zero unless a client has stopped waiting.
-        RAFTBUS_STATE(batch, at, other_bytes, own, ahead, unloaded, committing, abandoned);
+        RAFTBUS_STATE(batch, at, target, other_bytes, own, ahead, unloaded, committing, abandoned);
     };
 
     bool fits(const WriteCost& cost) const { return sum_.bytes < bytes_.size() && steps_fit(cost); }
@@ -126,7 +127,7 @@ private:
     PaceWindow walks_{kLeastWindows.walks, kFirstWindows.walks};
     Duration unloaded_latency_{};                 // The latency that no smaller window removes.
     Duration small_latency_{};                    // The same, but measured only with small writes.
-    Duration newest_latency_{};                   // The latency of the last applied batch.
+    Duration newest_latency_{};                   // The last batch's latency, up to its target.
     Duration waiting_timeout_ = 2 * kLatencyMax;  // The timeout of the last write that had to wait.
     std::uint64_t other_bytes_ = 0;               // All that other nodes have put into the log.
     ServiceTime time_in_log_;
