@@ -336,8 +336,8 @@ TEST(Client, AsksEachOnce) {
     EXPECT_EQ(answers[1].reason, "connection refused");
 }
 
-// A node of version 1: it numbers neither replies nor the changes of a revision.
-Reaction old_watch(std::size_t changes) {
+// A node that sends that many changes of one revision from its first part on, and then stops.
+Reaction brief_watch(std::size_t changes) {
     Reaction reaction = reply({{"ok", true}, {"watching", true}, {"revision", 4}});
     for (const char* key : {"a", "b", "c"})
         if (reaction.replies.size() <= changes)
@@ -345,14 +345,15 @@ Reaction old_watch(std::size_t changes) {
                                         {"event", "set"},
                                         {"key", key},
                                         {"revision", 5},
+                                        {"part", std::uint64_t(*key - 'a')},
                                         {"more", *key < 'c'}});
     reaction.replies.push_back({{"ok", false}, {"error", "BUSY"}, {"message", "it stops"}});
     return reaction;
 }
 
 TEST(WatchFeed, ContinuesWithinARevisionAndKnowsThePlaceOfWhatWasTaken) {
-    TestServer first([](const Value&) { return old_watch(2); });
-    TestServer second([](const Value&) { return old_watch(3); }, first);
+    TestServer first([](const Value&) { return brief_watch(2); });
+    TestServer second([](const Value&) { return brief_watch(3); }, first);
     const Client client({first.endpoint(), second.endpoint()}, 5s);
     std::vector<std::string> notes, seen;
     WatchFeed feed(client, {.prefix = true},
