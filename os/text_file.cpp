@@ -20,7 +20,7 @@ const char* marked_encoding(std::string_view head) {
 
 Result<std::string> take_as_utf8(std::string_view& bytes, const char* encoding, bool last) {
     const iconv_t converter = ::iconv_open("UTF-8", encoding);
-    if (converter == iconv_t(-1))
+    if (converter == iconv_t(-1))  // NOLINT(performance-no-int-to-ptr): POSIX requires the cast.
         return Error{std::string("it is ") + encoding + ", which this system's iconv cannot read"};
     std::string text(2 * bytes.size(), '\0');
     char* in = const_cast<char*>(bytes.data());

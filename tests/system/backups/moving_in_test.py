@@ -105,7 +105,7 @@ class Dumps(unittest.TestCase):
                            ("etcd-3.4.json", "zookeeper-3.8.jsonl", "redis-7.0.rdb"))
         self.refused("etcd", etcd[:-20], "cut short")
         self.refused("etcd", etcd.replace(b'"count":5', b'"count":9'), "5 of 9 keys")
-        self.refused("etcd", etcd.replace(b"a3Zz", b"k v"), "not base64")
+        self.refused("etcd", etcd.replace(b"a3Zz", b"k*vs"), "not base64")
         self.refused("etcd", b"[]", "not from etcdctl")
         self.refused("zookeeper", tree[:tree.index(b'{"end')], "cut short")
         self.refused("zookeeper", b"Connecting to localhost:2181\n", "line 1: not JSON")
