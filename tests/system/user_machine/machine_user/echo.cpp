@@ -6,8 +6,6 @@
 #include <spdlog/spdlog.h>
 
 #include <nlohmann/json.hpp>
-#else
-#include <fmt/core.h>  // The program does not link the system's fmt itself.
 #endif
 
 namespace {
@@ -19,7 +17,7 @@ public:
         spdlog::info("the user's spdlog logs {}", command);
         return {fmt::format("{}", nlohmann::json::parse(command).dump())};
 #else
-        return {fmt::format("{}", command)};
+        return {std::string(command)};
 #endif
     }
     Reply query(std::string_view /*question*/) const override { return {}; }
