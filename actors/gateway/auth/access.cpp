@@ -98,8 +98,11 @@ std::optional<Failure> GatewayAccess::recheck(auth::Caller caller,
     if (!caller) return std::nullopt;
     if (!honours(caller)) return unauthorized(caller, {});
     auth::Needs needs = keys.keyring().needs(caller);
-    auth::gate(operation, needs);
-    if (needs.met()) return std::nullopt;
+    // A write has passed the gate without a confirmation, so this keyring may be older than the
+    // write. The state machine decides.
+    const bool decided_later = auth::gate(operation, needs) == auth::Certainty::at_apply &&
+                               is_write(client::op_of(operation));
+    if (decided_later || needs.met()) return std::nullopt;
     return unauthorized(caller, needs.missing());
 }
 
