@@ -3,7 +3,7 @@
 //
 // Under overload, a request that begins just before its deadline would only waste work, and leave
 // its outcome unknown. So it is refused if less than a sixteenth of its timeout is left, or less
-// than 1.5 times the time that recent requests have needed.
+// than twice the time that recent requests have needed.
 //
 // Invariants: a request that has waited for under a quarter of its timeout is never too late. One
 // stall is only one measurement, and the shorter of two counts. Must not know: what requests do.
@@ -28,10 +28,14 @@ public:
         measured_at_ = now;
     }
 
-    // `at_least` replaces the measurements if it is longer.
-    bool too_late(Moment arrived, Moment deadline, Moment now, Duration at_least = {}) const {
+    Duration recent() const { return std::min(last_, previous_); }
+
+    bool too_late(Moment arrived, Moment deadline, Moment now) const {
+        return lacks(2 * recent(), arrived, deadline, now);
+    }
+    // Applies the same bounds to another estimate of the time that a request needs.
+    static bool lacks(Duration needed, Moment arrived, Moment deadline, Moment now) {
         const Duration timeout = std::max(deadline - arrived, Duration::zero());
-        const Duration needed = std::max(at_least, std::min(last_, previous_)) * 3 / 2;
         return deadline - now < std::clamp(needed, timeout / 16, timeout * 3 / 4);
     }
 

@@ -41,9 +41,10 @@ void WritePacer::hold(Write write) {
 void WritePacer::release(Moment now, const std::function<void(const Write&)>& propose,
                          const std::function<bool(const Write&)>& refuse) {
     if (!std::exchange(may_release_, false)) return;
+    const Duration needed = std::max(time_in_log_.recent(), newest_latency_) * 3 / 2;
     const auto too_late = [&](const Write& write) {
         const InFlightRequest& request = *in_flight_.find(write.key);
-        return time_in_log_.too_late(request.taken, request.deadline, now, newest_latency_);
+        return ServiceTime::lacks(needed, request.taken, request.deadline, now);
     };
     const auto cost_of = [&](const Write& write) {
         return too_late(write) ? 0 : share_of(write.cost);
