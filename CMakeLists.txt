@@ -75,7 +75,7 @@ endif()
 include_directories(${PROJECT_SOURCE_DIR})
 
 # Each layer is a static library, and links only the layers that are listed before it.
-foreach(layer messages os net storage actors bus etcd recording clients/cpp/core toolkit observe node)
+foreach(layer base messages storage actors bus clients/cpp/core clients/cpp/blocking node etcd observe)
     add_subdirectory(${layer})
 endforeach()
 if(RAFTBUS_SIM)
@@ -85,14 +85,14 @@ add_subdirectory(cli)
 if(PROJECT_IS_TOP_LEVEL)
     include(cmake/install.cmake)
 endif()
-add_subdirectory(node/library)  # Its library raftbus::machine also contains the commands.
+add_subdirectory(library)  # Its library raftbus::machine also contains the commands.
 if(RAFTBUS_LIBRARY)
     add_subdirectory(clients/cpp)
 endif()
-raftbus_hot(messages storage actors recording bus)
+raftbus_hot(base messages storage actors recording bus)
 target_compile_options(raftbus_actors PRIVATE $<$<CONFIG:Quick>:-g1>)  # `raftbus replay --gdb` shows their lines.
-raftbus_cold(-O1 toolkit replay)
-raftbus_cold(-Og observe node cli)
+raftbus_cold(-O1 program blocking replay)
+raftbus_cold(-Og node member observe cli)
 if(RAFTBUS_BENCH)
     add_subdirectory(bench)
 endif()

@@ -7,7 +7,7 @@
 
 #include <algorithm>
 
-#include "messages/types.hpp"
+#include "base/types.hpp"
 
 namespace raftbus {
 

@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
-#include "messages/check.hpp"
-#include "messages/duration.hpp"
+#include "base/check.hpp"
+#include "base/duration.hpp"
 
 namespace raftbus {
 namespace {

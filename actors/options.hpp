@@ -5,9 +5,9 @@
 #include <optional>
 #include <vector>
 
+#include "base/types.hpp"
 #include "messages/raft/membership.hpp"
 #include "messages/raft/versions.hpp"
-#include "messages/types.hpp"
 #include "storage/option_fault.hpp"
 
 namespace raftbus {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "actors/timer.hpp"
 
-#include "messages/check.hpp"
+#include "base/check.hpp"
 
 namespace raftbus {
 

@@ -13,6 +13,7 @@
 #include <memory>
 #include <string>
 
+#include "base/os/scheduling.hpp"
 #include "bus/auth/listener.hpp"
 #include "bus/client_port/client_port.hpp"
 #include "bus/metrics/clock_watch.hpp"
@@ -22,7 +23,6 @@
 #include "bus/port_limit.hpp"
 #include "bus/trace_port.hpp"
 #include "bus/workers/worker.hpp"
-#include "os/scheduling.hpp"
 
 namespace raftbus {
 

@@ -11,11 +11,11 @@
 #include <vector>
 
 #include "actors/actor.hpp"
+#include "base/os/thread_options.hpp"
 #include "bus/peers/link_options.hpp"
 #include "messages/auth/key_files.hpp"
 #include "messages/local/local.hpp"
 #include "messages/raft/versions.hpp"
-#include "os/thread_options.hpp"
 
 namespace raftbus {
 

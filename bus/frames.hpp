@@ -13,7 +13,7 @@
 #include <vector>
 #include <zmq.hpp>
 
-#include "messages/bytes.hpp"
+#include "base/bytes.hpp"
 #include "messages/codec.hpp"
 
 namespace raftbus {

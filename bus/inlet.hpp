@@ -7,8 +7,8 @@
 #include <utility>
 #include <zmq.hpp>
 
+#include "base/os/event_source.hpp"
 #include "bus/frames.hpp"
-#include "os/event_source.hpp"
 
 namespace raftbus {
 

@@ -51,7 +51,8 @@ Result<std::unique_ptr<Node>> Node::open(NodeConfig config, const ActorFactory& 
 }
 
 Node::Node(NodeConfig config, std::uint64_t seed, std::uint64_t life)
-    : shared_(std::move(config), seed, life, [this](const Failure& failure) { fail(failure); }) {}
+    : shared_(std::move(config), seed, life,
+              [this](const WorkerFailure& failure) { fail(failure); }) {}
 
 Status Node::assemble(const ActorFactory& make) {
     const WorkerLayout& layout = shared_.config.layout;
@@ -142,7 +143,7 @@ void Node::log_recent(std::size_t lines_max) const {
         shared_.log.write(LogLevel::info, ActorName::bus, "recent: " + lines[i]);
 }
 
-void Node::fail(const Failure& failure) {
+void Node::fail(const WorkerFailure& failure) {
     // Setting `failed` silences the node, and only the thread that sets it ends the node.
     const auto silence_first = [this] { return !shared_.failed.exchange(true); };
     const Duration delay =

@@ -9,11 +9,11 @@
 #include <string>
 #include <vector>
 
+#include "base/result.hpp"
 #include "bus/bus.hpp"
 #include "bus/config.hpp"
 #include "bus/shared.hpp"
 #include "bus/workers/worker.hpp"
-#include "messages/result.hpp"
 
 namespace raftbus {
 
@@ -75,7 +75,7 @@ private:
     Status assemble(const ActorFactory& make);
     Worker& network_worker() { return *workers_.front(); }
     void on_woken();
-    void fail(const Failure& failure);
+    void fail(const WorkerFailure& failure);
     void end_workers() noexcept;
 
     // Destroyed from the bottom up: the actors with their workers, the context of all sockets last.

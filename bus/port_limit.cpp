@@ -8,9 +8,9 @@
 #include <algorithm>
 #include <cstring>
 
+#include "base/check.hpp"
+#include "base/os/clock.hpp"
 #include "bus/open_files.hpp"
-#include "messages/check.hpp"
-#include "os/clock.hpp"
 
 namespace raftbus {
 

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <ranges>
 
-#include "messages/check.hpp"
+#include "base/check.hpp"
 
 namespace raftbus {
 namespace {

@@ -10,6 +10,8 @@
 #include <vector>
 #include <zmq.hpp>
 
+#include "base/os/clock.hpp"
+#include "base/os/memory_limit.hpp"
 #include "bus/config.hpp"
 #include "bus/flight_recorder.hpp"
 #include "bus/metrics/journal.hpp"
@@ -21,8 +23,6 @@
 #include "bus/trace_outlet.hpp"
 #include "bus/workers/job_runner.hpp"
 #include "bus/workers/mailbox.hpp"
-#include "os/clock.hpp"
-#include "os/memory_limit.hpp"
 
 namespace raftbus {
 
@@ -64,14 +64,14 @@ struct BusCounters {
 };
 
 // An exception that escaped from an actor, or from the bus itself.
-struct Failure {
+struct WorkerFailure {
     ActorName actor = ActorName::bus;
     std::string state;  // Actor::describe()
     std::string what;
 };
 
 struct NodeShared {
-    using Fail = std::function<void(const Failure&)>;
+    using Fail = std::function<void(const WorkerFailure&)>;
 
     NodeShared(NodeConfig config_, std::uint64_t seed_, std::uint64_t life_, Fail fail_)
         : config(std::move(config_)),

@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "os/clock.hpp"
+#include "base/os/clock.hpp"
 
 namespace raftbus {
 namespace {

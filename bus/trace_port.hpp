@@ -7,9 +7,9 @@
 #include <string>
 #include <zmq.hpp>
 
+#include "base/os/event_source.hpp"
 #include "bus/frames.hpp"
 #include "bus/shared.hpp"
-#include "os/event_source.hpp"
 
 namespace raftbus {
 

@@ -4,7 +4,8 @@ if(RAFTBUS_SIM)
     set(sim_verb sim/verb.cpp)
 endif()
 raftbus_library(cli EXCEPT "^(main.cpp|bench/load/|machine_program/|sim/)" PLUS ${sim_verb})
-target_link_libraries(raftbus_cli PUBLIC raftbus_node raftbus_load PRIVATE absl::time PkgConfig::LIBEDIT)
+target_link_libraries(raftbus_cli PUBLIC raftbus_member raftbus_observe raftbus_load
+    PRIVATE absl::time PkgConfig::LIBEDIT)
 # A source that a build step generates would make this layer wait for all the others.
 include(help/message_texts.cmake)
 raftbus_write_message_texts(${CMAKE_CURRENT_BINARY_DIR}/message_texts.cpp ${PROJECT_SOURCE_DIR}/messages)

@@ -14,27 +14,27 @@
 #include <string_view>
 #include <thread>
 
+#include "base/duration.hpp"
+#include "base/os/memory_limit.hpp"
+#include "base/os/text_file.hpp"
+#include "base/os/this_process.hpp"
+#include "base/program/display.hpp"
+#include "base/program/files.hpp"
+#include "base/program/interrupt.hpp"
+#include "base/program/output.hpp"
+#include "base/program/terminal/input.hpp"
+#include "base/program/terminal/window_size.hpp"
+#include "base/suggest.hpp"
 #include "cli/build_info.hpp"
 #include "cli/help/help.hpp"
 #include "cli/maintenance/checked_endpoints.hpp"
 #include "cli/observe/traced_request.hpp"
 #include "cli/shell/aliases.hpp"
+#include "clients/cpp/blocking/client.hpp"
 #include "clients/cpp/core/endpoints.hpp"
 #include "clients/cpp/core/user_files.hpp"
-#include "messages/duration.hpp"
 #include "messages/protocol/field.hpp"
 #include "messages/raft/versions.hpp"
-#include "messages/suggest.hpp"
-#include "os/memory_limit.hpp"
-#include "os/text_file.hpp"
-#include "os/this_process.hpp"
-#include "toolkit/client/client.hpp"
-#include "toolkit/display.hpp"
-#include "toolkit/files.hpp"
-#include "toolkit/interrupt.hpp"
-#include "toolkit/output.hpp"
-#include "toolkit/terminal/input.hpp"
-#include "toolkit/terminal/window_size.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -59,9 +59,9 @@ bool is_raising_version(const Value& status) {
     });
 }
 
-bool ends_the_wait(const std::vector<Answer>& answers, Awaited awaited) {
+bool ends_the_wait(const std::vector<blocking::Answer>& answers, Awaited awaited) {
     std::size_t responding = 0, ready = 0;
-    for (const Answer& answer : answers) {
+    for (const blocking::Answer& answer : answers) {
         if (answer.unauthorized ||
             (answer.reply && answer.reply->error() == ErrorCode::unauthorized))
             return true;
@@ -76,8 +76,8 @@ bool ends_the_wait(const std::vector<Answer>& answers, Awaited awaited) {
 // Returns once the nodes are ready, once a node rejects the credential, or after `limit`. The
 // command then runs in every case, and reports a failure with its usual exit code. Throws Failure
 // only after a signal.
-void wait_for_cluster(Client& client, const Options& options, const Output& output, Awaited awaited,
-                      std::chrono::microseconds limit) {
+void wait_for_cluster(blocking::Client& client, const Options& options, const Output& output,
+                      Awaited awaited, std::chrono::microseconds limit) {
     const auto deadline = std::chrono::steady_clock::now() + limit;
     for (bool first = true; std::chrono::steady_clock::now() < deadline; first = false) {
         const std::vector<std::string> endpoints =
@@ -162,7 +162,8 @@ std::size_t columns_of_stdout() {
     return window_size(STDOUT_FILENO).columns;
 }
 
-void wait_if_asked(const Verb& verb, const Options& options, Client& client, const Output& output) {
+void wait_if_asked(const Verb& verb, const Options& options, blocking::Client& client,
+                   const Output& output) {
     const auto limit = options.duration("wait-ready", 1s);
     if (!limit || &verb == &complete_verb()) return;
     wait_for_cluster(client, options, output,
@@ -291,7 +292,7 @@ Exit Runner::run_verb(const Verb& verb, const std::vector<std::string>& argument
         throw Failure(Exit::refused, fmt::format("{} has no raw output", verb.name),
                       "use text, json or table");
     }
-    Client* client = nullptr;
+    blocking::Client* client = nullptr;
     if (verb.speaks_to_cluster && !(verb.offline && verb.offline(options))) {
         watch_interrupts();
         client = &client_for(options);
@@ -337,7 +338,7 @@ Output Runner::output_for(const Options& options) const {
     return output;
 }
 
-Client& Runner::client_for(const Options& options) {
+blocking::Client& Runner::client_for(const Options& options) {
     const auto endpoints = parse_endpoints(options.text("endpoints", kDefaultEndpoints));
     if (!endpoints)
         refuse(*options.find("endpoints"), endpoints.error().message,
@@ -354,7 +355,8 @@ Client& Runner::client_for(const Options& options) {
             client->outlasts_failover() == is_default && client->key() == key)
             return *client;
     }
-    Client& client = *clients_.emplace_back(std::make_unique<Client>(*endpoints, timeout, key));
+    blocking::Client& client =
+        *clients_.emplace_back(std::make_unique<blocking::Client>(*endpoints, timeout, key));
     client.on_write([this] { note_change(); });
     client.set_outlasts_failover(is_default);
     return client;

@@ -11,9 +11,9 @@
 #include <string>
 #include <vector>
 
+#include "base/program/terminal/escaping_stream.hpp"
 #include "cli/verb.hpp"
 #include "storage/machine/machine_type.hpp"
-#include "toolkit/terminal/escaping_stream.hpp"
 
 namespace raftbus::cli {
 
@@ -60,7 +60,7 @@ private:
     Exit run_without_verb(const std::vector<std::string>& arguments);
     void resolve_common(Options& options) const;
     Output output_for(const Options& options) const;
-    Client& client_for(const Options& options);
+    blocking::Client& client_for(const Options& options);
 
     std::ostream& raw_out_;  // for -o raw
     EscapingStream escaping_out_, escaping_err_;
@@ -73,7 +73,7 @@ private:
     bool in_shell_ = false;
     std::uint64_t changes_ = 0;  // It counts the calls of note_change().
     Options shell_options_;
-    std::vector<std::unique_ptr<Client>>
+    std::vector<std::unique_ptr<blocking::Client>>
         clients_;  // one per set of endpoints and timeout that was used
 };
 

@@ -9,11 +9,13 @@
 #include <string_view>
 #include <vector>
 
-#include "toolkit/client/client.hpp"
-#include "toolkit/options.hpp"
-#include "toolkit/output.hpp"
+#include "base/program/options.hpp"
+#include "base/program/output.hpp"
+#include "clients/cpp/blocking/client.hpp"
 
 namespace raftbus::cli {
+
+using blocking::ErrorCode;
 
 class Runner;
 
@@ -21,8 +23,8 @@ class Runner;
 struct Session {
     const Options& options;  // its own and the common ones
     Output& output;
-    Client* client;  // null for verbs that talk to no cluster
-    Runner& runner;  // runs other verbs
+    blocking::Client* client;  // null for verbs that talk to no cluster
+    Runner& runner;            // runs other verbs
 };
 
 // What the arguments of a verb are, for completion. `changes`: a subcommand of `members`, then a

@@ -3,8 +3,8 @@
 
 #include <ctime>
 
+#include "base/os/clock.hpp"
 #include "etcd/transport/session.hpp"
-#include "os/clock.hpp"
 
 namespace raftbus::etcd {
 namespace {

@@ -8,6 +8,7 @@
 
 #include <spdlog/logger.h>
 
+#include "base/net/server.hpp"
 #include "bus/client_port/local_clients.hpp"
 #include "etcd/auth/logins.hpp"
 #include "etcd/listen_url.hpp"
@@ -15,7 +16,6 @@
 #include "etcd/translator/member_startup.hpp"
 #include "etcd/translator/port_startup.hpp"
 #include "etcd/transport/scrapes.hpp"
-#include "net/server.hpp"
 
 namespace raftbus::etcd {
 

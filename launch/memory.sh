@@ -3,7 +3,7 @@
 # memory: divides the default memory budget of one node among all nodes of the launcher. Sourced by
 # cluster.sh, whose variables and functions it uses.
 #
-# Owns: a node's share. The total follows MemoryBudget::default_bytes in node/memory_budget.cpp.
+# Owns: a node's share. The total follows MemoryBudget::default_bytes in node/config/memory_budget.cpp.
 
 # Prints the memory limits of this process's control group and its ancestors, in bytes or as "max".
 control_group_limits() {

@@ -9,8 +9,8 @@
 #include <type_traits>
 #include <utility>
 
+#include "base/check.hpp"
 #include "messages/auth/messages.hpp"
-#include "messages/check.hpp"
 #include "messages/envelope.hpp"
 #include "messages/local/backups.hpp"
 #include "messages/local/local.hpp"

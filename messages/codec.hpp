@@ -11,8 +11,8 @@
 #include <string>
 #include <vector>
 
+#include "base/result.hpp"
 #include "messages/catalog.hpp"
-#include "messages/result.hpp"
 
 namespace raftbus {
 

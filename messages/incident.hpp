@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "messages/types.hpp"
+#include "base/types.hpp"
 
 namespace raftbus {
 

@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <string>
 
-#include "messages/fields.hpp"
+#include "base/fields.hpp"
 
 namespace raftbus {
 

@@ -12,8 +12,8 @@
 #include <string_view>
 #include <vector>
 
-#include "messages/fields.hpp"
-#include "messages/types.hpp"
+#include "base/fields.hpp"
+#include "base/types.hpp"
 
 namespace raftbus {
 

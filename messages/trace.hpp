@@ -8,9 +8,9 @@
 
 #include <string>
 
+#include "base/result.hpp"
 #include "messages/catalog.hpp"
 #include "messages/mark_facts.hpp"
-#include "messages/result.hpp"
 
 namespace raftbus {
 

@@ -9,7 +9,7 @@
 
 #include "actors/actor.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 
 // It takes the actor's place, and forwards everything to the actor.
 class ActorTap final : public Actor {
@@ -34,4 +34,4 @@ private:
     const std::function<void(const AnyMessage&)> observe_;
 };
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

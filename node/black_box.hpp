@@ -5,9 +5,9 @@
 
 #include <mutex>
 
-#include "recording/chapters.hpp"
+#include "node/recording/chapters.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 
 // A tape of a node whose jobs run on other threads.
 class ThreadedTape : public recording::Tape {
@@ -57,4 +57,4 @@ private:
     recording::Chapters chapters_;
 };
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

@@ -10,10 +10,10 @@
 #include <array>
 #include <map>
 
-#include "toolkit/failure.hpp"
-#include "toolkit/interrupt.hpp"
+#include "base/program/failure.hpp"
+#include "base/program/interrupt.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 namespace {
 
 using PeerAddresses = std::map<NodeId, Endpoint>;
@@ -103,4 +103,4 @@ void with_discovered_peers(const NodeSettings& settings, spdlog::logger& log,
     }
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

@@ -9,9 +9,9 @@
 
 #include <functional>
 
-#include "node/options.hpp"
+#include "node/config/options.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 
 // Returns node 1 for "raftbus-0.example.org", and 0 if the first label does not end in a number.
 NodeId node_of_host(std::string_view host);
@@ -22,4 +22,4 @@ NodeId node_of_host(std::string_view host);
 void with_discovered_peers(const NodeSettings& settings, spdlog::logger& log,
                            const std::function<void(const NodeSettings&)>& first_start);
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

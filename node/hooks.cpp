@@ -3,10 +3,10 @@
 
 #include "actors/replicator/replicator.hpp"
 #include "node/actor_tap.hpp"
-#include "recording/recorder.hpp"
+#include "node/recording/recorder.hpp"
 #include "storage/machine/machine_type.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 
 void fail_fatally(const std::string& message, const NodeHooks& hooks, spdlog::logger& log) {
     log.error("fatal: {}", message);
@@ -43,4 +43,4 @@ std::unique_ptr<Actor> with_tap(std::unique_ptr<Actor> actor, ActorName name,
     return std::make_unique<ActorTap>(std::move(actor), of_replicator);
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

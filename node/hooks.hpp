@@ -20,7 +20,7 @@ class Recorder;
 }
 }  // namespace raftbus
 
-namespace raftbus::cli {
+namespace raftbus::node {
 
 // Why a running node cannot serve. Of several reasons, the first one here matters most.
 enum class NodeTrouble : std::uint8_t { removed, data_lost, diverged };
@@ -60,4 +60,4 @@ bool handles_machine_failure();
 std::unique_ptr<Actor> with_tap(std::unique_ptr<Actor> actor, ActorName name,
                                 const NodeHooks& hooks, const recording::Recorder& recorder);
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

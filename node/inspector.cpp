@@ -8,17 +8,17 @@
 #include <fstream>
 #include <span>
 
+#include "base/os/clock.hpp"
+#include "base/os/thread.hpp"
+#include "base/program/display.hpp"
+#include "base/program/files.hpp"
+#include "base/program/ids.hpp"
+#include "base/program/json.hpp"
 #include "messages/text.hpp"
 #include "node/config/printing.hpp"
-#include "observe/trace/file.hpp"
-#include "os/clock.hpp"
-#include "os/thread.hpp"
-#include "toolkit/display.hpp"
-#include "toolkit/files.hpp"
-#include "toolkit/ids.hpp"
-#include "toolkit/json.hpp"
+#include "node/trace_file.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 namespace {
 
 constexpr std::size_t kQuestionsMax = 64;
@@ -61,7 +61,7 @@ Value load_answer(const LoadReport& report, bool with_keys) {
         {"clients", load_rows(report.clients, report.covered, true)}};
 }
 
-Value vitals_answer(const http::Observed& observed) {
+Value vitals_answer(const Observed& observed) {
     const auto vitals = observed.node.vitals(std::chrono::seconds(1));
     Value::List terms, clients;
     if (vitals) {
@@ -70,16 +70,16 @@ Value vitals_answer(const http::Observed& observed) {
             clients.emplace_back(
                 Value::Map{{"client", fmt::format("{:08x}", client)}, {"in_flight", requests}});
     }
-    return Value::Map{{"metrics", http::metrics_text(observed, vitals.get())},
+    return Value::Map{{"metrics", metrics_text(observed, vitals.get())},
                       {"terms", terms},
                       {"clients", clients},
                       {"load", load_answer(observed.node.load().report(steady_now()),
                                            vitals && vitals->gateway.shows_keys)},
-                      {"status", http::status_in(vitals.get())}};
+                      {"status", status_in(vitals.get())}};
 }
 
 // A node without contact to a quorum cannot know whether the asker's credential was revoked.
-bool shows_keys(const http::Observed& observed) {
+bool shows_keys(const Observed& observed) {
     if (observed.settings.keys.empty()) return true;
     const auto vitals = observed.node.vitals(std::chrono::milliseconds(200));
     return vitals && vitals->gateway.shows_keys;
@@ -211,7 +211,7 @@ Inspector::Inspector(const Options& options, NodeSettings settings, ReadOptions 
     sem_init(&work_, 0, 0);
 }
 
-std::jthread Inspector::start(const http::Observed& observed) {
+std::jthread Inspector::start(const Observed& observed) {
     journal_ = &observed.node.journal();
     auto outlet = observed.node.take_questions(std::bind_front(&Inspector::on_question, this));
     return std::jthread([this, observed, outlet = std::move(outlet)](const std::stop_token& stop) {
@@ -288,7 +288,7 @@ void Inspector::dump_crash() noexcept {
 
 // ---- in its thread
 
-void Inspector::work(const http::Observed& observed, TraceOutlet& outlet) {
+void Inspector::work(const Observed& observed, TraceOutlet& outlet) {
     if (crashed_) {
         dump(observed.node, "crash");
         crashed_ = false;
@@ -332,7 +332,7 @@ void Inspector::log_slow(const Node& node, const SlowLine& line) {
     log_.warn_with_keys(text, line.keys);
 }
 
-Value Inspector::answer(const http::Observed& observed, const Value& question) {
+Value Inspector::answer(const Observed& observed, const Value& question) {
     const std::string_view ask = question["ask"].text();
     if (ask == "vitals") return vitals_answer(observed);
     if (ask == "options") return printed_config(options_);
@@ -425,4 +425,4 @@ void Inspector::reload() try {
     log_.logger()->error("the configuration was not reloaded: {}", wrong.what());
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

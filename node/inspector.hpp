@@ -19,7 +19,7 @@
 #include "node/logger.hpp"
 #include "node/value_recording.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 
 // Outlives the node, whose actors call it.
 class Inspector {
@@ -29,7 +29,7 @@ public:
     ~Inspector() { sem_destroy(&work_); }
 
     // Works until the result is destroyed, which must happen before the node is.
-    [[nodiscard]] std::jthread start(const http::Observed& observed);
+    [[nodiscard]] std::jthread start(const Observed& observed);
 
     // Null if that part is not recorded. Call it once the data directory is locked. Throws Failure.
     recording::Tape* tape(recording::Part part);
@@ -54,8 +54,8 @@ private:
 
     void log_slow(const Node& node, const SlowLine& line);
     bool on_question(const TraceQuery& query);
-    void work(const http::Observed& observed, TraceOutlet& outlet);
-    Value answer(const http::Observed& observed, const Value& question);
+    void work(const Observed& observed, TraceOutlet& outlet);
+    Value answer(const Observed& observed, const Value& question);
     void cause_faults(Node& node, const Value& faults);
     void reload();
     void dump(const Node& node, const std::string& name);
@@ -79,4 +79,4 @@ private:
     std::optional<SlowLine> slow_;
 };
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

@@ -10,27 +10,24 @@
 #include "actors/gateway/gateway.hpp"
 #include "actors/storage/storage_actor.hpp"
 #include "bus/node.hpp"
-#include "node/etcd_port.hpp"
+#include "messages/auth/curve.hpp"
 #include "node/host/data_watch.hpp"
-#include "node/http/etcd_metrics.hpp"
 #include "node/http/paths.hpp"
-#include "node/http/ports.hpp"
 #include "node/inspector.hpp"
+#include "node/recording/recorder.hpp"
 #include "node/startup/actor_options.hpp"
 #include "node/startup/address_change.hpp"
 #include "node/startup/node_data.hpp"
 #include "node/startup/start_report.hpp"
 #include "node/startup/trails.hpp"
-#include "os/curve.hpp"
-#include "recording/recorder.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 
 // A node is five actors on a bus, the data that they use, and the ports around them. The members
 // are destroyed from the bottom up, so each outlives the threads that use it.
 struct NodeInstance::Assembly {
     Assembly(const Options& options, NodeSettings given, const ReadOptions& reread,
-             NodeLogger& node_logger, NodeHooks node_hooks)
+             NodeLogger& node_logger, Ports given_ports, NodeHooks node_hooks)
         : settings(std::move(given)),
           hooks(std::move(node_hooks)),
           logger(node_logger),
@@ -40,17 +37,14 @@ struct NodeInstance::Assembly {
                       ? nullptr
                       : std::make_unique<BackupScheduler>(settings.backups, log)),
           data(open_node_data(settings, inspector, hooks, log)),
-          config(bus_config_for(settings, data, hooks, logger.logger())),
-          etcd_port(settings, options, /*new_node=*/!data.log->last().index, log),
+          config(bus_config_for(settings, data, given_ports, hooks, logger.logger())),
+          ports(std::move(given_ports)),
           raft_options(raft_options_for(settings, data)),
-          gateway_options(gateway_options_for(settings, data, config)),
+          gateway_options(gateway_options_for(settings, data, ports, config)),
           raft_recorder(inspector.tape(recording::Part::raft), raft_options) {
+        for (const auto& port : ports) port->open(/*new_node=*/!data.log->last().index, log);
         open_bus();
-        etcd_port.start([this] {
-            const std::scoped_lock lock(closing);
-            if (node) node->stop();
-        });
-        services.emplace(*this);
+        start_services();
         remember_address(data, settings);
     }
 
@@ -101,7 +95,8 @@ struct NodeInstance::Assembly {
     }
 
     void open_bus() {
-        if (etcd_port.clients()) config.local_clients.push_back(etcd_port.clients());
+        for (const auto& port : ports)
+            if (port->clients()) config.local_clients.push_back(port->clients());
         if (backups) config.local_clients.push_back(&backups->clients());
         if (hooks.clients) config.local_clients.push_back(hooks.clients);
         config.on_fatal = [this](const std::string& message) {
@@ -115,34 +110,46 @@ struct NodeInstance::Assembly {
         }));
     }
 
-    // The etcd port first lets its clients leave, and then stops the node.
+    void start_services() {
+        const Observed& observed = services.emplace(*this).observed;
+        for (const auto& port : ports)
+            port->start(observed, [this] {
+                const std::scoped_lock lock(closing);
+                if (node) node->stop();
+            });
+    }
+
+    // A port may first let its clients leave, and then stops the node.
     void stop() noexcept {
-        if (!etcd_port.drain()) node->stop();
+        bool drains = false;
+        for (const auto& port : ports) drains |= port->drain();
+        if (!drains) node->stop();
     }
 
     // Everything that serves the operator while the node exists.
     struct Services {
         explicit Services(Assembly& of)
-            : observed{*of.node,
-                       of.inspector.syncs(),
-                       of.settings.data,
-                       of.settings,
-                       *of.data.meters.memory,
-                       *of.data.meters.record_cache,
-                       of.data.state->values(),
-                       of.backups.get(),
-                       of.logger,
-                       {.etcd = of.etcd_port.tls(), .peer = of.hooks.peer_tls},
-                       of.etcd_port.meters()},
-              ports(observed, of.data.keys ? public_key_of(of.data.keys->file.server_secret) : "",
-                    of.log),
-              inspecting(of.inspector.start(observed)),
-              scraping(of.etcd_port.serve_metrics(
-                  of.settings, std::bind_front(http::etcd_metrics_text, std::cref(observed)))) {}
+            : observed{.node = *of.node,
+                       .syncs = of.inspector.syncs(),
+                       .data = of.settings.data,
+                       .settings = of.settings,
+                       .memory = *of.data.meters.memory,
+                       .records = *of.data.meters.record_cache,
+                       .values = of.data.state->values(),
+                       .backups = of.backups.get(),
+                       .logger = of.logger,
+                       .ports = of.ports,
+                       .peer_tls = of.hooks.peer_tls,
+                       .server_key =
+                           of.data.keys ? public_key_of(of.data.keys->file.server_secret) : ""},
+              inspecting(of.inspector.start(observed)) {}
+        Services(Services&&) = delete;
+        ~Services() {
+            for (const auto& port : observed.ports) port->stop();
+        }
 
-        http::Observed observed;
-        const HttpPorts ports;
-        const std::jthread inspecting, scraping;
+        const Observed observed;
+        const std::jthread inspecting;
         std::jthread backing_up, watching;
     };
 
@@ -154,8 +161,8 @@ struct NodeInstance::Assembly {
     const std::unique_ptr<BackupScheduler> backups;
     NodeData data;
     NodeConfig config;
-    std::mutex closing;  // The etcd port's thread holds it while it uses `node`.
-    EtcdPort etcd_port;
+    std::mutex closing;  // A port's thread holds it while it uses `node`.
+    const Ports ports;
     const RaftOptions raft_options;
     const GatewayOptions gateway_options;
     recording::Recorder raft_recorder;
@@ -164,9 +171,9 @@ struct NodeInstance::Assembly {
 };
 
 NodeInstance::NodeInstance(const Options& options, NodeSettings settings, const ReadOptions& reread,
-                           NodeLogger& logger, NodeHooks hooks)
+                           NodeLogger& logger, Ports ports, NodeHooks hooks)
     : assembly_(std::make_unique<Assembly>(options, std::move(settings), reread, logger,
-                                           std::move(hooks))) {}
+                                           std::move(ports), std::move(hooks))) {}
 
 NodeInstance::~NodeInstance() = default;
 
@@ -222,4 +229,4 @@ void NodeInstance::report_crash() noexcept {
     assembly_->inspector.dump_crash();
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

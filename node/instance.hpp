@@ -8,12 +8,13 @@
 #include <functional>
 #include <memory>
 
+#include "base/program/failure.hpp"
+#include "node/config/options.hpp"
 #include "node/hooks.hpp"
 #include "node/logger.hpp"
-#include "node/options.hpp"
-#include "toolkit/failure.hpp"
+#include "node/port.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 
 // Reads the node's options from their sources, as these are now. Throws Failure.
 using ReadOptions = std::function<Options()>;
@@ -25,7 +26,7 @@ public:
     // Opens the data directory and binds the ports. `settings` are those of `options`. Throws
     // Failure{refused} if the node cannot start. The logger must outlive the instance.
     NodeInstance(const Options& options, NodeSettings settings, const ReadOptions& reread,
-                 NodeLogger& logger, NodeHooks hooks);
+                 NodeLogger& logger, Ports ports, NodeHooks hooks);
     NodeInstance(NodeInstance&&) = delete;
     ~NodeInstance();
 
@@ -49,4 +50,4 @@ private:
     const std::unique_ptr<Assembly> assembly_;
 };
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

@@ -5,16 +5,17 @@
 
 #include <algorithm>
 
+#include "base/os/this_process.hpp"
+#include "base/program/ids.hpp"
+#include "clients/cpp/blocking/client.hpp"
+#include "clients/cpp/blocking/cluster_facts.hpp"
 #include "clients/cpp/core/endpoints.hpp"
 #include "clients/cpp/core/user_files.hpp"
 #include "messages/peers/machine_cluster.hpp"
 #include "messages/protocol/field.hpp"
 #include "messages/raft/membership.hpp"
-#include "os/this_process.hpp"
-#include "toolkit/client/client.hpp"
-#include "toolkit/ids.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 namespace {
 
 using namespace std::chrono_literals;
@@ -42,7 +43,7 @@ public:
         identity.members.push_back(self_);
         save(identity);
         // If the node was added by hand, as a voter or a learner, that is kept.
-        const Value reply = awaited_ ? ask(client::Members{}, Effect::reads) : add();
+        const Value reply = awaited_ ? ask(client::Members{}, blocking::Effect::reads) : add();
         identity.members.clear();
         for (const Value& member : reply[Field::members].list())
             identity.members.push_back(member_from(member));
@@ -62,7 +63,7 @@ private:
                       std::move(next));
     }
 
-    Value ask(NativeRequest request, Effect effect) {
+    Value ask(NativeRequest request, blocking::Effect effect) {
         try {
             return client_.call(std::move(request), effect).body;
         } catch (const Failure& failure) {
@@ -78,10 +79,10 @@ private:
     }
 
     std::string cluster() {
-        const Value status = ask(client::Status{}, Effect::reads);
-        if (client::error_in(status) == ErrorCode::unauthorized)
+        const Value status = ask(client::Status{}, blocking::Effect::reads);
+        if (client::error_in(status) == client::ErrorCode::unauthorized)
             fail(Exit::unauthorized, std::string(status[Field::message].text()), "");
-        const std::string cluster(cluster_name(status));
+        const std::string cluster(blocking::cluster_name(status));
         formed_ = status[Field::cluster].text() != cluster;
         if (!status[Field::ok].is_true() || cluster.empty())
             fail(Exit::refused, "that is not a raftbus node", "give the client address of a node");
@@ -103,7 +104,7 @@ private:
     }
 
     std::vector<Member> members() {
-        const Value reply = ask(client::Members{}, Effect::reads);
+        const Value reply = ask(client::Members{}, blocking::Effect::reads);
         std::vector<Member> members;
         for (const Value& item : reply[Field::members].list()) {
             Member member = member_from(item);
@@ -138,13 +139,13 @@ private:
                                             .peer = self_.peer,
                                             .client = self_.client,
                                             .learner = settings_.learner},
-                                Effect::writes);
+                                blocking::Effect::writes);
         if (reply[Field::ok].is_true()) return reply;
         const std::string message(reply[Field::message].text());
         if (reply[Field::executed].text() != "no")
             fail(Exit::unknown, message, "retry with the same command line");
         if (!begun_) forget_identity(disk_);
-        fail(exit_of(reply), message, "");
+        fail(blocking::exit_of(reply), message, "");
     }
 
     void save(Identity& identity) {
@@ -156,7 +157,7 @@ private:
     const NodeSettings& settings_;
     const std::optional<Identity>& begun_;
     spdlog::logger& log_;
-    Client client_;
+    blocking::Client client_;
     const Member self_;
     bool formed_ = false;   // the cluster knows its members by their data directories
     bool awaited_ = false;  // this node is already a member, and was never heard
@@ -174,4 +175,4 @@ Identity join_cluster(Disk& disk, const NodeSettings& settings,
     return Joining(disk, settings, begun, log).run();
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

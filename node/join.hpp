@@ -10,10 +10,10 @@
 
 #include <optional>
 
-#include "node/options.hpp"
+#include "node/config/options.hpp"
 #include "storage/log/identity.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 
 // Throws the Failure for a data directory without free space, unless `saved` is true.
 void expect_saved(bool saved, const std::string& directory);
@@ -28,4 +28,4 @@ void expect_saved(bool saved, const std::string& directory);
 Identity join_cluster(Disk& disk, const NodeSettings& settings,
                       const std::optional<Identity>& begun, spdlog::logger& log);
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

@@ -19,14 +19,14 @@
 #include <ctime>
 #include <mutex>
 
+#include "base/program/display.hpp"
+#include "base/program/failure.hpp"
+#include "base/program/files.hpp"
+#include "base/program/json.hpp"
 #include "messages/text.hpp"
 #include "node/host/log_writer.hpp"
-#include "toolkit/display.hpp"
-#include "toolkit/failure.hpp"
-#include "toolkit/files.hpp"
-#include "toolkit/json.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 namespace {
 
 std::string timestamp(spdlog::log_clock::time_point when) {
@@ -280,4 +280,4 @@ std::string logfmt_value(std::string_view value) {
     return text + '"';
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

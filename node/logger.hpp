@@ -12,7 +12,7 @@
 
 #include "node/host/log_rotation.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 
 // Thread-safe. A blocked stderr costs lines (log_writer.hpp), but does not block the caller.
 class NodeLogger {
@@ -59,4 +59,4 @@ LogLine parse_log_line(std::string_view line);
 // The value of a logfmt field, with quotes around it where it needs them.
 std::string logfmt_value(std::string_view value);
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

@@ -5,16 +5,15 @@
 
 #include <cstdlib>
 
+#include "base/os/scheduling.hpp"
+#include "base/program/interrupt.hpp"
 #include "bus/open_files.hpp"
 #include "node/listen_addresses.hpp"
-#include "node/member_settings.hpp"
 #include "node/sd_notify.hpp"
 #include "node/signals.hpp"
 #include "node/startup/start_report.hpp"
-#include "os/scheduling.hpp"
-#include "toolkit/interrupt.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 namespace {
 
 // Returns false if the node has failed.
@@ -33,18 +32,18 @@ NodeLogger prepare_process(const NodeSettings& settings) {
     ::umask(::umask(0) | S_IRWXO);  // RocksDB would create files that every user can read.
     economize_memory(settings.memory);
     survive_signals();
-    const auto& member = settings.ports.etcd.member;
-    if (!settings.log_file.empty())
-        log_to_file(settings.log_file, member ? member->log_rotation : std::nullopt);
+    if (!settings.log_file.empty()) log_to_file(settings.log_file, settings.log_rotation);
     return NodeLogger(settings.log_level, settings.log_format);
 }
 
 }  // namespace
 
-NodeProcess::NodeProcess(const NodeSettings& settings) : logger_(prepare_process(settings)) {
+NodeProcess::NodeProcess(const NodeSettings& settings, std::vector<ListenAddress> addresses,
+                         Ports ports)
+    : logger_(prepare_process(settings)), ports_(std::move(ports)) {
     log_settings(settings, log());
-    await_listen_addresses(settings, log());
-    warn_of_listen_names(settings, log());
+    for (const auto& port : ports_) addresses.append_range(port->addresses());
+    await_listen_addresses(addresses, log());
     raise_open_files();
     if (!ThreadScheduling(settings.threads.scheduling).begin())
         log().warn(
@@ -56,10 +55,11 @@ Exit NodeProcess::run(const Options& options, NodeSettings settings, const ReadO
     hooks.on_failure = [](const std::string& /*message*/, bool /*of_machine*/) {
         std::_Exit(static_cast<int>(Exit::fatal));
     };
-    NodeInstance node(options, std::move(settings), reread, logger_, std::move(hooks));
+    NodeInstance node(options, std::move(settings), reread, logger_, std::move(ports_),
+                      std::move(hooks));
     const bool clean = run_until_stopped(node);
     node.close();
     return clean ? Exit::done : Exit::fatal;
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

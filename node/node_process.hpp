@@ -6,15 +6,17 @@
 
 #include "node/instance.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 
 // A process has at most one such object, which runs one node.
 class NodeProcess {
 public:
-    // Prepares the process and its log. Under a service manager, it waits for the listen addresses.
-    explicit NodeProcess(const NodeSettings& settings);
+    // Prepares the process and its log. Under a service manager, it waits until the addresses
+    // of the bus and those of the ports are free.
+    NodeProcess(const NodeSettings& settings, std::vector<ListenAddress> addresses, Ports ports);
 
     spdlog::logger& log() const { return *logger_.logger(); }
+    const Ports& ports() const { return ports_; }
 
     // Runs until a signal ends it. SIGINT, SIGTERM and SIGQUIT stop the node in good order, a
     // second one at once; SIGUSR1 writes the latest events of its threads to the log. Returns done
@@ -25,6 +27,7 @@ public:
 
 private:
     NodeLogger logger_;
+    Ports ports_;  // The method run() passes them to the node.
 };
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

@@ -10,7 +10,7 @@
 #include <cstring>
 #include <string>
 
-namespace raftbus::cli {
+namespace raftbus::node {
 
 void sd_notify(std::string_view state) {
     const char* path = std::getenv("NOTIFY_SOCKET");
@@ -31,4 +31,4 @@ void extend_start_timeout(std::string_view status) {
     sd_notify("EXTEND_TIMEOUT_USEC=300000000\nSTATUS=" + std::string(status));
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

@@ -5,7 +5,7 @@
 
 #include <string_view>
 
-namespace raftbus::cli {
+namespace raftbus::node {
 
 // Sends "READY=1" or the like. Does nothing without a service manager, and ignores errors.
 void sd_notify(std::string_view state);
@@ -13,4 +13,4 @@ void sd_notify(std::string_view state);
 // Shows `status`, which is one line, and asks for five more minutes to start.
 void extend_start_timeout(std::string_view status);
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

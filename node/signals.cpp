@@ -6,10 +6,10 @@
 
 #include <atomic>
 
+#include "base/os/thread.hpp"
 #include "node/machine/call_watch.hpp"
-#include "os/thread.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 namespace {
 
 // Signal handlers can reach only globals. There is one node in this process.
@@ -66,4 +66,4 @@ NodeSignals::~NodeSignals() {
     g_node = nullptr;
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

@@ -4,7 +4,7 @@
 
 #include "node/instance.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 
 // From now on no terminal that closes, and no reload, ends the process.
 void survive_signals();
@@ -18,4 +18,4 @@ public:
     ~NodeSignals();
 };
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

@@ -3,7 +3,7 @@
 
 #ifndef RAFTBUS_TEST_HOOKS
 
-namespace raftbus::cli {
+namespace raftbus::node {
 
 Versions spoken_versions(spdlog::logger&) {
     return kVersions;
@@ -13,7 +13,7 @@ std::unique_ptr<KvState> with_faults(std::unique_ptr<KvState> state, spdlog::log
     return state;
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node
 
 #else
 
@@ -25,12 +25,12 @@ std::unique_ptr<KvState> with_faults(std::unique_ptr<KvState> state, spdlog::log
 #include <string_view>
 #include <utility>
 
-#include "os/this_process.hpp"
+#include "base/os/this_process.hpp"
+#include "base/program/failure.hpp"
+#include "base/program/options.hpp"
 #include "storage/kv/forgetful.hpp"
-#include "toolkit/failure.hpp"
-#include "toolkit/options.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 namespace {
 
 // The volatile frame keeps the compiler from making a loop of it.
@@ -76,6 +76,6 @@ std::unique_ptr<KvState> with_faults(std::unique_ptr<KvState> state, spdlog::log
         });
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node
 
 #endif

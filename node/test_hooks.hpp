@@ -12,7 +12,7 @@
 #include "messages/raft/versions.hpp"
 #include "storage/kv/state.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 
 // The versions that this node speaks: this release's, or those of RAFTBUS_FAKE_VERSIONS=A..B.
 Versions spoken_versions(spdlog::logger& log);
@@ -21,4 +21,4 @@ Versions spoken_versions(spdlog::logger& log);
 // RAFTBUS_FAULT=overflow-stack: the first batch of writes overflows the stack of its thread.
 std::unique_ptr<KvState> with_faults(std::unique_ptr<KvState> state, spdlog::logger& log);
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

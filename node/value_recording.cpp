@@ -3,12 +3,12 @@
 
 #include <filesystem>
 
+#include "base/os/thread.hpp"
+#include "base/program/failure.hpp"
+#include "base/program/ids.hpp"
 #include "node/black_box.hpp"
-#include "os/thread.hpp"
-#include "toolkit/failure.hpp"
-#include "toolkit/ids.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 
 using recording::Part;
 
@@ -95,4 +95,4 @@ void ValueRecording::flush() {
         path_, ended);
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

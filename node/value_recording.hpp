@@ -11,10 +11,10 @@
 #include <mutex>
 #include <thread>
 
-#include "observe/trace/file.hpp"
-#include "recording/tape.hpp"
+#include "node/recording/tape.hpp"
+#include "node/trace_file.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 
 class ValueRecording {
 public:
@@ -50,4 +50,4 @@ private:
     std::jthread writer_;
 };
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

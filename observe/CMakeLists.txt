@@ -8,5 +8,4 @@ add_library(raftbus_html STATIC ${CMAKE_CURRENT_BINARY_DIR}/html.cpp)
 target_compile_options(raftbus_html PRIVATE -Wno-overlength-strings)  # The web UI is one literal.
 target_link_libraries(raftbus_observe PRIVATE raftbus_html)
 target_include_directories(raftbus_observe SYSTEM PRIVATE ${PROTOZERO})
-target_link_libraries(raftbus_observe
-    PUBLIC raftbus_toolkit raftbus_bus raftbus_net raftbus_recording)
+target_link_libraries(raftbus_observe PUBLIC raftbus_node)

@@ -2,8 +2,8 @@
 // draws: random durations and chances, as all parts of the simulator draw them.
 #pragma once
 
-#include "messages/random.hpp"
-#include "messages/types.hpp"
+#include "base/random.hpp"
+#include "base/types.hpp"
 
 namespace raftbus::sim {
 

@@ -5,7 +5,7 @@
 // Owns: the rate and both offsets. In whole numbers only, so that every machine computes the same.
 #pragma once
 
-#include "messages/types.hpp"
+#include "base/types.hpp"
 
 namespace raftbus::sim {
 

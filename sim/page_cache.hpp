@@ -12,7 +12,7 @@
 #include <string>
 #include <string_view>
 
-#include "messages/random.hpp"
+#include "base/random.hpp"
 
 namespace raftbus::sim {
 

@@ -12,9 +12,9 @@
 #include <unordered_map>
 #include <vector>
 
-#include "messages/check.hpp"
-#include "messages/random.hpp"
-#include "messages/types.hpp"
+#include "base/check.hpp"
+#include "base/random.hpp"
+#include "base/types.hpp"
 
 namespace raftbus::sim {
 

@@ -2,8 +2,8 @@
 #include "sim/sim_base.hpp"
 
 #include "sim/sim_disk.hpp"
+#include "storage/commands/numbers.hpp"
 #include "storage/disk/disk.hpp"
-#include "storage/kv/numbers.hpp"
 #include "storage/kv/records.hpp"
 
 namespace raftbus::sim {

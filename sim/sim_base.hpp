@@ -9,7 +9,7 @@
 #include <set>
 #include <string>
 
-#include "messages/random.hpp"
+#include "base/random.hpp"
 #include "sim/page_cache.hpp"
 #include "storage/kv/layers.hpp"
 

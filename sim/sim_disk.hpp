@@ -22,7 +22,7 @@
 #include <utility>
 #include <vector>
 
-#include "messages/types.hpp"
+#include "base/types.hpp"
 #include "sim/sim_file.hpp"
 #include "storage/disk/disk.hpp"
 

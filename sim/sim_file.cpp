@@ -6,7 +6,7 @@
 #include <map>
 #include <utility>
 
-#include "messages/check.hpp"
+#include "base/check.hpp"
 
 namespace raftbus::sim {
 namespace {

@@ -11,7 +11,7 @@
 #include <string_view>
 #include <vector>
 
-#include "messages/random.hpp"
+#include "base/random.hpp"
 
 namespace raftbus::sim {
 

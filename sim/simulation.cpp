@@ -9,8 +9,8 @@
 #include "sim/checkers/value_rules.hpp"
 #include "sim/progress/full_disks.hpp"
 #include "sim/progress/overload.hpp"
-#include "storage/kv/commands/command.hpp"
-#include "storage/kv/commands/transaction.hpp"
+#include "storage/commands/command.hpp"
+#include "storage/commands/transaction.hpp"
 
 namespace raftbus::sim {
 namespace {

@@ -9,9 +9,9 @@
 #include <string_view>
 
 #include "actors/context.hpp"
-#include "messages/random.hpp"
+#include "base/random.hpp"
 #include "messages/trace.hpp"
-#include "recording/steps.hpp"
+#include "node/recording/steps.hpp"
 #include "sim/network/mail.hpp"
 #include "storage/disk/disk.hpp"
 #include "storage/kv/state.hpp"

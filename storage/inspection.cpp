@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <filesystem>
 
-#include "messages/check.hpp"
+#include "base/check.hpp"
 #include "storage/log/format.hpp"
 #include "storage/log/recovery.hpp"
 #include "storage/startup.hpp"

@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
-#include "messages/check.hpp"
-#include "messages/crc32c.hpp"
+#include "base/check.hpp"
+#include "base/crc32c.hpp"
 #include "messages/raft/versions.hpp"
 #include "storage/startup.hpp"
 

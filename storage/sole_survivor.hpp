@@ -8,8 +8,8 @@
 #include <optional>
 #include <vector>
 
+#include "base/result.hpp"
 #include "messages/raft/membership.hpp"
-#include "messages/result.hpp"
 #include "storage/inspection.hpp"
 
 namespace raftbus {

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "messages/check.hpp"
-#include "storage/kv/commands/command_body.hpp"
+#include "base/check.hpp"
+#include "storage/commands/command_body.hpp"
 #include "storage/log/applied_mark.hpp"
 #include "storage/log/damage.hpp"
 #include "storage/log/format.hpp"

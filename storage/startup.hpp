@@ -2,7 +2,7 @@
 // startup: whether the log and the state found at a start belong together.
 #pragma once
 
-#include "messages/result.hpp"
+#include "base/result.hpp"
 #include "storage/kv/state.hpp"
 #include "storage/log/identity.hpp"
 #include "storage/log/log.hpp"

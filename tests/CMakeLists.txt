@@ -38,14 +38,15 @@ function(raftbus_test name)
     endif()
 endfunction()
 
-foreach(folder testing messages net storage actors bus etcd sim toolkit observe node load cli library fuzz)
+foreach(folder testing base messages storage actors bus clients node etcd sim observe load cli library fuzz)
     add_subdirectory(${folder})
 endforeach()
 # Instrumentation doubles the time to compile a source. The linker keeps the first copy of an inline
 # function, so the instrumented core layers precede the tests' objects.
 if(short_sanitizer_run)
-    set(large actors_test cli_test fuzz_test node_test observe_test storage_test toolkit_test)
-    set(core $<TARGET_FILE:raftbus_actors> $<TARGET_FILE:raftbus_storage> $<TARGET_FILE:raftbus_messages>)
+    set(large actors_test base_test cli_test clients_test fuzz_test node_test observe_test storage_test)
+    set(core $<TARGET_FILE:raftbus_actors> $<TARGET_FILE:raftbus_storage> $<TARGET_FILE:raftbus_messages>
+        $<TARGET_FILE:raftbus_base>)
     # The macro keeps Abseil's types equal in instrumented and other sources.
     set_property(TARGET ${large} raftbus_sim raftbus_testing APPEND PROPERTY COMPILE_OPTIONS
         -fno-sanitize=all -D__SANITIZE_ADDRESS__=1)

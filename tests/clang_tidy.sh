@@ -54,9 +54,9 @@ for source in $sources; do
     floor=${source/#tests\//tests_}
     # Each of these sources is a program of its own.
     [[ $source != clients/cpp/tests/* && $source != bench/* && $source != docs/* ]] || floor=${source//\//_}
-    [[ $source != tests/toolkit/core_test.cpp ]] || floor=core_test # it is compiled alone
+    [[ $source != tests/clients/core_test.cpp ]] || floor=core_test # it is compiled alone
     [[ $source != cli/sim/forward.cpp ]] || floor=forward # It defines run_sim() too.
-    [[ $source != node/library/* ]] || floor=library # Its Node is not the bus's.
+    [[ $source != library/* ]] || floor=library # Its Node is not the bus's.
     [[ $source != */private_logging.cpp && $source != */buggy_machines.cpp && $source != */machine_user/* ]] ||
         floor=${source//\//_}
     echo "#include \"$source\"  // NOLINT" >>"$scratch/${floor%%/*}.cpp"
@@ -64,6 +64,6 @@ done
 echo "clang-tidy: $(wc -w <<<"$sources") sources"
 find "$scratch" -name '*.cpp' -print0 | xargs -0 -r -P "$(nproc)" -I {} \
     clang-tidy-22 --quiet --config-file=.clang-tidy {} -- -std=c++23 -Wno-cpp -I. -fno-caret-diagnostics \
-    -I./clients/cpp/include -I./node/library/include -DMSGPACK_NO_BOOST -DSPDLOG_COMPILED_LIB -DSPDLOG_FMT_EXTERNAL \
+    -I./clients/cpp/include -I./library/include -DMSGPACK_NO_BOOST -DSPDLOG_COMPILED_LIB -DSPDLOG_FMT_EXTERNAL \
     -DRAFTBUS_SIM -DRAFTBUS_VERSION='"0"' || exit 1
 if [[ -n $hashes ]] && mkdir -p "${passed%/*}"; then echo "$hashes" >>"$passed"; fi

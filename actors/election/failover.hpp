@@ -8,8 +8,8 @@
 #include <set>
 #include <vector>
 
-#include "messages/check.hpp"
-#include "messages/types.hpp"
+#include "base/check.hpp"
+#include "base/types.hpp"
 
 namespace raftbus {
 

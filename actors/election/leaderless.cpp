@@ -2,7 +2,7 @@
 #include "actors/election/leaderless.hpp"
 
 #include "actors/election/failover.hpp"
-#include "messages/check.hpp"
+#include "base/check.hpp"
 #include "messages/text.hpp"
 
 namespace raftbus {

@@ -14,8 +14,8 @@
 #include <vector>
 
 #include "actors/options.hpp"
-#include "messages/reminder.hpp"
-#include "messages/types.hpp"
+#include "base/reminder.hpp"
+#include "base/types.hpp"
 
 namespace raftbus {
 

@@ -11,7 +11,7 @@
 #include <utility>
 #include <variant>
 
-#include "messages/check.hpp"
+#include "base/check.hpp"
 #include "messages/envelope.hpp"
 #include "messages/local/fence.hpp"
 #include "messages/local/reports.hpp"

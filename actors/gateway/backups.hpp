@@ -10,7 +10,7 @@
 
 #include "actors/context.hpp"
 #include "actors/gateway/requests/replies.hpp"
-#include "messages/check.hpp"
+#include "base/check.hpp"
 
 namespace raftbus {
 

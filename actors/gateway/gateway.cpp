@@ -7,10 +7,10 @@
 #include "actors/gateway/settings.hpp"
 #include "actors/gateway/translation.hpp"
 #include "actors/gateway/write_failures.hpp"
-#include "messages/check.hpp"
+#include "base/check.hpp"
 #include "messages/protocol/op_kinds.hpp"
-#include "storage/kv/commands/permission.hpp"
-#include "storage/kv/commands/transaction.hpp"
+#include "storage/commands/transaction.hpp"
+#include "storage/kv/apply/permission.hpp"
 
 namespace raftbus {
 

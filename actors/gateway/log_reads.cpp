@@ -3,11 +3,11 @@
 
 #include <algorithm>
 
-#include "messages/check.hpp"
+#include "base/check.hpp"
 #include "messages/protocol/operation_keys.hpp"
 #include "messages/text.hpp"
-#include "storage/kv/commands/command_body.hpp"
-#include "storage/kv/commands/transaction.hpp"
+#include "storage/commands/command_body.hpp"
+#include "storage/commands/transaction.hpp"
 
 namespace raftbus {
 namespace {

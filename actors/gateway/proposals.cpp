@@ -4,9 +4,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "messages/check.hpp"
-#include "messages/crc32c.hpp"
-#include "storage/kv/commands/command_body.hpp"
+#include "base/check.hpp"
+#include "base/crc32c.hpp"
+#include "storage/commands/command_body.hpp"
 
 namespace raftbus {
 namespace {

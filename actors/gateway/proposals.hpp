@@ -19,7 +19,7 @@
 #include "actors/gateway/requests/in_flight.hpp"
 #include "messages/local/local.hpp"
 #include "messages/raft/raft.hpp"
-#include "storage/kv/commands/command.hpp"
+#include "storage/commands/command.hpp"
 
 namespace raftbus {
 

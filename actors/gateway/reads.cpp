@@ -7,8 +7,8 @@
 
 #include "actors/gateway/auth/access.hpp"
 #include "actors/gateway/write_failures.hpp"
-#include "messages/check.hpp"
-#include "storage/kv/commands/transaction_plan.hpp"
+#include "base/check.hpp"
+#include "storage/kv/apply/transaction_plan.hpp"
 
 namespace raftbus {
 namespace {

@@ -22,9 +22,9 @@
 #include "actors/gateway/requests/in_flight.hpp"
 #include "actors/gateway/requests/replies.hpp"
 #include "actors/timer.hpp"
+#include "base/service_time.hpp"
+#include "base/short_copies.hpp"
 #include "messages/protocol/protocol.hpp"
-#include "messages/service_time.hpp"
-#include "messages/short_copies.hpp"
 
 namespace raftbus {
 

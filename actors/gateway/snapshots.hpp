@@ -12,7 +12,7 @@
 #include "actors/context.hpp"
 #include "actors/gateway/requests/in_flight.hpp"
 #include "actors/gateway/requests/replies.hpp"
-#include "messages/check.hpp"
+#include "base/check.hpp"
 
 namespace raftbus {
 

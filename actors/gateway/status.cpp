@@ -5,7 +5,7 @@
 #include <functional>
 #include <utility>
 
-#include "messages/check.hpp"
+#include "base/check.hpp"
 #include "messages/text.hpp"
 
 namespace raftbus {

@@ -5,7 +5,7 @@
 #include <forward_list>
 #include <utility>
 
-#include "storage/kv/commands/transaction.hpp"
+#include "storage/commands/transaction.hpp"
 #include "storage/kv/key_interval.hpp"
 #include "storage/machine/machine_records.hpp"
 

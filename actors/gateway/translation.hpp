@@ -9,9 +9,9 @@
 
 #include "actors/gateway/options.hpp"
 #include "actors/gateway/requests/write_cost.hpp"
+#include "base/short_copies.hpp"
 #include "messages/protocol/codec.hpp"
-#include "messages/short_copies.hpp"
-#include "storage/kv/commands/command.hpp"
+#include "storage/commands/command.hpp"
 
 namespace raftbus {
 

@@ -10,8 +10,8 @@
 #include <optional>
 #include <string>
 
+#include "base/types.hpp"
 #include "messages/raft/versions.hpp"
-#include "messages/types.hpp"
 
 namespace raftbus {
 

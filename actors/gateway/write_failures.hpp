@@ -10,7 +10,7 @@
 #include <string>
 #include <utility>
 
-#include "messages/check.hpp"
+#include "base/check.hpp"
 #include "messages/local/state.hpp"
 #include "messages/protocol/protocol.hpp"
 #include "messages/raft/membership.hpp"

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "actors/gateway/write_failures.hpp"
-#include "messages/check.hpp"
-#include "messages/crc32c.hpp"
+#include "base/check.hpp"
+#include "base/crc32c.hpp"
 
 namespace raftbus {
 namespace {

@@ -5,9 +5,9 @@
 
 #include <deque>
 
-#include "messages/check.hpp"
-#include "messages/fields.hpp"
-#include "messages/types.hpp"
+#include "base/check.hpp"
+#include "base/fields.hpp"
+#include "base/types.hpp"
 
 namespace raftbus {
 

@@ -10,9 +10,9 @@
 #include <deque>
 #include <optional>
 
-#include "messages/check.hpp"
-#include "messages/fields.hpp"
-#include "messages/types.hpp"
+#include "base/check.hpp"
+#include "base/fields.hpp"
+#include "base/types.hpp"
 
 namespace raftbus {
 

@@ -8,9 +8,9 @@
 #include <algorithm>
 #include <deque>
 
-#include "messages/check.hpp"
-#include "messages/fields.hpp"
-#include "messages/types.hpp"
+#include "base/check.hpp"
+#include "base/fields.hpp"
+#include "base/types.hpp"
 
 namespace raftbus {
 

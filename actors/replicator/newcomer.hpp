@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "actors/options.hpp"
-#include "messages/fields.hpp"
-#include "messages/types.hpp"
+#include "base/fields.hpp"
+#include "base/types.hpp"
 
 namespace raftbus {
 

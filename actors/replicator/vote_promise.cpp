@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "messages/duration.hpp"
+#include "base/duration.hpp"
 
 namespace raftbus {
 

@@ -3,7 +3,7 @@
 
 #include <utility>
 
-#include "storage/kv/deletion/long_deletion.hpp"
+#include "storage/kv/apply/long_deletion.hpp"
 
 namespace raftbus {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "actors/state_machine/limits.hpp"
 #include "storage/audit/page.hpp"
-#include "storage/kv/commands/command_body.hpp"
+#include "storage/commands/command_body.hpp"
 
 namespace raftbus {
 namespace {

@@ -8,7 +8,7 @@
 
 #include "actors/state_machine/trail_writer.hpp"
 #include "messages/raft/batch.hpp"
-#include "storage/kv/commands/changes.hpp"
+#include "storage/commands/changes.hpp"
 
 namespace raftbus {
 

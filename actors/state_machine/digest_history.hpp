@@ -12,7 +12,7 @@
 #include <optional>
 #include <utility>
 
-#include "messages/check.hpp"
+#include "base/check.hpp"
 #include "messages/envelope.hpp"
 #include "messages/local/local.hpp"
 #include "storage/machine/machine_state.hpp"

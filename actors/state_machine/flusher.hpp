@@ -16,7 +16,7 @@
 #include "actors/state_machine/snapshots/backup_reader.hpp"
 #include "actors/state_machine/state_condition.hpp"
 #include "actors/state_machine/value_collector.hpp"
-#include "messages/time_buckets.hpp"
+#include "base/time_buckets.hpp"
 
 namespace raftbus {
 

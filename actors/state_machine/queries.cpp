@@ -2,8 +2,8 @@
 #include "actors/state_machine/queries.hpp"
 
 #include "storage/disk/disk.hpp"
-#include "storage/kv/commands/permission.hpp"
-#include "storage/kv/deletion/long_deletion.hpp"
+#include "storage/kv/apply/long_deletion.hpp"
+#include "storage/kv/apply/permission.hpp"
 #include "storage/kv/lookups/key_lookups.hpp"
 #include "storage/kv/metadata/key_ttl.hpp"
 #include "storage/kv/past_reads.hpp"

@@ -6,7 +6,7 @@
 #include <span>
 #include <utility>
 
-#include "messages/check.hpp"
+#include "base/check.hpp"
 
 namespace raftbus {
 namespace {

@@ -13,7 +13,7 @@
 
 #include "actors/state_machine/ids.hpp"
 #include "actors/timer.hpp"
-#include "messages/check.hpp"
+#include "base/check.hpp"
 
 namespace raftbus {
 

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "actors/dispatch.hpp"
-#include "messages/check.hpp"
-#include "storage/kv/deletion/long_deletion.hpp"
+#include "base/check.hpp"
+#include "storage/kv/apply/long_deletion.hpp"
 
 namespace raftbus {
 

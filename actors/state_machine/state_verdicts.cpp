@@ -5,8 +5,8 @@
 
 #include "messages/peers/member_advice.hpp"
 #include "messages/text.hpp"
+#include "storage/commands/numbers.hpp"
 #include "storage/kv/metadata/parts.hpp"
-#include "storage/kv/numbers.hpp"
 
 namespace raftbus {
 namespace {

@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "actors/state_machine/packed_scans.hpp"
-#include "messages/check.hpp"
+#include "base/check.hpp"
 
 namespace raftbus {
 

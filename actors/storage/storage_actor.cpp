@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "actors/dispatch.hpp"
-#include "messages/check.hpp"
+#include "base/check.hpp"
 #include "messages/peers/member_advice.hpp"
 
 namespace raftbus {

@@ -3,8 +3,8 @@
 
 #include <spdlog/fmt/fmt.h>
 
-#include "os/clock.hpp"
-#include "os/curve.hpp"
+#include "base/os/clock.hpp"
+#include "messages/auth/curve.hpp"
 
 namespace raftbus {
 

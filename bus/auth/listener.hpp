@@ -8,7 +8,7 @@
 #include <zmq.hpp>
 
 #include "bus/peers/endpoint.hpp"
-#include "os/curve.hpp"
+#include "messages/auth/curve.hpp"
 
 namespace raftbus {
 

@@ -4,7 +4,7 @@
 #include <array>
 #include <random>
 
-#include "messages/check.hpp"
+#include "base/check.hpp"
 #include "messages/protocol/route.hpp"
 
 namespace raftbus {

@@ -6,8 +6,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "messages/check.hpp"
-#include "os/clock.hpp"
+#include "base/check.hpp"
+#include "base/os/clock.hpp"
 
 namespace raftbus {
 namespace {

@@ -12,13 +12,13 @@
 
 #include <zmq.hpp>
 
+#include "base/os/event_source.hpp"
 #include "bus/client_port/closed_connections.hpp"
 #include "bus/client_port/connection_count.hpp"
 #include "bus/config.hpp"
 #include "bus/frames.hpp"
 #include "bus/node_log.hpp"
 #include "bus/port_limit.hpp"
-#include "os/event_source.hpp"
 
 namespace raftbus {
 

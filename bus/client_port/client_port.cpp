@@ -4,9 +4,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/os/clock.hpp"
 #include "bus/client_port/receive_hook.hpp"
 #include "messages/protocol/route.hpp"
-#include "os/clock.hpp"
 
 namespace raftbus {
 namespace {

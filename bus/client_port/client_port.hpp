@@ -13,6 +13,7 @@
 #include <string>
 #include <zmq.hpp>
 
+#include "base/os/event_source.hpp"
 #include "bus/auth/listener.hpp"
 #include "bus/client_port/client_gate.hpp"
 #include "bus/client_port/receive_budget.hpp"
@@ -21,7 +22,6 @@
 #include "bus/node_log.hpp"
 #include "bus/shared.hpp"
 #include "messages/protocol/parcel.hpp"
-#include "os/event_source.hpp"
 
 namespace raftbus {
 

@@ -11,9 +11,9 @@
 #include <unordered_map>
 #include <vector>
 
-#include "messages/bytes.hpp"
-#include "messages/duration.hpp"
-#include "messages/types.hpp"
+#include "base/bytes.hpp"
+#include "base/duration.hpp"
+#include "base/types.hpp"
 
 namespace raftbus {
 

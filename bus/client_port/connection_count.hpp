@@ -12,7 +12,7 @@
 #include <deque>
 #include <map>
 
-#include "messages/types.hpp"
+#include "base/types.hpp"
 
 namespace raftbus {
 

@@ -4,10 +4,10 @@
 #include <cstring>
 #include <random>
 
+#include "base/os/peer_address.hpp"
 #include "messages/auth/credential.hpp"
 #include "messages/codec.hpp"
 #include "messages/protocol/route.hpp"
-#include "os/peer_address.hpp"
 
 namespace raftbus {
 namespace {

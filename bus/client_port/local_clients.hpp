@@ -10,10 +10,10 @@
 #include <mutex>
 #include <unordered_map>
 
+#include "base/os/wakeup.hpp"
 #include "bus/client_port/local_route.hpp"
 #include "messages/local/connections.hpp"
 #include "messages/local/watches.hpp"
-#include "os/wakeup.hpp"
 
 namespace raftbus {
 

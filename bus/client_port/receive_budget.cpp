@@ -8,8 +8,8 @@
 #include <cerrno>
 #include <utility>
 
+#include "base/os/clock.hpp"
 #include "bus/descriptors.hpp"
-#include "os/clock.hpp"
 
 namespace raftbus {
 namespace {

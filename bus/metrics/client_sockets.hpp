@@ -12,7 +12,7 @@
 #include <string_view>
 #include <vector>
 
-#include "os/peer_address.hpp"
+#include "base/os/peer_address.hpp"
 
 namespace raftbus {
 

@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include "actors/context.hpp"
-#include "messages/reminder.hpp"
+#include "base/reminder.hpp"
 
 namespace raftbus {
 

@@ -7,10 +7,10 @@
 #include <string>
 #include <vector>
 
+#include "base/types.hpp"
 #include "bus/metrics/client_sockets.hpp"
 #include "messages/load_sample.hpp"
 #include "messages/mark_facts.hpp"
-#include "messages/types.hpp"
 
 namespace raftbus {
 

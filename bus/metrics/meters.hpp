@@ -6,8 +6,8 @@
 #include <array>
 #include <atomic>
 
+#include "base/time_buckets.hpp"
 #include "messages/catalog.hpp"
-#include "messages/time_buckets.hpp"
 
 namespace raftbus {
 

@@ -11,8 +11,8 @@
 #include <memory>
 #include <mutex>
 
+#include "base/time_buckets.hpp"
 #include "messages/local/reports.hpp"
-#include "messages/time_buckets.hpp"
 
 namespace raftbus {
 

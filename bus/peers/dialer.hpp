@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "messages/endpoint.hpp"
+#include "base/endpoint.hpp"
 #include "messages/raft/membership.hpp"
 
 namespace raftbus {

@@ -11,9 +11,9 @@
 #include <filesystem>
 #include <fstream>
 
-#include "messages/endpoint.hpp"
-#include "os/resolver.hpp"
-#include "os/tcp_probe.hpp"
+#include "base/endpoint.hpp"
+#include "base/os/resolver.hpp"
+#include "base/os/tcp_probe.hpp"
 
 namespace raftbus {
 namespace {

@@ -11,8 +11,8 @@
 #include <vector>
 #include <zmq.hpp>
 
+#include "base/result.hpp"
 #include "bus/peers/link_options.hpp"
-#include "messages/result.hpp"
 
 namespace raftbus {
 

@@ -3,10 +3,10 @@
 
 #include <zmq.hpp>
 
+#include "base/os/clock.hpp"
+#include "base/os/resolver.hpp"
 #include "bus/frames.hpp"
 #include "bus/peers/port.hpp"
-#include "os/clock.hpp"
-#include "os/resolver.hpp"
 
 namespace raftbus {
 namespace {

@@ -4,8 +4,8 @@
 
 #include <string>
 
+#include "base/endpoint.hpp"
 #include "bus/peers/dialer.hpp"
-#include "messages/endpoint.hpp"
 #include "messages/raft/membership.hpp"
 
 namespace raftbus {

@@ -5,9 +5,9 @@
 
 #include <cstring>
 
+#include "base/os/clock.hpp"
 #include "bus/peers/endpoint.hpp"
-#include "os/clock.hpp"
-#include "os/curve.hpp"
+#include "messages/auth/curve.hpp"
 
 namespace raftbus {
 namespace {

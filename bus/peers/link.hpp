@@ -16,10 +16,10 @@
 #include <string_view>
 #include <zmq.hpp>
 
+#include "base/os/event_source.hpp"
 #include "bus/config.hpp"
 #include "bus/frames.hpp"
 #include "bus/peers/dialer.hpp"
-#include "os/event_source.hpp"
 
 namespace raftbus {
 

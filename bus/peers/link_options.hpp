@@ -7,7 +7,7 @@
 #include <chrono>
 #include <cstdint>
 
-#include "messages/types.hpp"
+#include "base/types.hpp"
 
 namespace raftbus {
 

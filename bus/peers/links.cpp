@@ -5,10 +5,10 @@
 
 #include <algorithm>
 
+#include "base/os/clock.hpp"
 #include "bus/peers/endpoint.hpp"
 #include "bus/workers/worker.hpp"
 #include "messages/peers/preamble.hpp"
-#include "os/clock.hpp"
 
 namespace raftbus {
 namespace {

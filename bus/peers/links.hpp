@@ -15,12 +15,12 @@
 #include <set>
 #include <vector>
 
+#include "base/os/resolver.hpp"
 #include "bus/auth/known_keys.hpp"
 #include "bus/peers/link.hpp"
 #include "bus/workers/poller.hpp"
 #include "bus/workers/router.hpp"
 #include "messages/peers/places.hpp"
-#include "os/resolver.hpp"
 
 namespace raftbus {
 

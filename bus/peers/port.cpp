@@ -5,10 +5,10 @@
 
 #include <algorithm>
 
+#include "base/os/clock.hpp"
 #include "bus/peers/refusal_text.hpp"
 #include "messages/protocol/replies.hpp"
 #include "messages/text.hpp"
-#include "os/clock.hpp"
 
 namespace raftbus {
 namespace {

@@ -10,13 +10,13 @@
 
 #include <zmq.hpp>
 
+#include "base/os/event_source.hpp"
 #include "bus/auth/known_keys.hpp"
 #include "bus/frames.hpp"
 #include "bus/node_log.hpp"
 #include "bus/peers/round_trips.hpp"
 #include "bus/workers/router.hpp"
 #include "messages/peers/admission.hpp"
-#include "os/event_source.hpp"
 
 namespace raftbus {
 

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "base/reminder.hpp"
 #include "messages/local/connections.hpp"
-#include "messages/reminder.hpp"
 
 namespace raftbus {
 

@@ -4,7 +4,7 @@
 #include <charconv>
 #include <string>
 
-#include "os/clock.hpp"
+#include "base/os/clock.hpp"
 
 namespace raftbus {
 namespace {

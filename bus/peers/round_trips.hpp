@@ -8,8 +8,8 @@
 #include <map>
 #include <string_view>
 
+#include "base/time_buckets.hpp"
 #include "bus/peers/links.hpp"
-#include "messages/time_buckets.hpp"
 
 namespace raftbus {
 

@@ -3,8 +3,8 @@
 
 #include <string>
 
+#include "base/os/thread.hpp"
 #include "bus/frames.hpp"
-#include "os/thread.hpp"
 
 namespace raftbus {
 namespace {

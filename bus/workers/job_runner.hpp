@@ -17,7 +17,7 @@
 #include <zmq.hpp>
 
 #include "actors/context.hpp"
-#include "os/event_source.hpp"
+#include "base/os/event_source.hpp"
 
 namespace raftbus {
 

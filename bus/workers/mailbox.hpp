@@ -18,8 +18,8 @@
 #include <string>
 #include <zmq.hpp>
 
+#include "base/os/wakeup.hpp"
 #include "bus/frames.hpp"
-#include "os/wakeup.hpp"
 
 namespace raftbus {
 

@@ -10,7 +10,7 @@
 #include <limits>
 #include <system_error>
 
-#include "messages/check.hpp"
+#include "base/check.hpp"
 
 namespace raftbus {
 namespace {

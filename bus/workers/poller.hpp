@@ -12,8 +12,8 @@
 #include <optional>
 #include <vector>
 
-#include "messages/types.hpp"
-#include "os/event_source.hpp"
+#include "base/os/event_source.hpp"
+#include "base/types.hpp"
 
 namespace raftbus {
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "bus/workers/system_context.hpp"
 
+#include "base/os/clock.hpp"
 #include "messages/text.hpp"
-#include "os/clock.hpp"
 
 namespace raftbus {
 

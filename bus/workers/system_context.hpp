@@ -8,11 +8,11 @@
 #include <memory>
 
 #include "actors/context.hpp"
+#include "base/random.hpp"
 #include "bus/flight_recorder.hpp"
 #include "bus/shared.hpp"
 #include "bus/workers/router.hpp"
 #include "bus/workers/timers.hpp"
-#include "messages/random.hpp"
 
 namespace raftbus {
 

@@ -5,9 +5,9 @@
 
 #include <algorithm>
 
+#include "base/os/clock.hpp"
 #include "messages/catalog.hpp"
 #include "messages/text.hpp"
-#include "os/clock.hpp"
 
 namespace raftbus {
 

@@ -10,8 +10,8 @@
 #include <cstdint>
 #include <string>
 
+#include "base/types.hpp"
 #include "bus/metrics/meters.hpp"
-#include "messages/types.hpp"
 
 namespace raftbus {
 

@@ -5,10 +5,10 @@
 
 #include <algorithm>
 
+#include "base/os/clock.hpp"
+#include "base/os/memory_limit.hpp"
+#include "base/os/thread.hpp"
 #include "messages/text.hpp"
-#include "os/clock.hpp"
-#include "os/memory_limit.hpp"
-#include "os/thread.hpp"
 
 namespace raftbus {
 
@@ -239,7 +239,7 @@ bool Worker::something_within(Duration limit) {
 }
 
 void Worker::fail(const std::exception& error) {
-    Failure failure{.what = explain(error)};
+    WorkerFailure failure{.what = explain(error)};
     if (handling_ != nullptr) {
         failure.actor = handling_->name;
         failure.state = handling_->actor->describe();

@@ -14,10 +14,10 @@
 #include <memory>
 #include <thread>
 
+#include "base/os/wakeup.hpp"
 #include "bus/workers/poller.hpp"
 #include "bus/workers/system_context.hpp"
 #include "bus/workers/turn_gauge.hpp"
-#include "os/wakeup.hpp"
 
 namespace raftbus {
 

@@ -15,12 +15,12 @@ namespace {
 
 // Returns the reply. A user or a role that exists is no failure, so a restore can be repeated.
 Value change_account(Session& session, const auth::AccountChange& change) {
-    const Reply reply = session.client->call(change, Effect::writes);
+    const blocking::Reply reply = session.client->call(change, blocking::Effect::writes);
     const std::string_view reason = reply.body[Field::reason].text();
     const bool exists = reason == to_string(Incident::Reason::user_exists) ||
                         reason == to_string(Incident::Reason::role_exists);
     const bool may_fail = change.action == auth::AccountAction::enable;
-    return exists || may_fail ? reply.body : succeeded(reply).body;
+    return exists || may_fail ? reply.body : blocking::succeeded(reply).body;
 }
 
 }  // namespace
@@ -28,7 +28,9 @@ Value change_account(Session& session, const auth::AccountChange& change) {
 void restore_accounts(const auth::Accounts& backup, Session& session) {
     using enum auth::AccountAction;
     if (backup.users.empty() && backup.roles.empty()) return;
-    if (session.client->call(client::Keys{}, Effect::reads).body[Field::login_required].is_true())
+    if (session.client->call(client::Keys{}, blocking::Effect::reads)
+            .body[Field::login_required]
+            .is_true())
         return session.output.note(
             "the backup's users with passwords are not restored, because this cluster has its own");
     for (const auth::NamedRole& role : backup.roles) {

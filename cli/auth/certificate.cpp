@@ -4,12 +4,12 @@
 
 #include <filesystem>
 
+#include "base/endpoint.hpp"
+#include "base/net/certificates.hpp"
+#include "base/program/files.hpp"
 #include "cli/auth/actions.hpp"
 #include "cli/runner.hpp"
-#include "messages/endpoint.hpp"
-#include "net/certificates.hpp"
-#include "toolkit/files.hpp"
-#include "toolkit/key_files.hpp"
+#include "clients/cpp/blocking/key_files.hpp"
 
 namespace raftbus::cli::keys {
 namespace {

@@ -5,15 +5,15 @@
 
 #include <span>
 
+#include "base/os/clock.hpp"
+#include "base/program/display.hpp"
+#include "base/program/files.hpp"
 #include "cli/auth/actions.hpp"
+#include "clients/cpp/blocking/key_files.hpp"
+#include "clients/cpp/blocking/survey.hpp"
+#include "messages/auth/curve.hpp"
 #include "messages/protocol/field.hpp"
 #include "messages/protocol/key_change_encoding.hpp"
-#include "os/clock.hpp"
-#include "os/curve.hpp"
-#include "toolkit/client/survey.hpp"
-#include "toolkit/display.hpp"
-#include "toolkit/files.hpp"
-#include "toolkit/key_files.hpp"
 
 namespace raftbus::cli::keys {
 namespace {
@@ -96,11 +96,11 @@ std::string removed_permission(const Value& now, const auth::Grant& next) {
 
 void send(Session& session, const KeyChange& request) {
     try {
-        const Reply reply = session.client->call(request, Effect::writes);
+        const blocking::Reply reply = session.client->call(request, blocking::Effect::writes);
         session.output.note(fmt::format("{} {}: effective from revision {}",
                                         to_string(request.action),
                                         request.name.empty() ? "all other users" : request.name,
-                                        succeeded(reply).body[Field::revision].number()));
+                                        blocking::succeeded(reply).body[Field::revision].number()));
     } catch (Failure& failure) {
         if (failure.exit == Exit::unknown)
             failure.next = "check with raftbus keys show whether the change was applied";
@@ -172,7 +172,8 @@ auth::NodeKeyFile fresh_node_file(Session& session) {
 
 // A node that misses a rotation hears of it only from a third one.
 void require_all_nodes(Session& session, NodeId except) {
-    for (const NodeView& view : survey(*session.client, session.client->timeout()))
+    for (const blocking::NodeView& view :
+         blocking::survey(*session.client, session.client->timeout()))
         if (!view.status && view.node != except.value)
             throw Failure(Exit::refused,
                           fmt::format("node {} would not learn of the new credential: {}",

@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
+#include "base/suggest.hpp"
 #include "cli/auth/actions.hpp"
-#include "messages/suggest.hpp"
 
 namespace raftbus::cli {
 namespace {

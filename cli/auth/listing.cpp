@@ -2,11 +2,11 @@
 // listing: the subcommands of `raftbus keys` that show the keyring.
 #include <spdlog/fmt/fmt.h>
 
+#include "base/os/clock.hpp"
+#include "base/program/display.hpp"
+#include "base/suggest.hpp"
 #include "cli/auth/actions.hpp"
 #include "messages/protocol/field.hpp"
-#include "messages/suggest.hpp"
-#include "os/clock.hpp"
-#include "toolkit/display.hpp"
 
 namespace raftbus::cli::keys {
 namespace {

@@ -5,15 +5,15 @@
 
 #include <filesystem>
 
+#include "base/os/text_file.hpp"
+#include "base/program/display.hpp"
+#include "base/program/files.hpp"
+#include "base/program/ids.hpp"
 #include "cli/auth/actions.hpp"
 #include "cli/runner.hpp"
+#include "clients/cpp/blocking/key_files.hpp"
+#include "messages/auth/curve.hpp"
 #include "messages/raft/membership.hpp"
-#include "os/curve.hpp"
-#include "os/text_file.hpp"
-#include "toolkit/display.hpp"
-#include "toolkit/files.hpp"
-#include "toolkit/ids.hpp"
-#include "toolkit/key_files.hpp"
 
 namespace raftbus::cli::keys {
 namespace {

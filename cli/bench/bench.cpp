@@ -10,17 +10,17 @@
 #include <utility>
 #include <vector>
 
+#include "base/os/clock.hpp"
+#include "base/os/scheduling.hpp"
+#include "base/program/display.hpp"
+#include "base/program/interrupt.hpp"
+#include "base/program/output.hpp"
 #include "bus/open_files.hpp"
 #include "cli/bench/load/load.hpp"
 #include "cli/verb.hpp"
+#include "clients/cpp/blocking/bulk.hpp"
+#include "clients/cpp/blocking/survey.hpp"
 #include "messages/protocol/field.hpp"
-#include "os/clock.hpp"
-#include "os/scheduling.hpp"
-#include "toolkit/client/bulk.hpp"
-#include "toolkit/client/survey.hpp"
-#include "toolkit/display.hpp"
-#include "toolkit/interrupt.hpp"
-#include "toolkit/output.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -200,7 +200,7 @@ std::vector<std::string> targets(Session& session) {
     const std::string to = session.options.text("to", "all");
     if (to == "endpoints") return session.client->endpoints();
     std::vector<std::string> chosen;
-    for (const NodeView& node : survey(*session.client, kBenchSurveyPatience)) {
+    for (const blocking::NodeView& node : blocking::survey(*session.client, kBenchSurveyPatience)) {
         if (!node.status) continue;
         const bool leads = (*node.status)[Field::role].text() == "leader";
         if (to == "all" || leads == (to == "leader")) chosen.push_back(node.client);
@@ -297,14 +297,14 @@ void prepare(Session& session, const LoadOptions& options) {
 }
 
 // Deletes the keys that such a load can write, and no others with their prefix.
-void delete_load_keys(Client& client, const bench::RequestShape& shape) {
-    BulkWriter writer(client, kPrepareInFlight);
+void delete_load_keys(blocking::Client& client, const bench::RequestShape& shape) {
+    blocking::BulkWriter writer(client, kPrepareInFlight);
     std::string start = shape.prefix + "0";
     for (bool more = true; more;) {
-        const Reply page = client.call(
+        const blocking::Reply page = client.call(
             client::Scan{.keys = client::Range{start, shape.prefix + ":"}, .keys_only = true},
-            Effect::reads);
-        for (const Value& item : succeeded(page).body[Field::items].list()) {
+            blocking::Effect::reads);
+        for (const Value& item : blocking::succeeded(page).body[Field::items].list()) {
             if (bench::is_key_of(shape, item[0].text()))
                 writer.write(client::Delete{item[0].text()});
             start = std::string(item[0].text()) + '\0';

@@ -7,15 +7,15 @@
 #include <map>
 #include <span>
 
+#include "base/program/display.hpp"
 #include "cli/cluster/setting_text.hpp"
 #include "cli/verb.hpp"
+#include "clients/cpp/blocking/survey.hpp"
 #include "messages/protocol/field.hpp"
+#include "node/http/trouble.hpp"
 #include "observe/health/final_diagnosis.hpp"
 #include "observe/health/mismatch.hpp"
 #include "observe/health/questions.hpp"
-#include "observe/health/trouble.hpp"
-#include "toolkit/client/survey.hpp"
-#include "toolkit/display.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -39,7 +39,7 @@ std::string versions_text(const Value& status) {
 
 constexpr std::size_t kStatusColumns = 11;
 
-std::vector<Value> status_row(const NodeView& view) {
+std::vector<Value> status_row(const blocking::NodeView& view) {
     if (!view.status) {
         std::vector<Value> row{view.node, view.connected ? "connected" : "unreachable"};
         row.resize(kStatusColumns);
@@ -62,23 +62,23 @@ std::vector<Value> status_row(const NodeView& view) {
 }
 
 // Returns the text of each node's column "trouble".
-std::vector<std::string> trouble_cells(const std::vector<NodeView>& views,
-                                       const Diagnosis& diagnosis) {
+std::vector<std::string> trouble_cells(const std::vector<blocking::NodeView>& views,
+                                       const observe::Diagnosis& diagnosis) {
     std::vector<const Value*> statuses;
-    for (const NodeView& view : views)
+    for (const blocking::NodeView& view : views)
         if (view.status) statuses.push_back(&*view.status);
-    const std::vector<Mismatch> mismatches = mismatches_among(statuses);
+    const std::vector<observe::Mismatch> mismatches = observe::mismatches_among(statuses);
     std::vector<std::string> cells;
-    for (const NodeView& view : views) {
+    for (const blocking::NodeView& view : views) {
         std::vector<std::string> troubles;
         if (view.status)
-            troubles = troubles_of(*view.status);
+            troubles = node::troubles_of(*view.status);
         else if (!view.connected)
             troubles = {view.reason};
-        for (const Finding& finding : diagnosis.findings)
+        for (const observe::Finding& finding : diagnosis.findings)
             if (finding.node == view.node && !finding.in_status)
                 troubles.push_back(finding.text.substr(0, finding.text.rfind('.')));
-        for (const Mismatch& mismatch : mismatches)
+        for (const observe::Mismatch& mismatch : mismatches)
             if (mismatch.node == view.node) troubles.push_back(mismatch.text);
         cells.push_back(fmt::to_string(fmt::join(troubles, "; ")));
     }
@@ -86,17 +86,17 @@ std::vector<std::string> trouble_cells(const std::vector<NodeView>& views,
 }
 
 // True if any member leads or hears a leader.
-bool leader_known(const std::vector<NodeView>& views) {
-    return std::ranges::any_of(views, [](const NodeView& view) {
+bool leader_known(const std::vector<blocking::NodeView>& views) {
+    return std::ranges::any_of(views, [](const blocking::NodeView& view) {
         return view.status && (*view.status)[Field::leader].number() != 0 &&
-               !NodeHealth(*view.status).removed;
+               !node::NodeHealth(*view.status).removed;
     });
 }
 
 // Those of the cluster, which explain why a node does not do what its options say.
-void note_settings(const Output& output, const std::vector<NodeView>& views) {
-    const auto view =
-        std::ranges::find_if(views, [](const NodeView& one) { return one.status.has_value(); });
+void note_settings(const Output& output, const std::vector<blocking::NodeView>& views) {
+    const auto view = std::ranges::find_if(
+        views, [](const blocking::NodeView& one) { return one.status.has_value(); });
     if (view == views.end()) return;
     std::vector<std::string> notes;
     std::size_t lines = 0;
@@ -120,20 +120,20 @@ void note_settings(const Output& output, const std::vector<NodeView>& views) {
 
 // A node whose program has a newer version than the one in force shows that an upgrade is under
 // way.
-void note_machine(const Output& output, const std::vector<NodeView>& views) {
+void note_machine(const Output& output, const std::vector<blocking::NodeView>& views) {
     std::string name, remarks;
     std::uint64_t in_force = 0;
-    for (const NodeView& view : views) {
+    for (const blocking::NodeView& view : views) {
         if (!view.status) continue;
         name = (*view.status)[Field::machine].text();
         in_force = std::max(in_force, (*view.status)[Field::machine_version].number());
     }
-    for (const NodeView& view : views)
+    for (const blocking::NodeView& view : views)
         if (const std::uint64_t own =
                 view.status ? (*view.status)[Field::machine_supports].number() : 0;
             own > in_force)
             remarks += fmt::format("; {} has version {}", node_name(view.node), own);
-    for (const NodeView& view : views)
+    for (const blocking::NodeView& view : views)
         if (view.status && (*view.status)[Field::machine_saving].is_true())
             remarks += fmt::format("; {} is saving it", node_name(view.node));
     if (in_force > 0)
@@ -148,8 +148,8 @@ std::string_view cause_of_cut(std::string_view cut) {
     return "the history has reached its size limit";
 }
 
-void note_cut_histories(const Output& output, const std::vector<NodeView>& views) {
-    for (const NodeView& view : views) {
+void note_cut_histories(const Output& output, const std::vector<blocking::NodeView>& views) {
+    for (const blocking::NodeView& view : views) {
         if (!view.status) continue;
         const std::string_view cut = (*view.status)[Field::history_cut].text();
         if (cut.empty()) continue;
@@ -192,10 +192,11 @@ void print_narrow_status(const Output& output, Records records,
 }
 
 // Each node's record gets the findings about that node and about the whole cluster.
-Value::List status_records(const std::vector<NodeView>& views, const Diagnosis& diagnosis) {
+Value::List status_records(const std::vector<blocking::NodeView>& views,
+                           const observe::Diagnosis& diagnosis) {
     const Value diagnosed = diagnosis.record();
     Value::List items;
-    for (const NodeView& view : views) {
+    for (const blocking::NodeView& view : views) {
         Value::Map item = view.status ? std::get<Value::Map>(view.status->data)
                                       : Value::Map{{"ok", false},
                                                    {"node", view.node},
@@ -212,10 +213,10 @@ Value::List status_records(const std::vector<NodeView>& views, const Diagnosis& 
 }
 
 // The table has the findings about single nodes, so a terminal gets only the gravest one again.
-void note_diagnosis(const Output& output, const Diagnosis& diagnosis) {
+void note_diagnosis(const Output& output, const observe::Diagnosis& diagnosis) {
     if (diagnosis.findings.empty()) return;
     std::vector<std::string> notes{diagnosis.sentence, "  " + diagnosis.findings.front().advice};
-    for (const Finding& finding : std::span(diagnosis.findings).subspan(1)) {
+    for (const observe::Finding& finding : std::span(diagnosis.findings).subspan(1)) {
         if (output.columns == 0 || finding.node == 0) notes.push_back(finding.text);
         if (output.columns == 0) notes.push_back("  " + finding.advice);
     }
@@ -225,14 +226,14 @@ void note_diagnosis(const Output& output, const Diagnosis& diagnosis) {
             output.note(line);
 }
 
-void print_status(const Output& output, const std::vector<NodeView>& views,
-                  const Diagnosis& diagnosis) {
+void print_status(const Output& output, const std::vector<blocking::NodeView>& views,
+                  const observe::Diagnosis& diagnosis) {
     if (output.list_format() == Format::json)
         return print_json(output, status_records(views, diagnosis));
     Records records{{"node", "role", "term", "leader", "first", "last", "commit", "applied", "keys",
                      "digest", "speaks"},
                     {}};
-    for (const NodeView& view : views) records.rows.push_back(status_row(view));
+    for (const blocking::NodeView& view : views) records.rows.push_back(status_row(view));
     const std::vector<std::string> troubles = trouble_cells(views, diagnosis);
     const bool any = std::any_of(troubles.begin(), troubles.end(),
                                  [](const std::string& trouble) { return !trouble.empty(); });
@@ -254,10 +255,10 @@ void print_status(const Output& output, const std::vector<NodeView>& views,
 
 // While some members know a newer version than the cluster speaks: how long they can go back to
 // their old release. Otherwise empty.
-std::string way_back_text(const std::vector<NodeView>& views) {
+std::string way_back_text(const std::vector<blocking::NodeView>& views) {
     std::uint64_t spoken = 0;
     std::map<std::uint64_t, std::uint64_t> newest;  // by node: its own word, or else another's
-    for (const NodeView& view : views) {
+    for (const blocking::NodeView& view : views) {
         if (!view.status) continue;
         spoken = std::max(spoken, (*view.status)[Field::cluster_version].number());
         newest[view.node] = (*view.status)[Field::speaks][1].number();
@@ -277,25 +278,26 @@ std::string way_back_text(const std::vector<NodeView>& views) {
 }
 
 // A short timeout leaves no time to watch the cluster, so only the survey is examined.
-Diagnosis diagnosis_after(Client& client, const std::vector<NodeView>& views) {
-    if (client.timeout() >= kLasting)
-        return final_diagnosis(client, Looker(client).look_at(views, 500ms));
-    Look look;
-    for (const NodeView& view : views) look.nodes.push_back({view});
-    Looks looks;
+observe::Diagnosis diagnosis_after(blocking::Client& client,
+                                   const std::vector<blocking::NodeView>& views) {
+    if (client.timeout() >= observe::kLasting)
+        return observe::final_diagnosis(client, observe::Looker(client).look_at(views, 500ms));
+    observe::Look look;
+    for (const blocking::NodeView& view : views) look.nodes.push_back({view});
+    observe::Looks looks;
     looks.add(std::move(look));
-    return diagnose(looks);
+    return observe::diagnose(looks);
 }
 
 Exit run_status(Session& session) {
-    const auto views =
-        survey(*session.client, std::min<std::chrono::microseconds>(session.client->timeout(), 1s));
+    const auto views = blocking::survey(
+        *session.client, std::min<std::chrono::microseconds>(session.client->timeout(), 1s));
     print_status(session.output, views, diagnosis_after(*session.client, views));
     if (const std::string way_back = way_back_text(views); !way_back.empty())
         session.output.note(way_back);
     if (leader_known(views)) return Exit::done;
-    const auto waits = [](const NodeView& view) {
-        return view.status && NodeHealth(*view.status).lease_wait.count() > 0;
+    const auto waits = [](const blocking::NodeView& view) {
+        return view.status && node::NodeHealth(*view.status).lease_wait.count() > 0;
     };
     session.output.note(std::ranges::any_of(views, waits)
                             ? "no leader: writes and linearizable reads fail at least until the "
@@ -324,13 +326,13 @@ Exit run_elect(Session& session) {
     const bool new_term = session.options.on("new-term");
     client::Elect request{.new_term = new_term};
     if (!session.options.words.empty()) {
-        const std::uint64_t node = node_from(session.options.words[0]);
+        const std::uint64_t node = observe::node_from(session.options.words[0]);
         if (node == 0 || !std::in_range<NodeId::rep>(node))
             refuse("elect", session.options.words[0], "is not a node ID",
                    "use an ID such as 2 or n2");
         request.node = NodeId(node);
     }
-    const Value body = session.client->ask(request, Effect::writes);
+    const Value body = session.client->ask(request, blocking::Effect::writes);
     print_record(session.output, {{"leader", body[Field::leader]}, {"term", body[Field::term]}},
                  fmt::format("leader {} term {}", node_name(body[Field::leader].number()),
                              body[Field::term].number()));
@@ -338,7 +340,7 @@ Exit run_elect(Session& session) {
 }
 
 Exit run_snapshot(Session& session) {
-    const Value body = session.client->ask(client::Snapshot{}, Effect::writes);
+    const Value body = session.client->ask(client::Snapshot{}, blocking::Effect::writes);
     print_record(session.output, {{"index", body[Field::index]}},
                  fmt::format("flushed the state up to index {}, and compacted the log before it",
                              body[Field::index].number()));

@@ -4,12 +4,12 @@
 
 #include <algorithm>
 
+#include "base/program/display.hpp"
 #include "cli/cluster/log_reader.hpp"
 #include "cli/cluster/log_table.hpp"
 #include "cli/verb.hpp"
+#include "clients/cpp/blocking/survey.hpp"
 #include "messages/protocol/field.hpp"
-#include "toolkit/client/survey.hpp"
-#include "toolkit/display.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -85,8 +85,8 @@ std::string note_on_entries(const Window& window, const Value::List& entries, co
 
 Exit run_one(Session& session) {
     const Output& output = session.output;
-    const Reply status = session.client->call(client::Status{}, Effect::reads);
-    const std::uint64_t node = succeeded(status).body[Field::node].number();
+    const blocking::Reply status = session.client->call(client::Status{}, blocking::Effect::reads);
+    const std::uint64_t node = blocking::succeeded(status).body[Field::node].number();
     const Window window(session, (output.format == Format::table ? kBoxLines : 1) + 1);
     const NodeLogReader reader(*session.client, status.endpoint);
     const LogPart part = window.read(reader, status.body);
@@ -99,13 +99,15 @@ Exit run_one(Session& session) {
 }
 
 Exit run_all(Session& session) {
-    Client& client = *session.client;
-    const auto views = survey(client, std::min<std::chrono::microseconds>(client.timeout(), 1s));
-    const NodeView& longest = *std::ranges::max_element(views, {}, [](const NodeView& view) {
-        return view.status ? std::optional((*view.status)[Field::last].number()) : std::nullopt;
-    });
+    blocking::Client& client = *session.client;
+    const auto views =
+        blocking::survey(client, std::min<std::chrono::microseconds>(client.timeout(), 1s));
+    const blocking::NodeView& longest =
+        *std::ranges::max_element(views, {}, [](const blocking::NodeView& view) {
+            return view.status ? std::optional((*view.status)[Field::last].number()) : std::nullopt;
+        });
     const auto unreachable =
-        std::ranges::count_if(views, [](const NodeView& view) { return !view.status; });
+        std::ranges::count_if(views, [](const blocking::NodeView& view) { return !view.status; });
     const Window window(session, kBoxLines + 2 + static_cast<std::size_t>(unreachable));
     std::uint64_t start = window.from.value_or(0);
     std::uint64_t count = window.limit;
@@ -119,7 +121,7 @@ Exit run_all(Session& session) {
         if (!model.entries.empty()) start = model.entries.front()[Field::index].number();
     }
     std::vector<NodeLog> logs;
-    for (const NodeView& view : views) {
+    for (const blocking::NodeView& view : views) {
         if (!view.status) {
             session.output.note(fmt::format("n{} is unreachable: {}", view.node, view.reason));
             continue;

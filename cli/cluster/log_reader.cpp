@@ -6,9 +6,9 @@
 #include <algorithm>
 #include <thread>
 
+#include "base/os/clock.hpp"
+#include "base/program/parsing/values.hpp"
 #include "messages/protocol/field.hpp"
-#include "os/clock.hpp"
-#include "toolkit/parsing/values.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -71,11 +71,12 @@ Value::List NodeLogReader::entries(std::uint64_t from, std::uint64_t limit) cons
     Value::List entries;
     while (entries.size() < limit) {
         const client::Log request{.from = LogIndex(from), .limit = limit - entries.size()};
-        const Answer answer = client_.ask_each({endpoint_}, request, client_.timeout()).front();
+        const blocking::Answer answer =
+            client_.ask_each({endpoint_}, request, client_.timeout()).front();
         if (!answer.reply)
             throw Failure(Exit::unreachable, fmt::format("{}: {}", endpoint_, answer.reason),
                           "check the nodes with `raftbus status`");
-        const Value& reply = succeeded(*answer.reply).body;
+        const Value& reply = blocking::succeeded(*answer.reply).body;
         const Value::List& page = reply[Field::entries].list();
         if (page.empty()) break;
         entries.append_range(page);
@@ -160,7 +161,8 @@ LogRefusals NodeLogReader::refusals(const Value::List& entries) const {
         while (index >= next && can_be_refused(entry)) {
             const std::uint64_t from = std::max(next, index - std::min(index, kEarlierEntries));
             const client::Audit request{.from = LogIndex(from), .refused = true};
-            const Answer answer = client_.ask_each({endpoint_}, request, client_.timeout()).front();
+            const blocking::Answer answer =
+                client_.ask_each({endpoint_}, request, client_.timeout()).front();
             if (!answer.reply || !answer.reply->ok()) return refusals;
             for (const Value& record : answer.reply->body[Field::records].list()) {
                 const std::string_view what = record[Field::what].text();

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "cli/cluster/log_table.hpp"
-#include "toolkit/client/client.hpp"
+#include "clients/cpp/blocking/client.hpp"
 
 namespace raftbus::cli {
 
@@ -26,7 +26,8 @@ public:
     static constexpr std::uint64_t kSearchedMax = 100'000;
 
     // `client` must outlive the reader.
-    NodeLogReader(Client& client, std::string endpoint, std::uint64_t searched_max = kSearchedMax)
+    NodeLogReader(blocking::Client& client, std::string endpoint,
+                  std::uint64_t searched_max = kSearchedMax)
         : client_(client), endpoint_(std::move(endpoint)), searched_max_(searched_max) {}
 
     // Returns at most `limit` entries from index `from` on.
@@ -47,7 +48,7 @@ private:
     // Returns the lowest index that the entry covers, but at least `first`.
     std::uint64_t start_of(const Value& entry, std::uint64_t first) const;
 
-    Client& client_;
+    blocking::Client& client_;
     const std::string endpoint_;
     const std::uint64_t searched_max_;
 };

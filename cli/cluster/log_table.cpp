@@ -8,8 +8,8 @@
 #include <set>
 #include <span>
 
+#include "base/program/display.hpp"
 #include "messages/protocol/field.hpp"
-#include "toolkit/display.hpp"
 
 namespace raftbus::cli {
 namespace {

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "toolkit/output.hpp"
+#include "base/program/output.hpp"
 
 namespace raftbus::cli {
 

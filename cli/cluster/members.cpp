@@ -7,11 +7,11 @@
 #include <algorithm>
 #include <ranges>
 
+#include "base/program/display.hpp"
 #include "cli/verb.hpp"
 #include "clients/cpp/core/endpoints.hpp"
 #include "messages/protocol/field.hpp"
 #include "observe/health/questions.hpp"
-#include "toolkit/display.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -40,7 +40,7 @@ struct Step {
 };
 
 NodeId member_from(std::string_view word) {
-    const std::uint64_t node = node_from(word);
+    const std::uint64_t node = observe::node_from(word);
     if (node == 0 || !std::in_range<NodeId::rep>(node))
         refuse("members", word, "is not a node ID", "use an ID such as 4 or n4");
     return NodeId(node);
@@ -241,7 +241,7 @@ Exit run_members(Session& session) {
     }
     Value last = now;
     for (const Step& step : steps) {
-        last = session.client->ask(step.request, Effect::writes);
+        last = session.client->ask(step.request, blocking::Effect::writes);
         session.output.note(step.text() + ": done");
         note_promotion(session, step);
     }

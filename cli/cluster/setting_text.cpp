@@ -3,9 +3,9 @@
 
 #include <fmt/format.h>
 
+#include "base/program/output.hpp"
+#include "base/program/progress.hpp"
 #include "messages/settings.hpp"
-#include "toolkit/output.hpp"
-#include "toolkit/progress.hpp"
 
 namespace raftbus::cli {
 namespace {

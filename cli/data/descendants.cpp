@@ -14,7 +14,7 @@
 #include <thread>
 #include <vector>
 
-#include "toolkit/failure.hpp"
+#include "base/program/failure.hpp"
 
 namespace raftbus::cli {
 namespace {

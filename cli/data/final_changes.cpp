@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <chrono>
 
+#include "clients/cpp/blocking/watch_feed.hpp"
 #include "messages/protocol/field.hpp"
-#include "toolkit/client/watch_feed.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -16,7 +16,7 @@ constexpr std::uint64_t kSilenceMs = 100, kWatchedKeysMin = 200;
 // A request for the history of one key costs about as much as this many events.
 constexpr std::uint64_t kEventsPerKeyMax = 20;
 
-WatchTarget watch_of(std::span<const KeyDifference> changes, std::uint64_t revision) {
+blocking::WatchTarget watch_of(std::span<const KeyDifference> changes, std::uint64_t revision) {
     const std::string& first = changes.front().key;
     const auto common_end = std::ranges::mismatch(first, changes.back().key).in1;
     return {.key = std::string(first.begin(), common_end),
@@ -27,14 +27,14 @@ WatchTarget watch_of(std::span<const KeyDifference> changes, std::uint64_t revis
 }
 
 // Reads the events up to revision `last`. Returns false if there are too many.
-bool mark_final(WatchFeed& feed, std::span<const KeyDifference> changes, std::uint64_t last,
-                std::vector<bool>& flags) {
+bool mark_final(blocking::WatchFeed& feed, std::span<const KeyDifference> changes,
+                std::uint64_t last, std::vector<bool>& flags) {
     const std::uint64_t revision = feed.position().from.value_or(0);
     std::vector<bool> seen(changes.size());
     std::uint64_t events = 0;
     while (feed.position().from.value_or(0) <= last) {
         const std::optional<Value> event =
-            feed.next(WatchFeed::Clock::now() + std::chrono::milliseconds(kSilenceMs));
+            feed.next(blocking::WatchFeed::Clock::now() + std::chrono::milliseconds(kSilenceMs));
         if (!event) continue;
         if (++events > kEventsPerKeyMax * changes.size()) return false;
         const std::string_view key = (*event)[Field::key].text();
@@ -51,13 +51,13 @@ bool mark_final(WatchFeed& feed, std::span<const KeyDifference> changes, std::ui
 
 }  // namespace
 
-std::vector<bool> final_changes(Client& client, std::span<const KeyDifference> changes,
+std::vector<bool> final_changes(blocking::Client& client, std::span<const KeyDifference> changes,
                                 std::uint64_t revision) {
     std::vector<bool> flags(changes.size());
     if (changes.size() < kWatchedKeysMin) return flags;
     const std::uint64_t last = client.ask(client::Get{changes.front().key})[Field::at].number();
     try {
-        WatchFeed feed(client, watch_of(changes, revision), [](std::string_view) {});
+        blocking::WatchFeed feed(client, watch_of(changes, revision), [](std::string_view) {});
         if (mark_final(feed, changes, last, flags)) return flags;
     } catch (const Failure& failure) {
         // A node may refuse the watch and still answer the requests that replace it.

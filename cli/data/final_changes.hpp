@@ -14,7 +14,7 @@ namespace raftbus::cli {
 // order. A flag is true only if the revision wrote or deleted the key once, the replaced value had
 // no TTL or lease, and the key has not changed since. All flags are false if a watch cannot tell,
 // or would cost more than a request for each key. Throws Failure.
-std::vector<bool> final_changes(Client& client, std::span<const KeyDifference> changes,
+std::vector<bool> final_changes(blocking::Client& client, std::span<const KeyDifference> changes,
                                 std::uint64_t revision);
 
 }  // namespace raftbus::cli

@@ -10,10 +10,10 @@
 #include <cerrno>
 #include <cstring>
 
+#include "base/program/child.hpp"
+#include "base/program/display.hpp"
+#include "base/program/failure.hpp"
 #include "cli/data/descendants.hpp"
-#include "toolkit/child.hpp"
-#include "toolkit/display.hpp"
-#include "toolkit/failure.hpp"
 
 namespace raftbus::cli {
 namespace {

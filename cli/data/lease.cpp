@@ -4,9 +4,9 @@
 
 #include <thread>
 
+#include "base/program/interrupt.hpp"
 #include "cli/data/requests.hpp"
 #include "messages/protocol/field.hpp"
-#include "toolkit/interrupt.hpp"
 
 namespace raftbus::cli {
 namespace {

@@ -9,16 +9,16 @@
 #include <string>
 #include <utility>
 
+#include "base/duration.hpp"
+#include "base/os/clock.hpp"
+#include "base/program/display.hpp"
+#include "base/program/interrupt.hpp"
 #include "cli/data/guarded_command.hpp"
 #include "cli/verb.hpp"
-#include "messages/duration.hpp"
+#include "clients/cpp/blocking/client.hpp"
+#include "clients/cpp/blocking/held_lock.hpp"
 #include "messages/protocol/field.hpp"
 #include "messages/text.hpp"
-#include "os/clock.hpp"
-#include "toolkit/client/client.hpp"
-#include "toolkit/client/held_lock.hpp"
-#include "toolkit/display.hpp"
-#include "toolkit/interrupt.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -28,7 +28,7 @@ using namespace std::chrono_literals;
 constexpr auto kTtlMin = 2s;         // a renewal takes time, and so does ending a command
 constexpr int kReleaseAttempts = 3;  // if signals interrupt them
 
-std::optional<Duration> ttl_from(const Options& options) {
+std::optional<Duration> lock_ttl(const Options& options) {
     const std::optional<Duration> ttl = options.duration("ttl", 1s);
     if (ttl && *ttl < kTtlMin)
         throw Failure(Exit::refused,
@@ -46,7 +46,7 @@ public:
     explicit LockedRun(Session& session)
         : session_(session),
           words_(session.options.words.begin() + 1, session.options.words.end()),
-          lock_(*session.client, session.options.words[0], ttl_from(session.options),
+          lock_(*session.client, session.options.words[0], lock_ttl(session.options),
                 wait_from(session.options)) {}
 
     Exit run() {
@@ -58,10 +58,10 @@ public:
         if (lock_.removed()) throw_lost("its key was deleted or replaced", ending);
         if (ending.cut_short) throw_lost("it could not be renewed in time", ending);
         const bool may_have_expired = steady_now() >= lock_.certain_until();
-        const HeldLock::Release released = release();
-        if (released == HeldLock::Release::not_held)
+        const blocking::HeldLock::Release released = release();
+        if (released == blocking::HeldLock::Release::not_held)
             throw_lost("its key had expired, or was deleted or replaced", ending);
-        if (released == HeldLock::Release::failed && may_have_expired)
+        if (released == blocking::HeldLock::Release::failed && may_have_expired)
             throw_lost("it could not be renewed in time", ending);
         return static_cast<Exit>(ending.status);
     }
@@ -84,7 +84,8 @@ private:
     // Returns " by HOLDER", or an empty text if the lock has just been released.
     std::string holder() {
         constexpr std::size_t kHolderColumns = 200;
-        const Reply held = session_.client->call(client::Get{lock_.key()}, Effect::reads);
+        const blocking::Reply held =
+            session_.client->call(client::Get{lock_.key()}, blocking::Effect::reads);
         if (!held.body[Field::found].is_true()) return {};
         return " by " + shortened(escaped(held.body[Field::value].text()), kHolderColumns);
     }
@@ -150,24 +151,24 @@ private:
                       "see `raftbus status`; a longer --ttl tolerates longer outages");
     }
 
-    HeldLock::Release release() {
+    blocking::HeldLock::Release release() {
         // A signal that comes now must not leave the key behind.
         for (int attempt = 0; attempt < kReleaseAttempts; ++attempt) {
             clear_interrupt();
-            const HeldLock::Release result = lock_.release();
-            if (result != HeldLock::Release::failed) return result;
+            const blocking::HeldLock::Release result = lock_.release();
+            if (result != blocking::HeldLock::Release::failed) return result;
             if (interrupt_pending() == 0) break;
         }
         session_.output.note(
             fmt::format("the cluster did not confirm the release of the lock: its key lock/{} "
                         "expires within {}",
                         session_.options.words[0], in_words(lock_.ttl())));
-        return HeldLock::Release::failed;
+        return blocking::HeldLock::Release::failed;
     }
 
     Session& session_;
     const std::vector<std::string> words_;
-    HeldLock lock_;
+    blocking::HeldLock lock_;
     std::string announced_holder_;  // the last result of holder() that the user was shown
 };
 

@@ -2,10 +2,10 @@
 // apply, query: the commands and questions of a user's state machine.
 #include <fmt/ranges.h>
 
+#include "base/program/display.hpp"
 #include "cli/data/requests.hpp"
 #include "cli/verb.hpp"
 #include "messages/protocol/field.hpp"
-#include "toolkit/display.hpp"
 
 namespace raftbus::cli {
 namespace {

@@ -2,10 +2,10 @@
 // history, diff: the commands that show what keys held before.
 #include <fmt/format.h>
 
+#include "base/program/display.hpp"
 #include "cli/data/differences.hpp"
 #include "cli/data/requests.hpp"
 #include "messages/protocol/field.hpp"
-#include "toolkit/display.hpp"
 
 namespace raftbus::cli {
 namespace {

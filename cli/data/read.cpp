@@ -2,12 +2,12 @@
 // get, exists, ttl, scan, count: the reads.
 #include <fmt/format.h>
 
+#include "base/program/display.hpp"
 #include "cli/data/requests.hpp"
 #include "cli/observe/traced_request.hpp"
 #include "cli/runner.hpp"
 #include "cli/verb.hpp"
 #include "messages/protocol/field.hpp"
-#include "toolkit/display.hpp"
 
 namespace raftbus::cli {
 namespace {

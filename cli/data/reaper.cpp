@@ -14,8 +14,8 @@
 #include <cerrno>
 #include <optional>
 
+#include "base/os/clock.hpp"
 #include "cli/data/descendants.hpp"
-#include "os/clock.hpp"
 
 namespace raftbus::cli {
 namespace {

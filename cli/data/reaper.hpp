@@ -8,7 +8,7 @@
 // Must not know: locks and the cluster.
 #pragma once
 
-#include "messages/types.hpp"
+#include "base/types.hpp"
 
 namespace raftbus::cli {
 

@@ -6,10 +6,10 @@
 
 #include <iostream>
 
+#include "base/program/display.hpp"
+#include "base/program/files.hpp"
 #include "messages/protocol/field.hpp"
 #include "messages/protocol/protocol.hpp"
-#include "toolkit/display.hpp"
-#include "toolkit/files.hpp"
 
 namespace raftbus::cli {
 
@@ -51,7 +51,8 @@ std::uint64_t positive_option(const Options& options, std::string_view name) {
 }
 
 Value write(Session& session, NativeRequest request) {
-    const Effect effect = session.options.on("no-retry") ? Effect::writes : Effect::writes_once;
+    const blocking::Effect effect =
+        session.options.on("no-retry") ? blocking::Effect::writes : blocking::Effect::writes_once;
     return session.client->ask(std::move(request), effect);
 }
 
@@ -68,8 +69,8 @@ std::string value_from(const Options& options, const std::string& word,
 }
 
 std::string value_in_file(const std::string& path) {
-    if (path != "-") return read_file(path, "the value", kMessageBytesMax);
-    std::string value = read_all(std::cin, kMessageBytesMax);
+    if (path != "-") return read_file(path, "the value", blocking::kMessageBytesMax);
+    std::string value = read_all(std::cin, blocking::kMessageBytesMax);
     // Ctrl-D at an empty prompt cancels, as it does in the menu.
     if (value.empty() && isatty(STDIN_FILENO) != 0)
         throw Failure(Exit::refused, "nothing was typed, so nothing was sent",

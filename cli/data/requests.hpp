@@ -3,7 +3,7 @@
 #pragma once
 
 #include "cli/verb.hpp"
-#include "toolkit/client/client.hpp"
+#include "clients/cpp/blocking/client.hpp"
 
 namespace raftbus::cli {
 
@@ -47,7 +47,7 @@ struct KeyRange {
 class ScanItems {
 public:
     // Each page is read with `request`, whose keys and limit are replaced.
-    ScanItems(Client& client, KeyRange range, const client::Scan& request = {.keys = {}},
+    ScanItems(blocking::Client& client, KeyRange range, const client::Scan& request = {.keys = {}},
               std::uint64_t limit = UINT64_MAX)
         : client_(client), range_(std::move(range)), request_(request), left_(limit) {}
 
@@ -58,7 +58,7 @@ public:
     bool more() const { return more_; }
 
 private:
-    Client& client_;
+    blocking::Client& client_;
     KeyRange range_;  // what is left
     client::Scan request_;
     std::uint64_t left_;

@@ -2,12 +2,12 @@
 // txn: several keys tested and changed as one write.
 #include <fmt/format.h>
 
+#include "base/program/display.hpp"
 #include "cli/data/requests.hpp"
 #include "cli/data/txn_input.hpp"
 #include "cli/runner.hpp"
 #include "cli/verb.hpp"
 #include "messages/protocol/field.hpp"
-#include "toolkit/display.hpp"
 
 namespace raftbus::cli {
 namespace {

@@ -6,14 +6,14 @@
 
 #include <algorithm>
 
+#include "base/program/display.hpp"
+#include "base/program/failure.hpp"
+#include "base/program/input/file_kind.hpp"
+#include "base/program/input/json_fields.hpp"
+#include "base/program/input/json_reader.hpp"
+#include "base/program/options.hpp"
+#include "base/suggest.hpp"
 #include "messages/protocol/protocol.hpp"
-#include "messages/suggest.hpp"
-#include "toolkit/display.hpp"
-#include "toolkit/failure.hpp"
-#include "toolkit/input/file_kind.hpp"
-#include "toolkit/input/json_fields.hpp"
-#include "toolkit/input/json_reader.hpp"
-#include "toolkit/options.hpp"
 
 namespace raftbus::cli {
 namespace {

@@ -5,8 +5,8 @@
 // have, so they are refused here. Must not know: which values and combinations a node accepts.
 #pragma once
 
-#include "messages/protocol/value.hpp"
-#include "toolkit/input/input.hpp"
+#include "base/program/input/input.hpp"
+#include "base/value.hpp"
 
 namespace raftbus::cli {
 

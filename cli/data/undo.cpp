@@ -5,13 +5,13 @@
 #include <map>
 #include <span>
 
+#include "base/program/display.hpp"
+#include "base/program/progress.hpp"
 #include "cli/data/differences.hpp"
 #include "cli/data/final_changes.hpp"
 #include "cli/data/requests.hpp"
 #include "messages/protocol/field.hpp"
 #include "messages/protocol/protocol.hpp"
-#include "toolkit/display.hpp"
-#include "toolkit/progress.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -111,13 +111,14 @@ private:
         if (lease == 0) return false;
         const auto [known, fresh] = alive_.try_emplace(lease);
         if (fresh) {
-            const Reply reply = client_.call(client::ListLeases{.lease = lease}, Effect::reads);
-            known->second = !succeeded(reply).body[Field::leases].list().empty();
+            const blocking::Reply reply =
+                client_.call(client::ListLeases{.lease = lease}, blocking::Effect::reads);
+            known->second = !blocking::succeeded(reply).body[Field::leases].list().empty();
         }
         return known->second;
     }
 
-    Client& client_;
+    blocking::Client& client_;
     const std::uint64_t revision_;
     std::map<std::uint64_t, bool> alive_;  // by lease
 };
@@ -147,7 +148,7 @@ NativeRequest take_transaction(std::span<const Revert>& left) {
     for (std::size_t bytes = 0; count < std::min(left.size(), client::kTxnPartsMax / 2); ++count) {
         const auto& [one, ttl_ms, lease] = left[count];
         bytes += 2 * one.key.size() + one.before[1].text().size();
-        if (bytes > kMessageBytesMax / 2 && count > 0) break;
+        if (bytes > blocking::kMessageBytesMax / 2 && count > 0) break;
     }
     NativeRequest request = transaction_of(left.first(count));
     left = left.subspan(count);

@@ -4,11 +4,11 @@
 
 #include <charconv>
 
+#include "base/program/display.hpp"
+#include "base/program/progress.hpp"
 #include "cli/data/requests.hpp"
 #include "cli/verb.hpp"
 #include "messages/protocol/field.hpp"
-#include "toolkit/display.hpp"
-#include "toolkit/progress.hpp"
 
 namespace raftbus::cli {
 namespace {

@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <sstream>
 
-#include "toolkit/display.hpp"
+#include "base/program/display.hpp"
 
 namespace raftbus::cli {
 namespace {

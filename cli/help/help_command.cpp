@@ -6,12 +6,12 @@
 #include <cerrno>
 #include <fstream>
 
+#include "base/program/display.hpp"
+#include "base/program/files.hpp"
+#include "base/suggest.hpp"
 #include "cli/help/help.hpp"
 #include "cli/help/message_help.hpp"
 #include "cli/shell/aliases.hpp"
-#include "messages/suggest.hpp"
-#include "toolkit/display.hpp"
-#include "toolkit/files.hpp"
 
 namespace raftbus::cli {
 namespace {

@@ -6,12 +6,12 @@
 #include <algorithm>
 #include <array>
 
+#include "base/program/display.hpp"
+#include "base/program/failure.hpp"
+#include "base/program/parsing/values.hpp"
+#include "base/program/terminal/flow.hpp"
 #include "cli/help/message_texts.hpp"
 #include "observe/trace/names.hpp"
-#include "toolkit/display.hpp"
-#include "toolkit/failure.hpp"
-#include "toolkit/parsing/values.hpp"
-#include "toolkit/terminal/flow.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -89,7 +89,7 @@ std::string mark_explanation(std::string_view name, std::size_t columns) {
                               "A request whose operation cannot be read, or a call that the etcd "
                               "port has answered by itself."},
                              columns);
-    if (name == kMarkEventType)
+    if (name == observe::kMarkEventType)
         return message_title({name, "gateway", "trace",
                               "Notes that a client's request has arrived or was answered. A trace "
                               "shows it under the request's name, such as Set, or as Reply."},
@@ -139,16 +139,17 @@ std::string message_help(std::string_view name, std::size_t columns) {
     std::string text;
     std::vector<std::string> names;
     for (MessageType type = 0; type < kMessageCount; ++type)
-        if (same_name(names.emplace_back(name_of(type)), name))
+        if (observe::same_name(names.emplace_back(name_of(type)), name))
             text = message_explanation(type, columns);
-    std::vector<std::string> marks = mark_names();
-    marks.emplace_back(kMarkEventType);
+    std::vector<std::string> marks = observe::mark_names();
+    marks.emplace_back(observe::kMarkEventType);
     for (const std::string& mark : marks)
-        if (same_name(names.emplace_back(mark), name))
+        if (observe::same_name(names.emplace_back(mark), name))
             text += (text.empty() ? "" : "\n") + mark_explanation(mark, columns);
     if (text.empty())
-        throw Failure(Exit::refused, fmt::format("unknown message {}", in_quotes(name)),
-                      suggest_name(name, names, "run raftbus help messages to list the messages"));
+        throw Failure(
+            Exit::refused, fmt::format("unknown message {}", in_quotes(name)),
+            observe::suggest_name(name, names, "run raftbus help messages to list the messages"));
     return text;
 }
 

@@ -7,7 +7,7 @@
 
 #include "cli/machine_program/fake_system.hpp"
 #include "cli/runner.hpp"
-#include "node/library/machine_name.hpp"
+#include "library/machine_name.hpp"
 #include "storage/machine/machine.hpp"
 
 namespace raftbus {
@@ -28,10 +28,10 @@ std::string shell_word(const std::string& path) {
 
 int run(int argc, char** argv, std::string_view name, unsigned version,
         std::unique_ptr<Machine> (*make)()) {
-    if (!cli::is_valid_machine(name, version) || make == nullptr) {
-        std::cerr << "raftbus: run() needs " << cli::kMachineRule
+    if (!embedded::is_valid_machine(name, version) || make == nullptr) {
+        std::cerr << "raftbus: run() needs " << embedded::kMachineRule
                   << "\n  correct the call in main()\n";
-        return static_cast<int>(cli::Exit::refused);
+        return static_cast<int>(Exit::refused);
     }
     if (::dlsym(RTLD_DEFAULT, "recv") == ::dlsym(RTLD_NEXT, "recv"))
         std::cerr << "raftbus: warning: this program cannot replace recv(), so a node does not "

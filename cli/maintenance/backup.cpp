@@ -2,30 +2,30 @@
 // backup: writes the state of a cluster to one file, and verifies such a file.
 #include <fmt/format.h>
 
+#include "base/program/display.hpp"
+#include "base/program/progress.hpp"
 #include "cli/maintenance/backup_fetch.hpp"
 #include "cli/maintenance/machine_restore.hpp"
 #include "cli/maintenance/state_copy.hpp"
 #include "cli/runner.hpp"
 #include "messages/peers/machine_cluster.hpp"
-#include "toolkit/display.hpp"
-#include "toolkit/progress.hpp"
 
 namespace raftbus::cli {
 namespace {
 
-Value::Map record_of(BackupHead head) {
+Value::Map record_of(node::BackupHead head) {
     if (head.at == 0) head.at = head.revision;
-    return fields_of(head);
+    return node::fields_of(head);
 }
 
 // A pipe gets the ID. A terminal gets the name, unless the backup is too old to have one.
-std::string cluster_text(const BackupHead& head, bool on_terminal) {
+std::string cluster_text(const node::BackupHead& head, bool on_terminal) {
     if (!on_terminal) return in_quotes(head.cluster);
     if (!head.cluster_name.empty()) return in_quotes(head.cluster_name);
     return "with ID " + escaped(head.cluster);
 }
 
-std::string line_of(const BackupHead& head, bool on_terminal) {
+std::string line_of(const node::BackupHead& head, bool on_terminal) {
     return fmt::format("cluster {} up to revision {}, {}, made {}", cluster_text(head, on_terminal),
                        head.at ? head.at : head.revision, bytes_text(head.size),
                        auth::date_text(WallTime(static_cast<std::int64_t>(head.made_ms * 1000))));
@@ -33,7 +33,7 @@ std::string line_of(const BackupHead& head, bool on_terminal) {
 
 Exit verify(Session& session, const std::string& path) {
     const StateCopy copy = StateCopy::unpacked(session, path);
-    if (copy.head().local) session.output.note("warning: " + local_warning(copy.head()));
+    if (copy.head().local) session.output.note("warning: " + node::local_warning(copy.head()));
     Value::Map record = record_of(copy.head());
     record.emplace_back("keys", copy.counts().keys);
     record.emplace_back("sound", true);
@@ -57,14 +57,14 @@ Exit run_backup(Session& session) {
         throw Failure(Exit::refused, "a backup is binary, so it is not written to a terminal",
                       "name a file, or redirect the output");
     if (path != "-") refuse_replacing(path, session.options.on("force"));
-    BackupWriter writer(path, session.output.out);
-    BackupHead kept;
+    node::BackupWriter writer(path, session.output.out);
+    node::BackupHead kept;
     if (const auto at =
             session.options.number("at"))  // only the state tells how far back it reaches
         kept = StateCopy::fetched(session, *at, &writer).head();
     else
         fetch_backup(
-            session, [&](const BackupHead& head) { writer.begin(kept = head); },
+            session, [&](const node::BackupHead& head) { writer.begin(kept = head); },
             [&](std::string_view bytes) { writer.add(bytes); });
     writer.finish();
     if (path == "-") {

@@ -3,10 +3,10 @@
 
 #include <fmt/format.h>
 
+#include "base/program/progress.hpp"
 #include "clients/cpp/core/endpoints.hpp"
 #include "messages/protocol/field.hpp"
-#include "observe/health/trouble.hpp"
-#include "toolkit/progress.hpp"
+#include "node/http/trouble.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -16,8 +16,8 @@ namespace {
 std::optional<std::string> current_node(Session& session) {
     if (session.options.text("consistency") == "local") return std::nullopt;
     try {
-        return succeeded(
-                   session.client->call(client::Scan{.keys = client::Range{"", ""}}, Effect::reads))
+        return blocking::succeeded(session.client->call(client::Scan{.keys = client::Range{"", ""}},
+                                                        blocking::Effect::reads))
             .endpoint;
     } catch (const Failure& failure) {
         if (failure.exit != Exit::not_executed && failure.exit != Exit::unknown) throw;
@@ -28,37 +28,40 @@ std::optional<std::string> current_node(Session& session) {
     }
 }
 
-std::string furthest_node(Client& client) {
-    std::optional<Reply> best;
-    for (Answer& answer : client.ask_each(client.endpoints(), client::Status{}, client.timeout())) {
+std::string furthest_node(blocking::Client& client) {
+    std::optional<blocking::Reply> best;
+    for (blocking::Answer& answer :
+         client.ask_each(client.endpoints(), client::Status{}, client.timeout())) {
         if (!answer.reply || !answer.reply->ok()) continue;
         const Value& status = answer.reply->body;
-        if (const NodeHealth health(status); health.damaged || health.diverged) continue;
+        if (const node::NodeHealth health(status); health.damaged || health.diverged) continue;
         if (!best || status[Field::applied].number() > best->body[Field::applied].number())
             best = std::move(answer.reply);
     }
-    return best ? best->endpoint : succeeded(client.call(client::Status{}, Effect::reads)).endpoint;
+    return best ? best->endpoint
+                : blocking::succeeded(client.call(client::Status{}, blocking::Effect::reads))
+                      .endpoint;
 }
 
 // Without a quorum a node cannot confirm that a key is still valid, and would let the request wait.
 // This asks for a backup that does not exist, which the node refuses at once if it serves the key.
-void expect_key_served(Client& node) {
+void expect_key_served(blocking::Client& node) {
     if (!node.key()) return;
     const char* next =
         "without a quorum, run the command on the node's host, with --endpoints "
         "set to the socket of the node's --plain-client";
     try {
-        const Reply reply =
-            node.call(client::Backup{.backup = kIndexEnd - 1, .local = true}, Effect::reads);
-        if (reply.error() != ErrorCode::bad_request) succeeded(reply);
+        const blocking::Reply reply = node.call(
+            client::Backup{.backup = kIndexEnd - 1, .local = true}, blocking::Effect::reads);
+        if (reply.error() != ErrorCode::bad_request) blocking::succeeded(reply);
     } catch (const Failure& failure) {
         if (failure.exit != Exit::not_executed && failure.exit != Exit::unknown) throw;
         throw Failure(failure.exit, failure.what(), next);
     }
 }
 
-void warn_of_local(const Output& output, const BackupHead& head, const Value& status) {
-    output.note("warning: " + local_warning(head));
+void warn_of_local(const Output& output, const node::BackupHead& head, const Value& status) {
+    output.note("warning: " + node::local_warning(head));
     if (const std::uint64_t last = status[Field::last].number(); last > head.revision)
         output.note(
             fmt::format("the node's log continues to revision {}, but it cannot tell whether those "
@@ -77,38 +80,38 @@ const OptionSpec kBackupConsistency{
         "be stale",
     .choices = "linearizable|local"};
 
-void fetch_backup(Session& session, const std::function<void(const BackupHead&)>& begin,
+void fetch_backup(Session& session, const std::function<void(const node::BackupHead&)>& begin,
                   const std::function<void(std::string_view)>& add) {
-    Client& cluster = *session.client;
+    blocking::Client& cluster = *session.client;
     const std::optional<std::string> current = current_node(session);
     const std::string endpoint = current ? *current : furthest_node(cluster);
-    Client node({endpoint}, cluster.timeout(), cluster.key());
+    blocking::Client node({endpoint}, cluster.timeout(), cluster.key());
     const Value status = node.ask(client::Status{});
     if (!current) expect_key_served(node);
     client::Backup request{.local = !current};
-    Client patient({endpoint}, std::max(cluster.timeout(), backup_begin_timeout(status)),
-                   cluster.key());
-    Value piece = patient.ask(request, Effect::writes);
+    blocking::Client patient(
+        {endpoint}, std::max(cluster.timeout(), node::backup_begin_timeout(status)), cluster.key());
+    Value piece = patient.ask(request, blocking::Effect::writes);
     request.backup = piece[Field::backup].number();
-    const BackupHead head = head_of(piece, status, !current);
+    const node::BackupHead head = node::head_of(piece, status, !current);
     if (head.local) warn_of_local(session.output, head, status);
     begin(head);
     Progress progress(session.output);
     for (std::uint64_t at = 0;;) {
-        const std::string_view bytes = checked_bytes(piece, at, head.size);
+        const std::string_view bytes = node::checked_bytes(piece, at, head.size);
         add(bytes);
         at += bytes.size();
         progress.bytes("reading", at, head.size);
         if (at >= head.size) return;
         request.offset = at;
-        const Reply next = node.call(request, Effect::reads);
+        const blocking::Reply next = node.call(request, blocking::Effect::reads);
         if (next.error() == ErrorCode::bad_request)
             throw Failure(Exit::not_executed,
                           fmt::format("the node at {} no longer has the backup: it was restarted, "
                                       "or the backup was not read for too long",
                                       short_form(endpoint)),
                           "try again");
-        piece = succeeded(next).body;
+        piece = blocking::succeeded(next).body;
     }
 }
 

@@ -14,7 +14,7 @@ extern const OptionSpec kBackupConsistency;
 
 // Calls `begin` once, then `add` with the bytes. The state has every write that was acknowledged
 // before the call, unless the head is marked `local`; the user is warned then. Throws Failure.
-void fetch_backup(Session& session, const std::function<void(const BackupHead&)>& begin,
+void fetch_backup(Session& session, const std::function<void(const node::BackupHead&)>& begin,
                   const std::function<void(std::string_view)>& add);
 
 }  // namespace raftbus::cli

@@ -6,15 +6,15 @@
 
 #include <filesystem>
 
+#include "base/program/display.hpp"
 #include "cli/maintenance/checked_endpoints.hpp"
 #include "cli/maintenance/offline.hpp"
 #include "cli/verb.hpp"
 #include "clients/cpp/core/endpoints.hpp"
+#include "etcd/member/damaged_member.hpp"
 #include "messages/protocol/field.hpp"
 #include "messages/text.hpp"
-#include "node/drop_in/damaged_member.hpp"
-#include "observe/health/trouble.hpp"
-#include "toolkit/display.hpp"
+#include "node/http/trouble.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -77,11 +77,11 @@ bool checks_a_directory(const Options& options) {
 }
 
 // Why the node is not live, or not ready; empty: it is.
-std::string health_fault(const Answer& answer, bool ready) {
+std::string health_fault(const blocking::Answer& answer, bool ready) {
     if (!answer.reply) return answer.reason;
     if (!answer.reply->ok()) return escaped(answer.reply->body[Field::message].text());
     std::vector<std::string> faults;
-    for (const HealthCheck& check : readiness_of(answer.reply->body))
+    for (const node::HealthCheck& check : node::readiness_of(answer.reply->body))
         if (ready && !check.fault.empty()) faults.push_back(check.fault);
     return fmt::format("{}", fmt::join(faults, ", "));
 }
@@ -90,13 +90,13 @@ Exit check_health(Session& session) {
     enum Nagios { kOk, kWarning, kCritical, kUnknown };
     constexpr std::string_view kWords[] = {"OK", "WARNING", "CRITICAL", "UNKNOWN"};
     const std::string& wanted = session.options.words[0];
-    Client& client = *session.client;
+    blocking::Client& client = *session.client;
     Value::List nodes;
     std::string faults;
     std::size_t good = 0;
     bool refused = false;
-    for (const Answer& answer : client.ask_each(checked_endpoints(client, session.options),
-                                                client::Status{}, client.timeout())) {
+    for (const blocking::Answer& answer : client.ask_each(
+             checked_endpoints(client, session.options), client::Status{}, client.timeout())) {
         const std::string fault = health_fault(answer, wanted == "ready");
         refused |= answer.unauthorized ||
                    (answer.reply && answer.reply->error() == ErrorCode::unauthorized);
@@ -121,7 +121,7 @@ Exit check_health(Session& session) {
 Exit run_check(Session& session) {
     if (!checks_a_directory(session.options)) return check_health(session);
     std::filesystem::path directory = session.options.words[0];
-    if (drop_in::is_member_directory(directory)) directory /= drop_in::kNodeSubdirectory;
+    if (etcd::member::is_member_directory(directory)) directory /= etcd::member::kNodeSubdirectory;
     const Inspection found =
         inspect_directory(session, *open_existing(directory, Access::read), directory);
     if (session.output.format == Format::json)

@@ -4,28 +4,30 @@
 #include <algorithm>
 #include <chrono>
 
+#include "clients/cpp/blocking/survey.hpp"
 #include "clients/cpp/core/endpoints.hpp"
-#include "observe/health/trouble.hpp"
-#include "toolkit/client/survey.hpp"
+#include "node/http/trouble.hpp"
 
 namespace raftbus::cli {
 
-std::vector<std::string> checked_endpoints(const Client& client, const Options& options) try {
+std::vector<std::string> checked_endpoints(const blocking::Client& client,
+                                           const Options& options) try {
     const std::vector<std::string>& listed = client.endpoints();
     const Setting* given = options.find("endpoints");
     if (listed.size() == 1 || (given != nullptr && given->where.starts_with('-'))) return listed;
 
     const auto patience =
         std::min<std::chrono::microseconds>(client.timeout(), std::chrono::seconds(1));
-    Client probe(listed, patience, client.key(), client.context());
+    blocking::Client probe(listed, patience, client.key(), client.context());
     const auto current = std::ranges::count_if(
-        probe.ask_each(listed, client::Status{}, patience), [](const Answer& answer) {
-            return answer.reply && answer.reply->ok() && !NodeHealth(answer.reply->body).removed;
+        probe.ask_each(listed, client::Status{}, patience), [](const blocking::Answer& answer) {
+            return answer.reply && answer.reply->ok() &&
+                   !node::NodeHealth(answer.reply->body).removed;
         });
     if (current == 0 || current == std::ssize(listed)) return listed;
 
     std::vector<std::string> members;
-    for (const NodeView& view : survey(probe, patience)) {
+    for (const blocking::NodeView& view : blocking::survey(probe, patience)) {
         if (view.kind.empty()) continue;
         if (!view.status && (given != nullptr || !is_connectable(view.client))) return listed;
         members.push_back(view.client);

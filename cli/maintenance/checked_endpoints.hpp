@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "toolkit/client/client.hpp"
-#include "toolkit/options.hpp"
+#include "base/program/options.hpp"
+#include "clients/cpp/blocking/client.hpp"
 
 namespace raftbus::cli {
 
@@ -15,6 +15,6 @@ namespace raftbus::cli {
 //
 // Endpoints from a flag are never replaced. Endpoints from the environment or a file are replaced
 // only if all members respond and are at least as many, so that a missing node is still a failure.
-std::vector<std::string> checked_endpoints(const Client& client, const Options& options);
+std::vector<std::string> checked_endpoints(const blocking::Client& client, const Options& options);
 
 }  // namespace raftbus::cli

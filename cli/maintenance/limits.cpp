@@ -6,14 +6,14 @@
 #include <algorithm>
 #include <set>
 
+#include "base/program/display.hpp"
+#include "base/program/progress.hpp"
+#include "base/suggest.hpp"
 #include "cli/cluster/setting_text.hpp"
 #include "cli/data/requests.hpp"
+#include "clients/cpp/blocking/survey.hpp"
 #include "messages/protocol/field.hpp"
-#include "messages/suggest.hpp"
 #include "node/config/history.hpp"
-#include "toolkit/client/survey.hpp"
-#include "toolkit/display.hpp"
-#include "toolkit/progress.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -85,7 +85,8 @@ Value tuned_value(const Output& output, const Value& setting) {
 // Nodes that agree on an option share its row.
 Exit list_settings(Session& session) {
     Records records{{"option", "value", "source", "nodes"}, {}};
-    for (const NodeView& view : survey(*session.client, session.client->timeout())) {
+    for (const blocking::NodeView& view :
+         blocking::survey(*session.client, session.client->timeout())) {
         if (!view.status) {
             session.output.note(fmt::format("n{} does not respond: {}", view.node, view.reason));
             continue;
@@ -113,7 +114,8 @@ Exit list_settings(Session& session) {
 // The names of the cluster's settings that are not 0.
 std::set<std::string> nonzero_settings(Session& session) {
     std::set<std::string> names;
-    for (const NodeView& view : survey(*session.client, session.client->timeout())) {
+    for (const blocking::NodeView& view :
+         blocking::survey(*session.client, session.client->timeout())) {
         if (!view.status) continue;
         for (const Value& setting : (*view.status)[Field::settings].list())
             if (setting[Field::revision].number() > 0 && setting[Field::value].number() > 0)
@@ -126,7 +128,7 @@ std::set<std::string> nonzero_settings(Session& session) {
 Value::Map settings_from(Session& session, const std::string& name,
                          const std::optional<std::string>& text) {
     if (name == "history") {
-        const HistoryLimits limits = history_from({text.value_or("off"), name});
+        const HistoryLimits limits = node::history_from({text.value_or("off"), name});
         const auto set_to = [&](std::uint64_t value) { return text ? Value(value) : Value(); };
         Value::Map all{{"history-time", set_to(limits.time_ms)},
                        {"history-revisions", set_to(limits.revisions)},

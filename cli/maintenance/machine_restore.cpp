@@ -3,15 +3,15 @@
 
 #include <fmt/format.h>
 
+#include "base/program/display.hpp"
+#include "base/program/interrupt.hpp"
+#include "base/program/progress.hpp"
+#include "clients/cpp/blocking/cluster_facts.hpp"
 #include "messages/peers/machine_cluster.hpp"
 #include "messages/protocol/field.hpp"
 #include "storage/machine/machine_journal.hpp"
 #include "storage/machine/machine_records.hpp"
 #include "storage/machine/machine_versions.hpp"
-#include "toolkit/client/cluster_facts.hpp"
-#include "toolkit/display.hpp"
-#include "toolkit/interrupt.hpp"
-#include "toolkit/progress.hpp"
 
 namespace raftbus::cli::moving {
 namespace {
@@ -45,13 +45,13 @@ StoredMachine stored_machine(const StateCopy& copy) {
     throw Failure(Exit::refused, why, "nothing was written; " + next);
 }
 
-void send_piece(Client& client, const MachinePiece& piece) {
+void send_piece(blocking::Client& client, const MachinePiece& piece) {
     const client::LoadMachine request{.value = piece.bytes,
                                       .offset = piece.offset,
                                       .image_bytes = piece.image_bytes,
                                       .time_us = piece.time_us,
                                       .image_info = piece.image_info};
-    const Value reply = client.ask(request, Effect::writes_once);
+    const Value reply = client.ask(request, blocking::Effect::writes_once);
     if (reply[Field::rejected].is_true())
         throw Failure(Exit::refused,
                       "the nodes cannot load the backup's machine: " +
@@ -102,10 +102,12 @@ bool restore_machine(Session& session, const StateCopy& copy) {
     constexpr std::chrono::microseconds kLoadPatience = std::chrono::minutes(10);
     const StoredMachine stored = stored_machine(copy);
     if (stored.head.commands == 0) return false;
-    Client& given = *session.client;
+    blocking::Client& given = *session.client;
     const std::uint64_t piece_bytes =
-        std::min(ClusterFacts::lowest(given, "value-bytes-max").value_or(kPieceBytes), kPieceBytes);
-    Client client(given.endpoints(), std::max(given.timeout(), kLoadPatience), given.key());
+        std::min(blocking::ClusterFacts::lowest(given, "value-bytes-max").value_or(kPieceBytes),
+                 kPieceBytes);
+    blocking::Client client(given.endpoints(), std::max(given.timeout(), kLoadPatience),
+                            given.key());
     Progress progress(session.output);
     std::uint64_t offset = 0;
     JournalReader journal;

@@ -8,11 +8,11 @@
 #include <filesystem>
 #include <utility>
 
+#include "base/program/display.hpp"
+#include "base/program/progress.hpp"
+#include "etcd/member/damaged_member.hpp"
 #include "messages/text.hpp"
-#include "node/drop_in/damaged_member.hpp"
 #include "storage/disk/posix_disk.hpp"
-#include "toolkit/display.hpp"
-#include "toolkit/progress.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -100,7 +100,7 @@ std::string members_text(const Inspection& found) {
 }
 
 void refuse_member_directory(const std::string& directory, const std::string& next) {
-    if (!drop_in::is_member_directory(directory)) return;
+    if (!etcd::member::is_member_directory(directory)) return;
     throw Failure(Exit::refused, directory + " belongs to a member of raftbus etcd", next);
 }
 
@@ -139,9 +139,9 @@ void print_inspection(const Output& output, const std::string& directory, const 
                       "gives up its history up to the damage\n";
         return;
     }
-    if (drop_in::is_member_directory(directory + "/..")) {
+    if (etcd::member::is_member_directory(directory + "/..")) {
         output.out << "The member cannot start with this directory, or fails when it reads the "
-                   << "damaged part. Next: " << drop_in::damaged_member_advice() << '\n';
+                   << "damaged part. Next: " << etcd::member::damaged_member_advice() << '\n';
         return;
     }
     output.out << "A node cannot start with this directory, or fails when it reads the damaged "

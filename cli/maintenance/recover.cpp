@@ -2,16 +2,16 @@
 // recover: one survivor continues alone when the majority of the voters is lost for good.
 #include <fmt/format.h>
 
+#include "base/os/clock.hpp"
+#include "base/program/ids.hpp"
 #include "cli/maintenance/offline.hpp"
 #include "cli/runner.hpp"
 #include "cli/verb.hpp"
+#include "etcd/member/damaged_member.hpp"
 #include "messages/peers/member_advice.hpp"
 #include "messages/text.hpp"
-#include "node/drop_in/damaged_member.hpp"
-#include "os/clock.hpp"
 #include "storage/log/own_address.hpp"
 #include "storage/sole_survivor.hpp"
-#include "toolkit/ids.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -142,7 +142,7 @@ Exit run_recover(Session& session) {
         }
         if (session.output.format == Format::json) {
             print_json(session.output, record(found, plan, yes));
-        } else if (yes && drop_in::is_member_directory(directory + "/..")) {
+        } else if (yes && etcd::member::is_member_directory(directory + "/..")) {
             session.output.out << "done: this member is the only voter. Remove --force-new-cluster "
                                   "from its flags. For each other member, "
                                << add_member_advice() << ".\n";

@@ -7,18 +7,19 @@
 #include <ctime>
 #include <filesystem>
 
+#include "base/program/display.hpp"
+#include "base/program/ids.hpp"
 #include "cli/maintenance/offline.hpp"
 #include "cli/runner.hpp"
 #include "cli/verb.hpp"
+#include "clients/cpp/blocking/cluster_facts.hpp"
 #include "clients/cpp/core/endpoints.hpp"
+#include "etcd/member/damaged_member.hpp"
 #include "messages/protocol/field.hpp"
 #include "messages/text.hpp"
-#include "node/drop_in/damaged_member.hpp"
 #include "storage/disk/posix_disk.hpp"
 #include "storage/kv/rocksdb/snapshot_files.hpp"
 #include "storage/log/divergence_mark.hpp"
-#include "toolkit/display.hpp"
-#include "toolkit/ids.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -83,7 +84,7 @@ private:
 
     void ask_cluster() {
         const Value status = client_.ask(client::Status{});
-        cluster_ = cluster_name(status);
+        cluster_ = blocking::cluster_name(status);
         node_ = node_to_repair();
         if (found_.identity && found_.identity->cluster != cluster_)
             throw Failure(Exit::refused,
@@ -145,7 +146,7 @@ private:
 
     void refuse_if_it_runs(const std::string& client) {
         if (client.empty()) return;
-        const Answer answer =
+        const blocking::Answer answer =
             client_.ask_each({client}, client::Status{}, std::min<Duration>(1s, client_.timeout()))
                 .front();
         if (!answer.reply || answer.reply->body[Field::node].number() != node_.value) return;
@@ -156,7 +157,7 @@ private:
     }
 
     void confirm_majority() {
-        const Reply reply = client_.call(client::Heartbeat{}, Effect::reads);
+        const blocking::Reply reply = client_.call(client::Heartbeat{}, blocking::Effect::reads);
         if (reply.ok()) return;
         throw Failure(
             Exit::not_executed,
@@ -169,7 +170,7 @@ private:
 
     void demote() {
         members_ = client_.ask(client::Demote{.node = node_, .learner = learner_, .disk = disk_},
-                               Effect::writes);
+                               blocking::Effect::writes);
         session_.output.note(fmt::format("node {} is temporarily a learner", node_.value));
     }
 
@@ -177,8 +178,8 @@ private:
     // reach that entry, in a later term than any in which it may have voted or acknowledged
     // anything.
     void prove() {
-        rejoin_at_ =
-            LogIndex(client_.ask(client::NoOp{}, Effect::writes_once)[Field::revision].number());
+        rejoin_at_ = LogIndex(
+            client_.ask(client::NoOp{}, blocking::Effect::writes_once)[Field::revision].number());
         const Value beat = client_.ask(client::Heartbeat{});
         rejoin_term_ = Term(beat[Field::term].number()).next();
         // Begins that term now, so that the node's start does not disturb the leader.
@@ -186,7 +187,7 @@ private:
             const std::uint64_t other = member[Field::node].number();
             if (member[Field::kind].text() != "voter" || other == beat[Field::leader].number())
                 continue;
-            if (client_.call(client::Elect{NodeId(other)}, Effect::writes).ok()) return;
+            if (client_.call(client::Elect{NodeId(other)}, blocking::Effect::writes).ok()) return;
         }
     }
 
@@ -265,7 +266,7 @@ private:
     }
 
     Session& session_;
-    Client& client_;
+    blocking::Client& client_;
     const std::string directory_;
     Inspection found_;
     std::string cluster_;
@@ -280,7 +281,7 @@ private:
 };
 
 Exit run_repair(Session& session) {
-    refuse_member_directory(session.options.words[0], drop_in::damaged_member_advice());
+    refuse_member_directory(session.options.words[0], etcd::member::damaged_member_advice());
     const OwnerKept kept(session.options.words[0]);
     try {
         return Repair(session, session.options.words[0]).run();

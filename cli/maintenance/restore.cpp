@@ -23,11 +23,11 @@ moving::RevisionFloor floor_of(Session& session) {
 // Sessions and watches end with an error that names the restore. An error: the cluster cannot do
 // so.
 Status begin_incarnation(Session& session, const moving::RestoredData& data) {
-    const Reply reply = floor_of(session).incarnate_for(data);
+    const blocking::Reply reply = floor_of(session).incarnate_for(data);
     if (moving::cannot_incarnate(reply))
         return Error{std::string(reply.body[Field::message].text())};
-    session.output.note(
-        fmt::format("revisions continue from {}", succeeded(reply).body[Field::revision].number()));
+    session.output.note(fmt::format("revisions continue from {}",
+                                    blocking::succeeded(reply).body[Field::revision].number()));
     return Done{};
 }
 
@@ -60,7 +60,7 @@ Exit begin_after_volumes(Session& session) {
 }
 
 void raise_revisions_above(Session& session, const StateCopy& copy) {
-    const BackupHead& head = copy.head();
+    const node::BackupHead& head = copy.head();
     const std::optional<std::uint64_t> above = session.options.number("above");
     const std::uint64_t known = std::max({head.revision, copy.revision(), above.value_or(0)});
     const Status begun =

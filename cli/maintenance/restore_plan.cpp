@@ -6,15 +6,15 @@
 
 #include <set>
 
+#include "base/program/display.hpp"
+#include "base/program/interrupt.hpp"
 #include "cli/auth/actions.hpp"
 #include "cli/data/requests.hpp"
+#include "clients/cpp/blocking/cluster_facts.hpp"
 #include "messages/protocol/field.hpp"
 #include "messages/protocol/flag_quota.hpp"
 #include "messages/raft/alarms.hpp"
 #include "storage/kv/metadata/command_limits.hpp"
-#include "toolkit/client/cluster_facts.hpp"
-#include "toolkit/display.hpp"
-#include "toolkit/interrupt.hpp"
 
 namespace raftbus::cli::moving {
 namespace {
@@ -113,7 +113,7 @@ private:
     // A limit that the backup sets may be lower than what was written before it was set.
     void check_limit(const std::string& name, std::uint64_t usual, std::uint64_t needed,
                      std::string_view what, const std::string& key) {
-        const std::uint64_t limit = ClusterFacts::lowest(client_, name).value_or(usual);
+        const std::uint64_t limit = blocking::ClusterFacts::lowest(client_, name).value_or(usual);
         if (needed <= limit) return;
         if (!plan_.settings.contains(name))
             refuse_restore(
@@ -199,7 +199,7 @@ private:
     }
 
     Session& session_;
-    Client& client_;
+    blocking::Client& client_;
     StateView& view_;
     RestorePlan plan_;
 };

@@ -3,9 +3,9 @@
 
 #include <fmt/format.h>
 
+#include "base/program/progress.hpp"
 #include "cli/data/requests.hpp"
-#include "toolkit/client/bulk.hpp"
-#include "toolkit/progress.hpp"
+#include "clients/cpp/blocking/bulk.hpp"
 
 namespace raftbus::cli::moving {
 namespace {
@@ -93,7 +93,7 @@ private:
     Session& session_;
     StateView& view_;
     const RestorePlan& plan_;
-    BulkWriter bulk_;
+    blocking::BulkWriter bulk_;
     Restored restored_;
 };
 

@@ -3,17 +3,17 @@
 
 #include <algorithm>
 
-#include "toolkit/client/survey.hpp"
+#include "clients/cpp/blocking/survey.hpp"
 
 namespace raftbus::cli {
 
 void renew_scheduled_backups(Session& session) try {
-    Client& client = *session.client;
+    blocking::Client& client = *session.client;
     std::vector<std::string> endpoints;
-    for (const NodeView& node : survey(client, std::chrono::seconds(1)))
+    for (const blocking::NodeView& node : blocking::survey(client, std::chrono::seconds(1)))
         if (node.status) endpoints.push_back(node.client);
     const client::Backup request{.schedule = true};
-    const auto is_denied = [](const Answer& answer) {
+    const auto is_denied = [](const blocking::Answer& answer) {
         return answer.reply && answer.reply->error() == ErrorCode::unauthorized;
     };
     if (std::ranges::any_of(client.ask_each(endpoints, request, client.timeout()), is_denied))

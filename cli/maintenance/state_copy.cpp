@@ -9,11 +9,11 @@
 #include <set>
 #include <string>
 
+#include "base/program/input/file_kind.hpp"
+#include "base/program/progress.hpp"
+#include "base/types.hpp"
 #include "cli/maintenance/backup_fetch.hpp"
-#include "messages/types.hpp"
 #include "storage/audit/changes.hpp"
-#include "toolkit/input/file_kind.hpp"
-#include "toolkit/progress.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -120,11 +120,11 @@ StateCopy::StateCopy(Session& session)
     : scratch_(std::make_unique<ScratchDirectory>("raftbus", temporary_parent(session.options))),
       files_(std::make_unique<DirectoryIntake>(scratch_->path + "/state")) {}
 
-StateCopy StateCopy::fetched(Session& session, std::uint64_t at, BackupWriter* also) {
+StateCopy StateCopy::fetched(Session& session, std::uint64_t at, node::BackupWriter* also) {
     StateCopy copy(session);
     fetch_backup(
         session,
-        [&](const BackupHead& head) {
+        [&](const node::BackupHead& head) {
             copy.head_ = head;
             copy.head_.at = at;
             if (also) also->begin(copy.head_);
@@ -146,10 +146,10 @@ StateCopy StateCopy::unpacked(Session& session, const std::string& path) {
     {
         Progress progress(session.output);
         const auto show = [&](auto done, auto all) { progress.bytes("unpacking", done, all); };
-        copy.head_ = or_refuse(unpack_backup(path, *copy.files_, show),
+        copy.head_ = or_refuse(node::unpack_backup(path, *copy.files_, show),
                                "use another copy of the file, or another backup");
     }
-    if (copy.head_.local) copy.warnings_.push_back(local_warning(copy.head_));
+    if (copy.head_.local) copy.warnings_.push_back(node::local_warning(copy.head_));
     copy.open(session, path);
     return copy;
 }
@@ -164,7 +164,7 @@ void StateCopy::open(Session& session, const std::string& what) {
     stored_ = std::move(*archive);
     Progress progress(session.output);
     const std::uint64_t all = stored_->bytes();
-    const auto counts = verify_state(
+    const auto counts = node::verify_state(
         *stored_, head_, [&](std::uint64_t done) { progress.bytes("checking", done, all); });
     if (!counts) refuse(counts.error());
     counts_ = *counts;

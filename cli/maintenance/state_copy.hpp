@@ -8,10 +8,10 @@
 #include <memory>
 #include <string>
 
+#include "base/program/child.hpp"
 #include "cli/verb.hpp"
 #include "node/backup/backup_file.hpp"
 #include "storage/audit/state_view.hpp"
-#include "toolkit/child.hpp"
 
 namespace raftbus::cli {
 
@@ -19,14 +19,15 @@ class StateCopy {
 public:
     // Both show progress, and throw Failure. The files go to the directory of --tmp.
     // `at`: see BackupHead. `also`, unless null, is given all that arrives.
-    static StateCopy fetched(Session& session, std::uint64_t at = 0, BackupWriter* also = nullptr);
+    static StateCopy fetched(Session& session, std::uint64_t at = 0,
+                             node::BackupWriter* also = nullptr);
     // Checks the file as a whole: bytes, blocks, records.
     static StateCopy unpacked(Session& session, const std::string& path);
 
     // The revision that view() shows: the one that --at, --until and --archive lead to, if the
     // command has them.
     std::uint64_t revision() const { return revision_; }
-    const BackupHead& head() const { return head_; }
+    const node::BackupHead& head() const { return head_; }
     const ArchiveCounts& counts() const { return counts_; }
     KvArchive& stored() const { return *stored_; }
     StateView& view() const { return *view_; }
@@ -44,7 +45,7 @@ private:
 
     std::unique_ptr<ScratchDirectory> scratch_;
     std::unique_ptr<DirectoryIntake> files_;  // in scratch_
-    BackupHead head_;
+    node::BackupHead head_;
     std::unique_ptr<KvArchive> stored_;  // over files_
     std::unique_ptr<StateView> view_;    // over stored_
     ArchiveCounts counts_;

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "messages/crc32c.hpp"
+#include "base/crc32c.hpp"
 
 namespace raftbus::cli::moving {
 

@@ -10,9 +10,9 @@
 #include <cstdint>
 #include <string>
 
+#include "base/program/input/input.hpp"
+#include "base/program/output.hpp"
 #include "cli/migrate/intake.hpp"
-#include "toolkit/input/input.hpp"
-#include "toolkit/output.hpp"
 
 namespace raftbus::cli::moving {
 

@@ -8,20 +8,21 @@
 #include <cstdlib>
 #include <filesystem>
 
+#include "base/os/posix_calls.hpp"
+#include "base/program/failure.hpp"
+#include "base/program/files.hpp"
+#include "base/program/input/file_kind.hpp"
+#include "base/program/interrupt.hpp"
+#include "base/program/progress.hpp"
 #include "cli/migrate/dumps.hpp"
-#include "node/takeover/etcd_directory.hpp"
-#include "storage/disk/posix_calls.hpp"
-#include "toolkit/failure.hpp"
-#include "toolkit/files.hpp"
-#include "toolkit/input/file_kind.hpp"
-#include "toolkit/interrupt.hpp"
-#include "toolkit/progress.hpp"
+#include "etcd/switch/etcd_directory.hpp"
 
 namespace raftbus::cli::moving {
 namespace {
 
 // A database is read out of order, so one that arrives through a pipe is copied to a file first.
-std::unique_ptr<EtcdDatabase> open_copy(Input& input, const std::string& directory) {
+std::unique_ptr<etcd::takeover::EtcdDatabase> open_copy(Input& input,
+                                                        const std::string& directory) {
     std::string path = directory + "/raftbus-import-XXXXXX";
     const posix::Fd file(::mkostemp(path.data(), O_CLOEXEC));
     const auto fail = [&](int error) {
@@ -36,22 +37,23 @@ std::unique_ptr<EtcdDatabase> open_copy(Input& input, const std::string& directo
         offset += piece.size();
         input.skip(piece.size());
     }
-    return std::make_unique<EtcdDatabase>(fmt::format("/proc/self/fd/{}", file.get()),
-                                          input.name());
+    return std::make_unique<etcd::takeover::EtcdDatabase>(
+        fmt::format("/proc/self/fd/{}", file.get()), input.name());
 }
 
 // A database in its data directory is complete only if the WAL has no further writes.
-void check_wal_beside(const EtcdDatabase& database, const std::string& path, Intake& intake) {
+void check_wal_beside(const etcd::takeover::EtcdDatabase& database, const std::string& path,
+                      Intake& intake) {
     std::error_code unknown;
     const std::string full = std::filesystem::absolute(path, unknown).lexically_normal().string();
-    if (!full.ends_with(kEtcdDatabasePath)) return;
-    const std::string wal =
-        full.substr(0, full.size() - kEtcdDatabasePath.size()) + std::string(kEtcdWalPath);
+    if (!full.ends_with(etcd::takeover::kEtcdDatabasePath)) return;
+    const std::string wal = full.substr(0, full.size() - etcd::takeover::kEtcdDatabasePath.size()) +
+                            std::string(etcd::takeover::kEtcdWalPath);
     if (std::filesystem::exists(wal, unknown)) return database.require_complete(wal);
     intake.doubt(fmt::format("{} is missing, so {} may lack etcd's last writes", wal, path));
 }
 
-void take_database(EtcdDatabase& database, Intake& intake, Progress& progress) {
+void take_database(etcd::takeover::EtcdDatabase& database, Intake& intake, Progress& progress) {
     const auto take = [&](const etcd::database::KeyVersion& key) {
         Pair pair{std::string(key.key), std::string(key.value)};
         if (key.lease != 0) return intake.take_ephemeral(std::move(pair), "the key has a lease");
@@ -72,9 +74,10 @@ void take_database(EtcdDatabase& database, Intake& intake, Progress& progress) {
 
 void read_etcd(const std::string& path, Intake& intake, const Output& output) {
     std::error_code unknown;
-    const std::string file =
-        std::filesystem::is_directory(path, unknown) ? path + std::string(kEtcdDatabasePath) : path;
-    if (std::filesystem::is_regular_file(file, unknown) && is_fence(file))
+    const std::string file = std::filesystem::is_directory(path, unknown)
+                                 ? path + std::string(etcd::takeover::kEtcdDatabasePath)
+                                 : path;
+    if (std::filesystem::is_regular_file(file, unknown) && etcd::takeover::is_fence(file))
         throw Failure(Exit::refused, file + " is no database, because raftbus etcd has fenced it",
                       "import a snapshot from etcdctl snapshot save");
     Input input = Input::of_file(file);
@@ -82,8 +85,9 @@ void read_etcd(const std::string& path, Intake& intake, const Output& output) {
     if (kind.store != "etcd" || !kind.binary) return read_etcd_dump(std::move(input), intake);
     try {
         const bool seekable = file != "-" && std::filesystem::is_regular_file(file, unknown);
-        const std::unique_ptr<EtcdDatabase> database =
-            seekable ? std::make_unique<EtcdDatabase>(file) : open_copy(input, intake.directory());
+        const std::unique_ptr<etcd::takeover::EtcdDatabase> database =
+            seekable ? std::make_unique<etcd::takeover::EtcdDatabase>(file)
+                     : open_copy(input, intake.directory());
         if (seekable) check_wal_beside(*database, file, intake);
         Progress progress(output);
         take_database(*database, intake, progress);

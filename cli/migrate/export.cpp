@@ -6,14 +6,14 @@
 #include <filesystem>
 #include <fstream>
 
+#include "base/program/files.hpp"
+#include "base/program/input/file_kind.hpp"
+#include "base/program/interrupt.hpp"
+#include "base/program/json.hpp"
+#include "base/program/whole_file.hpp"
 #include "cli/maintenance/backup_fetch.hpp"
 #include "cli/maintenance/state_copy.hpp"
 #include "cli/verb.hpp"
-#include "toolkit/files.hpp"
-#include "toolkit/input/file_kind.hpp"
-#include "toolkit/interrupt.hpp"
-#include "toolkit/json.hpp"
-#include "toolkit/whole_file.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -90,7 +90,7 @@ Exit run_export(Session& session) {
                                ? StateCopy::unpacked(session, session.options.text("backup"))
                                : StateCopy::fetched(session);
     if (session.options.given("backup") && copy.head().local)
-        session.output.note("warning: " + local_warning(copy.head()));
+        session.output.note("warning: " + node::local_warning(copy.head()));
     const std::uint64_t keys = streams ? export_to_stream(session, copy.view(), path)
                                        : export_to_file(session, copy.view(), path);
     session.output.note(fmt::format("exported {} keys as of revision {}", keys, copy.revision()));

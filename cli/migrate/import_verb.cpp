@@ -6,17 +6,17 @@
 #include <set>
 #include <utility>
 
+#include "base/program/display.hpp"
+#include "base/program/input/file_kind.hpp"
+#include "base/program/progress.hpp"
 #include "cli/maintenance/scheduled_backups.hpp"
 #include "cli/migrate/dumps.hpp"
 #include "cli/migrate/lanes.hpp"
 #include "cli/migrate/revision_floor.hpp"
 #include "cli/runner.hpp"
 #include "cli/verb.hpp"
+#include "clients/cpp/blocking/cluster_facts.hpp"
 #include "messages/protocol/field.hpp"
-#include "toolkit/client/cluster_facts.hpp"
-#include "toolkit/display.hpp"
-#include "toolkit/input/file_kind.hpp"
-#include "toolkit/progress.hpp"
 
 namespace raftbus::cli::moving {
 namespace {
@@ -58,7 +58,7 @@ void each_pair(const Session& session, Intake& intake, Write write) {
 // A step of a transaction has no condition of its own, so these are single writes. They need no
 // notes: a key that was written is no longer absent.
 Imported write_absent(const Session& session, Intake& intake, std::uint64_t window) {
-    BulkWriter writer(*session.client, window);
+    blocking::BulkWriter writer(*session.client, window);
     std::set<std::string> in_flight;  // the first value of a key that comes twice counts
     Imported imported;
     each_pair(session, intake, [&](Pair pair) {
@@ -86,7 +86,7 @@ void begin_notes(const Session& session, Lanes& lanes) {
             session.output.note(
                 "continuing an unfinished import of the same input; if its keys have been deleted "
                 "since, repeat the command with --from-start");
-    } catch (const Failure& failure) {
+    } catch (const blocking::Refused& failure) {
         const bool too_long = failure.error == ErrorCode::too_large;
         if ((failure.exit != Exit::unauthorized && !too_long) || session.options.given("notes"))
             throw;
@@ -166,7 +166,7 @@ void print_imported(const Session& session, const Imported& imported, const Inta
 Options with_limits(const Session& session) {
     Options options = session.options;
     if (options.on("dry-run")) return options;
-    const ClusterFacts facts = ClusterFacts::of(*session.client);
+    const blocking::ClusterFacts facts = blocking::ClusterFacts::of(*session.client);
     for (const char* name : {"key-bytes-max", "value-bytes-max"})
         if (const auto limit = facts.setting(name))
             options.add(name, {std::to_string(*limit), name});

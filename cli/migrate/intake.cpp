@@ -7,15 +7,15 @@
 #include <algorithm>
 #include <cstdlib>
 
-#include "messages/crc32c.hpp"
+#include "base/crc32c.hpp"
+#include "base/os/clock.hpp"
+#include "base/os/this_process.hpp"
+#include "base/program/failure.hpp"
+#include "base/program/files.hpp"
+#include "base/program/interrupt.hpp"
+#include "base/program/json.hpp"
+#include "base/program/progress.hpp"
 #include "messages/protocol/protocol.hpp"
-#include "os/clock.hpp"
-#include "os/this_process.hpp"
-#include "toolkit/failure.hpp"
-#include "toolkit/files.hpp"
-#include "toolkit/interrupt.hpp"
-#include "toolkit/json.hpp"
-#include "toolkit/progress.hpp"
 
 namespace raftbus::cli::moving {
 namespace {

@@ -17,7 +17,7 @@
 #include <string_view>
 #include <vector>
 
-#include "toolkit/options.hpp"
+#include "base/program/options.hpp"
 
 namespace raftbus::cli::moving {
 

@@ -5,14 +5,14 @@
 
 #include <algorithm>
 
+#include "base/program/display.hpp"
+#include "base/program/failure.hpp"
+#include "base/program/input/file_kind.hpp"
+#include "base/program/input/json_fields.hpp"
+#include "base/program/input/json_reader.hpp"
+#include "base/program/json.hpp"
 #include "cli/migrate/dumps.hpp"
 #include "messages/raft/membership.hpp"
-#include "toolkit/display.hpp"
-#include "toolkit/failure.hpp"
-#include "toolkit/input/file_kind.hpp"
-#include "toolkit/input/json_fields.hpp"
-#include "toolkit/input/json_reader.hpp"
-#include "toolkit/json.hpp"
 
 namespace raftbus::cli::moving {
 namespace {

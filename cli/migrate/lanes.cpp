@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "messages/crc32c.hpp"
+#include "base/crc32c.hpp"
 #include "messages/protocol/field.hpp"
 
 namespace raftbus::cli::moving {
@@ -28,7 +28,7 @@ void expect_claim_held(const Value& reply) {
 
 }  // namespace
 
-Lanes::Lanes(Client& client, const Intake& intake, std::uint64_t window)
+Lanes::Lanes(blocking::Client& client, const Intake& intake, std::uint64_t window)
     : client_(client), intake_(intake), writer_(client, window), lanes_(lanes_for(intake)) {}
 
 bool Lanes::keep_notes(const std::string& prefix, bool resume) {
@@ -45,7 +45,7 @@ bool Lanes::keep_notes(const std::string& prefix, bool resume) {
             forget.push_back({.key = notes_->key(std::to_string(number)), .value = std::nullopt});
     }
     if (!forget.empty())
-        expect_claim_held(client_.ask(notes_->guarded(forget), Effect::writes_once));
+        expect_claim_held(client_.ask(notes_->guarded(forget), blocking::Effect::writes_once));
     return std::ranges::any_of(lanes_, [](const Lane& lane) { return lane.noted > 0; });
 }
 

@@ -13,7 +13,7 @@
 
 #include "cli/migrate/intake.hpp"
 #include "cli/migrate/notes.hpp"
-#include "toolkit/client/bulk.hpp"
+#include "clients/cpp/blocking/bulk.hpp"
 
 namespace raftbus::cli::moving {
 
@@ -21,7 +21,7 @@ class Lanes {
 public:
     // For the pairs of `intake`, with at most `window` transactions in flight. Every function
     // throws Failure.
-    Lanes(Client& client, const Intake& intake, std::uint64_t window);
+    Lanes(blocking::Client& client, const Intake& intake, std::uint64_t window);
 
     // Keeps notes under this prefix, if the input needs more than one transaction. With `resume`,
     // the notes that are there already count. Returns whether there are any.
@@ -44,9 +44,9 @@ private:
     };
     void send(std::size_t number);
 
-    Client& client_;
+    blocking::Client& client_;
     const Intake& intake_;
-    BulkWriter writer_;
+    blocking::BulkWriter writer_;
     std::optional<Notes> notes_;
     std::vector<Lane> lanes_;
     std::uint64_t pairs_ = 0;

@@ -7,14 +7,14 @@
 #include <ranges>
 #include <utility>
 
+#include "base/crc32c.hpp"
+#include "base/program/display.hpp"
+#include "base/program/ids.hpp"
+#include "base/program/json.hpp"
+#include "clients/cpp/blocking/bulk.hpp"
+#include "clients/cpp/blocking/cluster_facts.hpp"
 #include "clients/cpp/core/endpoints.hpp"
-#include "messages/crc32c.hpp"
 #include "messages/protocol/field.hpp"
-#include "toolkit/client/bulk.hpp"
-#include "toolkit/client/cluster_facts.hpp"
-#include "toolkit/display.hpp"
-#include "toolkit/ids.hpp"
-#include "toolkit/json.hpp"
 
 namespace raftbus::cli::moving {
 namespace {
@@ -24,16 +24,17 @@ using namespace std::chrono_literals;
 constexpr std::string_view kPlaceNote = "place";
 constexpr std::size_t kMirrorBytes = 4 << 20;  // no more changes are gathered beyond this
 // This limits the keys and values in one transaction. A single change always fits into a request.
-constexpr std::size_t kMirrorBytesMax = kMessageBytesMax - (1 << 20);
+constexpr std::size_t kMirrorBytesMax = blocking::kMessageBytesMax - (1 << 20);
 constexpr std::size_t kWideStepsMax = 1'022;  // where a transaction may have 1,024 parts
 constexpr std::uint64_t kMirrorProgressMs = 100;
 constexpr auto kSaveEvery = 10s;
 
 // Throws a refusal as a Failure that names the node: there are two clusters.
-Reply answer_of(Client& cluster, NativeRequest request, Effect effect = Effect::reads) {
-    Reply reply = cluster.call(std::move(request), effect);
+blocking::Reply answer_of(blocking::Client& cluster, NativeRequest request,
+                          blocking::Effect effect = blocking::Effect::reads) {
+    blocking::Reply reply = cluster.call(std::move(request), effect);
     try {
-        succeeded(reply);
+        blocking::succeeded(reply);
     } catch (const Failure& refusal) {
         throw Failure(refusal.exit,
                       fmt::format("{}: {}", short_form(reply.endpoint), refusal.what()),
@@ -48,10 +49,10 @@ struct KeyPage {
 };
 
 // Reads `keys` from `start` on, and only up to `end` if that is given.
-KeyPage page_of(Client& cluster, const KeyRange& keys, const std::string& start,
+KeyPage page_of(blocking::Client& cluster, const KeyRange& keys, const std::string& start,
                 const std::optional<std::string>& end = {}) {
     const KeyRange range{start, end ? end : keys.end, false};
-    const Reply reply = answer_of(cluster, client::Scan{.keys = range.span()});
+    const blocking::Reply reply = answer_of(cluster, client::Scan{.keys = range.span()});
     KeyPage page;
     for (const Value& item : reply.body[Field::items].list())
         page.pairs.emplace_hint(page.pairs.end(), item[0].text(), item[1].text());
@@ -66,17 +67,17 @@ std::size_t change_bytes(const Value& change) {
 }  // namespace
 
 // The client asks the node that answered last. If it has to ask another one, that may lag behind.
-SourceState state_of(Client& cluster, const std::string& prefix) {
-    const Reply read = answer_of(cluster, client::Get{prefix.empty() ? "." : prefix});
-    const Reply status = answer_of(cluster, client::Status{});
+SourceState state_of(blocking::Client& cluster, const std::string& prefix) {
+    const blocking::Reply read = answer_of(cluster, client::Get{prefix.empty() ? "." : prefix});
+    const blocking::Reply status = answer_of(cluster, client::Status{});
     if (status.endpoint != read.endpoint)
         throw Failure(Exit::not_executed, "a node has stopped answering", "try again");
     return {std::string(status.body[Field::cluster].text()),
             status.body[Field::incarnation].number(), status.body[Field::applied].number(),
-            cluster_name(status.body), status.body[Field::epoch].number()};
+            blocking::cluster_name(status.body), status.body[Field::epoch].number()};
 }
 
-Mirror::Mirror(Client& source, Client& target, MirrorSettings settings,
+Mirror::Mirror(blocking::Client& source, blocking::Client& target, MirrorSettings settings,
                std::function<void(std::string_view)> tell)
     : source_(source),
       target_(target),
@@ -95,7 +96,7 @@ void Mirror::step(Clock::time_point deadline) {
         // Changes come first, or the copy would leave the watch behind.
         if (place_.copy_from && keeps_up) copy_page();
         if (Clock::now() >= noted_at_ + kSaveEvery) save();
-    } catch (const ChangesGone& gone) {
+    } catch (const blocking::ChangesGone& gone) {
         tell_(fmt::format("comparing all keys again: {}", gone.what()));
         changes_gone_ = true;
         feed_.reset();
@@ -121,7 +122,8 @@ std::optional<std::uint64_t> Mirror::revision() const {
 
 void Mirror::begin() {
     if (!started_)
-        for (Client* cluster : {&source_, &target_}) ClusterFacts::settled(*cluster);
+        for (blocking::Client* cluster : {&source_, &target_})
+            blocking::ClusterFacts::settled(*cluster);
     const SourceState source = state_of(source_, settings_.prefix);
     const SourceState target = state_of(target_, settings_.prefix);
     if (source.cluster == target.cluster && source.incarnation == target.incarnation)
@@ -149,19 +151,19 @@ void Mirror::begin() {
     waiting_.clear();
     waiting_bytes_ = 0;
     feed_.emplace(source_,
-                  WatchTarget{.key = settings_.prefix,
-                              .prefix = true,
-                              .from = place_.from,
-                              .from_part = place_.from_part,
-                              .incarnation = place_.incarnation,
-                              .progress_ms = kMirrorProgressMs},
+                  blocking::WatchTarget{.key = settings_.prefix,
+                                        .prefix = true,
+                                        .from = place_.from,
+                                        .from_part = place_.from_part,
+                                        .incarnation = place_.incarnation,
+                                        .progress_ms = kMirrorProgressMs},
                   tell_);
 }
 
 // Throws unless following this source can only delete keys that were deleted there, or that the
 // user has asked to replace.
 void Mirror::expect_safe(const SourceState& source) {
-    const Reply note = answer_of(target_, client::Get{notes_.key(kPlaceNote)});
+    const blocking::Reply note = answer_of(target_, client::Get{notes_.key(kPlaceNote)});
     const std::optional<Place> place = place_in(note.body[Field::value].text());
     if (place && place->continues_in(source)) return;
     const bool replace = settings_.replace && !started_;
@@ -207,7 +209,8 @@ void Mirror::expect_no_echo(const Value& change) const {
     route.add(change[Field::traceparent].text());
     if (!route.passes(target_stop_)) return;
     if (change[Field::revision].number() <= replaces_up_to_)
-        throw ChangesGone(Exit::refused, "the source was a mirror of the target in the meantime");
+        throw blocking::ChangesGone(Exit::refused,
+                                    "the source was a mirror of the target in the meantime");
     throw Failure(Exit::refused,
                   fmt::format("mirrors form a loop: the change of key {} came from the target",
                               in_quotes(change[Field::key].text().substr(0, 64))),
@@ -240,7 +243,7 @@ std::optional<Mirror::Place> Mirror::place_in(std::string_view text) {
     return place;
 }
 
-std::optional<std::string> Mirror::first_mirrored(Client& cluster) const {
+std::optional<std::string> Mirror::first_mirrored(blocking::Client& cluster) const {
     const KeyRange& keys = &cluster == &source_ ? source_keys_ : target_keys_;
     for (KeyPage page{.rest = settings_.prefix}; page.rest;) {
         page = page_of(cluster, keys, *page.rest);
@@ -256,7 +259,7 @@ std::size_t Mirror::probe_steps_max() {
     ListWriter steps = client::TxnWriter(request.fields()).otherwise();
     for (std::size_t i = 0; i < kWideStepsMax + 2; ++i)
         steps.add(client::Get{notes_.key(kPlaceNote)});
-    const Reply reply = target_.call(std::move(request), Effect::reads);
+    const blocking::Reply reply = target_.call(std::move(request), blocking::Effect::reads);
     return reply.ok() ? kWideStepsMax : kStepsMax;
 }
 
@@ -346,8 +349,8 @@ void Mirror::rewrite_expiring_keys(Ttls ttls) {
     const bool gives = ttls == Ttls::given;
     // The source refuses to read a key that is longer than its present limit.
     const std::uint64_t key_bytes_max =
-        ClusterFacts::lowest(source_, "key-bytes-max").value_or(UINT64_MAX);
-    BulkWriter reader(source_, kReadsInFlight);
+        blocking::ClusterFacts::lowest(source_, "key-bytes-max").value_or(UINT64_MAX);
+    blocking::BulkWriter reader(source_, kReadsInFlight);
     for (KeyPage page{.rest = settings_.prefix}; page.rest;) {
         page = page_of(gives ? target_ : source_, gives ? target_keys_ : source_keys_, *page.rest);
         KeyWrites steps;
@@ -396,7 +399,8 @@ void Mirror::write(KeyWrites steps, const Place& place, const ChangeRoute& route
     steps.push_back({notes_.key(kPlaceNote), to_json(note)});
     NativeRequest request = notes_.guarded(steps);
     request.add(Field::traceparent, route.traceparent());
-    const Reply reply = answer_of(target_, std::move(request), Effect::writes_once);
+    const blocking::Reply reply =
+        answer_of(target_, std::move(request), blocking::Effect::writes_once);
     if (!reply.body[Field::succeeded].is_true())
         throw Failure(Exit::not_executed,
                       "the mirror's progress records in the target were changed");

@@ -20,8 +20,8 @@
 #include "cli/migrate/change_route.hpp"
 #include "cli/migrate/notes.hpp"
 #include "cli/migrate/revision_floor.hpp"
-#include "toolkit/client/client.hpp"
-#include "toolkit/client/watch_feed.hpp"
+#include "clients/cpp/blocking/client.hpp"
+#include "clients/cpp/blocking/watch_feed.hpp"
 
 namespace raftbus::cli::moving {
 
@@ -41,14 +41,14 @@ struct SourceState {
     std::string name = {};       // The name is for messages; `cluster` is the ID.
     std::uint64_t epoch = 0;
 };
-SourceState state_of(Client& cluster, const std::string& prefix);
+SourceState state_of(blocking::Client& cluster, const std::string& prefix);
 
 class Mirror {
 public:
     using Clock = std::chrono::steady_clock;
 
     // The clients outlive it. `tell` gets lines for the user.
-    Mirror(Client& source, Client& target, MirrorSettings settings,
+    Mirror(blocking::Client& source, blocking::Client& target, MirrorSettings settings,
            std::function<void(std::string_view)> tell);
 
     // Writes one batch of changes, and one page while it copies. Waits for changes until
@@ -88,7 +88,7 @@ private:
     void expect_safe(const SourceState& source);
     static std::optional<Place> place_in(std::string_view note);
     std::optional<Place> noted_place();
-    std::optional<std::string> first_mirrored(Client& cluster) const;
+    std::optional<std::string> first_mirrored(blocking::Client& cluster) const;
     void expect_no_echo(const Value& change) const;
     void expect_same_source();
     std::size_t probe_steps_max();
@@ -106,8 +106,8 @@ private:
     void keep_above(std::uint64_t revision);
     bool mirrored(std::string_view key) const { return !key.starts_with(settings_.notes); }
 
-    Client& source_;
-    Client& target_;
+    blocking::Client& source_;
+    blocking::Client& target_;
     const MirrorSettings settings_;
     const std::function<void(std::string_view)> tell_;
     Notes notes_;
@@ -123,8 +123,8 @@ private:
     Place place_;
     std::uint64_t noted_from_ = 0;  // `from` in the note
     Clock::time_point noted_at_;
-    std::optional<WatchFeed> feed_;  // nullopt: begin() is due
-    std::deque<Value> waiting_;      // changes after place_
+    std::optional<blocking::WatchFeed> feed_;  // nullopt: begin() is due
+    std::deque<Value> waiting_;                // changes after place_
     std::size_t waiting_bytes_ = 0;
     std::uint64_t copied_ = 0;
     std::uint64_t changes_ = 0;

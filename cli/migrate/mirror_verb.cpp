@@ -5,14 +5,14 @@
 
 #include <deque>
 
+#include "base/program/interrupt.hpp"
+#include "base/program/json.hpp"
 #include "cli/maintenance/scheduled_backups.hpp"
 #include "cli/migrate/mirror.hpp"
 #include "cli/runner.hpp"
 #include "cli/verb.hpp"
 #include "clients/cpp/core/endpoints.hpp"
 #include "clients/cpp/core/user_files.hpp"
-#include "toolkit/interrupt.hpp"
-#include "toolkit/json.hpp"
 
 namespace raftbus::cli::moving {
 namespace {
@@ -73,7 +73,7 @@ void print_lag(const Output& output, const Mirror& mirror, const Lag& lag) {
     output.out << (output.format == Format::json ? to_json(record) : line) << std::endl;
 }
 
-Client source_client(const Session& session) {
+blocking::Client source_client(const Session& session) {
     const std::string& word = session.options.words[0];
     const auto endpoints = parse_endpoints(word);
     if (!endpoints)
@@ -157,7 +157,7 @@ private:
     const bool once_;
     const std::chrono::microseconds every_;
     const MirrorSettings settings_;
-    Client source_;
+    blocking::Client source_;
     Mirror mirror_;
     Lag lag_;
     Lag::Clock::time_point probe_at_;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "cli/migrate/notes.hpp"
 
+#include "base/program/ids.hpp"
 #include "messages/protocol/field.hpp"
 #include "messages/text.hpp"
-#include "toolkit/ids.hpp"
 
 namespace raftbus::cli::moving {
 namespace {
@@ -27,7 +27,7 @@ NativeRequest txn_of(const KeyWrites& steps, const std::optional<client::TxnCond
     return request;
 }
 
-Notes::Notes(Client& client, std::string prefix)
+Notes::Notes(blocking::Client& client, std::string prefix)
     : client_(client), prefix_(std::move(prefix)), owner_(hex(draw_id())) {}
 
 Notes::Found Notes::claim() {
@@ -45,7 +45,7 @@ std::optional<Notes::Found> Notes::claim_if(const std::optional<client::TxnCondi
     ListWriter steps = txn.then();
     steps.add(client::Scan{.keys = client::Prefix{prefix_}});
     steps.add(client::Set{.key = key(kOwnerNote), .value = owner_});
-    const Value reply = client_.ask(std::move(request), Effect::writes_once);
+    const Value reply = client_.ask(std::move(request), blocking::Effect::writes_once);
     if (!reply[Field::succeeded].is_true()) return std::nullopt;
     revision_ = reply[Field::revision].number();
     Found found;

@@ -12,7 +12,7 @@
 #include <string>
 #include <string_view>
 
-#include "toolkit/client/client.hpp"
+#include "clients/cpp/blocking/client.hpp"
 
 namespace raftbus::cli::moving {
 
@@ -38,7 +38,7 @@ public:
     using Found = std::map<std::string, std::string>;  // by name
 
     // `client` outlives it.
-    Notes(Client& client, std::string prefix);
+    Notes(blocking::Client& client, std::string prefix);
 
     // Takes the notes from any other process, and returns them. Throws Failure.
     Found claim();
@@ -54,7 +54,7 @@ public:
 private:
     std::optional<Found> claim_if(const std::optional<client::TxnCondition>& condition);
 
-    Client& client_;
+    blocking::Client& client_;
     const std::string prefix_;
     const std::string owner_;     // names this process
     std::uint64_t revision_ = 0;  // of the claim

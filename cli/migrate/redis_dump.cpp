@@ -12,11 +12,11 @@
 #include <string_view>
 #include <utility>
 
+#include "base/program/display.hpp"
+#include "base/program/failure.hpp"
+#include "base/program/input/file_kind.hpp"
+#include "base/program/input/input.hpp"
 #include "cli/migrate/dumps.hpp"
-#include "toolkit/display.hpp"
-#include "toolkit/failure.hpp"
-#include "toolkit/input/file_kind.hpp"
-#include "toolkit/input/input.hpp"
 
 namespace raftbus::cli::moving {
 namespace {

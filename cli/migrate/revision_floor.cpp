@@ -3,10 +3,10 @@
 
 #include <fmt/format.h>
 
+#include "base/os/clock.hpp"
+#include "base/program/interrupt.hpp"
 #include "messages/protocol/field.hpp"
 #include "messages/raft/membership.hpp"
-#include "os/clock.hpp"
-#include "toolkit/interrupt.hpp"
 
 namespace raftbus::cli::moving {
 namespace {
@@ -40,14 +40,16 @@ std::uint64_t above_for_restore(const RestoredData& data, std::uint64_t epoch) {
 }
 
 // Sends INCARNATE with this epoch, again if the outcome is unknown.
-Reply incarnate(Client& cluster, client::Incarnate request, std::uint64_t epoch) {
+blocking::Reply incarnate(blocking::Client& cluster, client::Incarnate request,
+                          std::uint64_t epoch) {
     constexpr int kAttemptsMax = 3;
     request.epoch = WallTime(static_cast<std::int64_t>(epoch));
     for (int attempt = 1;; ++attempt) {
         const bool doubtful = attempt > 1;
         try {
-            Reply reply = cluster.call(request, Effect::writes);
-            if (doubtful || exit_of(reply.body) == Exit::unknown) succeeded(reply);
+            blocking::Reply reply = cluster.call(request, blocking::Effect::writes);
+            if (doubtful || blocking::exit_of(reply.body) == Exit::unknown)
+                blocking::succeeded(reply);
             return reply;
         } catch (const Failure& failure) {
             const bool unknown = failure.exit == Exit::unknown;
@@ -69,12 +71,12 @@ const OptionSpec kKeepRevisions{
         "do not raise the cluster's revisions; fencing tokens may fall, and new sequence keys "
         "may overwrite old ones"};
 
-bool cannot_incarnate(const Reply& reply) {
+bool cannot_incarnate(const blocking::Reply& reply) {
     return reply.error() == ErrorCode::bad_request || reply.error() == ErrorCode::unsupported;
 }
 
-Reply RevisionFloor::incarnate_for(const RestoredData& data) {
-    const ClusterFacts facts = ClusterFacts::settled(target_);
+blocking::Reply RevisionFloor::incarnate_for(const RestoredData& data) {
+    const blocking::ClusterFacts facts = blocking::ClusterFacts::settled(target_);
     const std::uint64_t epoch =
         epoch_covering(std::max(data.known, facts.revision()), choose_epoch(facts, data.epoch));
     return incarnate(target_, {.above = LogIndex(above_for_restore(data, epoch))}, epoch);
@@ -92,15 +94,15 @@ std::optional<RevisionFloor::Jump> RevisionFloor::keep_above_past(std::uint64_t 
 }
 
 void RevisionFloor::compact_past_of(std::uint64_t source) {
-    const ClusterFacts facts = ClusterFacts::settled(target_);
+    const blocking::ClusterFacts facts = blocking::ClusterFacts::settled(target_);
     if (facts.has_history() || !target_is_empty()) return;
     const std::uint64_t revision =
         std::min(std::max(facts.revision(), reached_), source + kLeadOfImport);
     if (revision <= source) return;  // The revisions could not be raised.
-    const Reply reply = target_.call(client::Compact{revision}, Effect::writes);
+    const blocking::Reply reply = target_.call(client::Compact{revision}, blocking::Effect::writes);
     if (reply.error() == ErrorCode::compacted) return;
     if (reply.error() != ErrorCode::unauthorized)
-        succeeded(reply);
+        blocking::succeeded(reply);
     else if (facts.setting("key-versions").value_or(0) != 0)
         warn_(
             fmt::format("warning: the revisions of the source read as an empty past here; run "
@@ -112,12 +114,13 @@ void RevisionFloor::compact_past_of(std::uint64_t source) {
 std::optional<RevisionFloor::Jump> RevisionFloor::raise(std::uint64_t needed, std::uint64_t wanted,
                                                         std::optional<std::uint64_t> source_epoch) {
     if (reached_ > needed) return std::nullopt;
-    const ClusterFacts facts = ClusterFacts::settled(target_);
+    const blocking::ClusterFacts facts = blocking::ClusterFacts::settled(target_);
     reached(facts.last_change());
     if (reached_ > needed) return std::nullopt;
     const std::uint64_t epoch = epoch_covering(wanted, choose_epoch(facts, source_epoch));
     const std::uint64_t above = std::max(wanted, floor_of_clock(epoch));
-    const Reply reply = incarnate(target_, {.above = LogIndex(above), .skip_only = true}, epoch);
+    const blocking::Reply reply =
+        incarnate(target_, {.above = LogIndex(above), .skip_only = true}, epoch);
     std::string remedy;
     if (cannot_incarnate(reply)) {
         remedy = fmt::format("they cannot be raised above {}: {}", above,
@@ -125,7 +128,7 @@ std::optional<RevisionFloor::Jump> RevisionFloor::raise(std::uint64_t needed, st
     } else if (reply.error() == ErrorCode::unauthorized) {
         remedy = "repeat the command once with an admin credential";
     } else {
-        const std::uint64_t revision = succeeded(reply).body[Field::revision].number();
+        const std::uint64_t revision = blocking::succeeded(reply).body[Field::revision].number();
         reached(revision + 1);
         return Jump{facts.revision(), revision};
     }
@@ -136,7 +139,7 @@ std::optional<RevisionFloor::Jump> RevisionFloor::raise(std::uint64_t needed, st
 }
 
 // The earlier epoch gives the higher revisions. An unused target has nothing to stay above.
-std::uint64_t RevisionFloor::choose_epoch(const ClusterFacts& target,
+std::uint64_t RevisionFloor::choose_epoch(const blocking::ClusterFacts& target,
                                           std::optional<std::uint64_t> source) {
     const std::uint64_t own = target.epoch();
     if (!source) return own;
@@ -150,10 +153,11 @@ std::uint64_t RevisionFloor::choose_epoch(const ClusterFacts& target,
 }
 
 bool RevisionFloor::target_is_empty() {
-    const Reply reply = target_.call(
-        client::Scan{.keys = client::Prefix{}, .limit = 1, .keys_only = true}, Effect::reads);
+    const blocking::Reply reply =
+        target_.call(client::Scan{.keys = client::Prefix{}, .limit = 1, .keys_only = true},
+                     blocking::Effect::reads);
     return reply.error() != ErrorCode::unauthorized &&
-           succeeded(reply).body[Field::items].list().empty();
+           blocking::succeeded(reply).body[Field::items].list().empty();
 }
 
 }  // namespace raftbus::cli::moving

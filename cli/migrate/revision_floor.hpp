@@ -10,8 +10,8 @@
 
 #include <functional>
 
-#include "toolkit/client/cluster_facts.hpp"
-#include "toolkit/options.hpp"
+#include "base/program/options.hpp"
+#include "clients/cpp/blocking/cluster_facts.hpp"
 
 namespace raftbus::cli::moving {
 
@@ -26,7 +26,7 @@ struct RestoredData {
 };
 
 // Whether the cluster's version, or the range of its revisions, makes INCARNATE impossible.
-bool cannot_incarnate(const Reply& reply);
+bool cannot_incarnate(const blocking::Reply& reply);
 
 // Raises the revisions of a cluster without disturbing its clients. Members throw Failure, also if
 // the cluster or this client's key does not allow that.
@@ -37,12 +37,12 @@ public:
     };
 
     // `target` outlives it.
-    RevisionFloor(Client& target, std::function<void(std::string_view)> warn)
+    RevisionFloor(blocking::Client& target, std::function<void(std::string_view)> warn)
         : target_(target), warn_(std::move(warn)) {}
 
     // Begins another incarnation for a restore, which does end sessions and watches. Returns a
     // refusal only if no attempt can have been executed; otherwise throws Failure{unknown}.
-    Reply incarnate_for(const RestoredData& data);
+    blocking::Reply incarnate_for(const RestoredData& data);
     // The source, which has that epoch, is at this revision now.
     void keep_above(std::uint64_t source, std::uint64_t epoch);
     // The source was at this revision at some time, and may have continued since. Its epoch is not
@@ -58,10 +58,11 @@ public:
 private:
     std::optional<Jump> raise(std::uint64_t needed, std::uint64_t wanted,
                               std::optional<std::uint64_t> source_epoch);
-    std::uint64_t choose_epoch(const ClusterFacts& target, std::optional<std::uint64_t> source);
+    std::uint64_t choose_epoch(const blocking::ClusterFacts& target,
+                               std::optional<std::uint64_t> source);
     bool target_is_empty();
 
-    Client& target_;
+    blocking::Client& target_;
     const std::function<void(std::string_view)> warn_;
     std::uint64_t reached_ = 0;
 };

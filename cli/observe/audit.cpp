@@ -2,18 +2,18 @@
 // audit: who wrote what, and who changed keys and members.
 #include <spdlog/fmt/fmt.h>
 
+#include "base/program/display.hpp"
+#include "base/program/interrupt.hpp"
+#include "base/program/json.hpp"
 #include "cli/cluster/setting_text.hpp"
 #include "cli/verb.hpp"
 #include "messages/protocol/field.hpp"
 #include "storage/audit/files.hpp"
-#include "toolkit/display.hpp"
-#include "toolkit/interrupt.hpp"
-#include "toolkit/json.hpp"
 
 namespace raftbus::cli {
 namespace {
 
-AuditRead page_from_node(Client& client, const ReadAudit& query) {
+AuditRead page_from_node(blocking::Client& client, const ReadAudit& query) {
     const Value body = client.ask(client::Audit{.from = query.from,
                                                 .key = query.key.view(),
                                                 .by = query.by.view(),

@@ -5,12 +5,12 @@
 #include <set>
 #include <thread>
 
+#include "base/program/failure.hpp"
 #include "messages/peers/machine_cluster.hpp"
 #include "storage/disk/posix_disk.hpp"
 #include "storage/inspection.hpp"
 #include "storage/kv/rocksdb/open_state.hpp"
 #include "storage/startup.hpp"
-#include "toolkit/failure.hpp"
 
 namespace raftbus::cli {
 namespace {

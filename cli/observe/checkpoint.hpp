@@ -5,10 +5,10 @@
 // running. Must not know: what is replayed.
 #pragma once
 
+#include "base/program/child.hpp"
 #include "storage/kv/state.hpp"
 #include "storage/log/log.hpp"
 #include "storage/machine/machine_type.hpp"
-#include "toolkit/child.hpp"
 
 namespace raftbus::cli {
 

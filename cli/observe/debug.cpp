@@ -7,15 +7,15 @@
 #include <sstream>
 #include <thread>
 
+#include "base/program/child.hpp"
+#include "base/program/display.hpp"
+#include "base/program/files.hpp"
+#include "base/program/json.hpp"
 #include "cli/observe/top_report.hpp"
 #include "cli/runner.hpp"
 #include "cli/verb.hpp"
 #include "messages/protocol/field.hpp"
 #include "observe/health/diagnosis.hpp"
-#include "toolkit/child.hpp"
-#include "toolkit/display.hpp"
-#include "toolkit/files.hpp"
-#include "toolkit/json.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -26,19 +26,19 @@ class Bundle {
 public:
     explicit Bundle(Session& session)
         : session_(session), client_(*session.client), top_(scratch_.path + "/" + kBundleFolder) {
-        survey(client_, std::chrono::seconds(1));  // throws what the user needs to hear
+        blocking::survey(client_, std::chrono::seconds(1));  // throws what the user needs to hear
         std::filesystem::create_directory(top_);
         add_recorders();  // first, since they are being overwritten
-        Looker looker(client_);
+        observe::Looker looker(client_);
         looker.look(client_.timeout());
         std::this_thread::sleep_for(std::chrono::milliseconds(1'500));  // some faults have to last
-        const Looks& looks = looker.look(client_.timeout());
+        const observe::Looks& looks = looker.look(client_.timeout());
         Value::List nodes;
-        for (const NodeLook& node : looks.back().nodes) nodes.push_back(add_node(node));
+        for (const observe::NodeLook& node : looks.back().nodes) nodes.push_back(add_node(node));
         summary = Value::Map{
             {"made", fmt::format("{:%Y-%m-%dT%H:%M:%SZ}", fmt::gmtime(std::time(nullptr)))},
             {"release", RAFTBUS_VERSION},
-            {"diagnosis", diagnose(looks).record()},
+            {"diagnosis", observe::diagnose(looks).record()},
             {"nodes", nodes},
             {"missing", missing_}};
         add("summary.json", to_json(summary));
@@ -71,7 +71,7 @@ private:
         missing_.emplace_back(std::string("recorders.rbt: ") + failure.what());
     }
 
-    Value add_node(const NodeLook& node) {
+    Value add_node(const observe::NodeLook& node) {
         Value::Map record{{"node", node.node}};
         for (const Field field : {Field::role, Field::term, Field::commit, Field::applied,
                                   Field::version, Field::uptime_ms})
@@ -84,15 +84,15 @@ private:
         add(node.name() + "-status.json", to_json(*node.status));
         add_answer(node.name() + "-metrics.txt", {node.vitals.value["metrics"], node.vitals.error});
         for (const std::string_view ask : {"options", "log", "machine"}) {
-            const NodeAnswer answer =
-                ask_nodes(client_, {node}, {{"ask", ask}}, client_.timeout())[node.node];
+            const observe::NodeAnswer answer =
+                observe::ask_nodes(client_, {node}, {{"ask", ask}}, client_.timeout())[node.node];
             add_answer(fmt::format("{}-{}.txt", node.name(), ask), answer);
             if (ask == "log") record.emplace_back("warnings", last_warnings(answer.value.text()));
         }
         return record;
     }
 
-    void add_answer(const std::string& name, const NodeAnswer& answer) {
+    void add_answer(const std::string& name, const observe::NodeAnswer& answer) {
         if (answer.error.empty()) return add(name, answer.value.text());
         missing_.emplace_back(name + ": " + answer.error);
     }
@@ -108,7 +108,7 @@ private:
     }
 
     Session& session_;
-    Client& client_;
+    blocking::Client& client_;
     const ScratchDirectory scratch_{kBundleFolder};
     const std::filesystem::path top_;
     Value::List missing_;
@@ -143,7 +143,7 @@ void print_bundle(const Output& output, const Value& summary) {
     Records records{{"node", "role", "term", "commit", "applied", "version", "uptime_ms"}, {}};
     records.add_rows(summary[Field::nodes]);
     const std::string made = fmt::format("As of {}\n", cell_text(summary["made"]));
-    const std::string head = made + diagnosis_text(summary["diagnosis"]) + "\n";
+    const std::string head = made + observe::diagnosis_text(summary["diagnosis"]) + "\n";
     std::string tail;
     for (const Value& node : summary[Field::nodes].list())
         for (const Value& line : node["warnings"].list())

@@ -17,11 +17,12 @@ Exit run_log_level(Session& session) {
             refuse("log-level", level, "is not a log level", "use debug, info, warning or error");
         question.emplace_back("level", level);
     }
-    std::vector<NodeView> nodes = survey(*session.client, session.client->timeout());
-    if (options.given("node")) nodes = nodes_named(nodes, options.text("node"), "--node");
+    std::vector<blocking::NodeView> nodes =
+        blocking::survey(*session.client, session.client->timeout());
+    if (options.given("node")) nodes = observe::nodes_named(nodes, options.text("node"), "--node");
     Records records{{"node", "level"}, {}};
     for (const auto& [node, answer] :
-         ask_nodes(*session.client, nodes, question, session.client->timeout()))
+         observe::ask_nodes(*session.client, nodes, question, session.client->timeout()))
         if (answer.error.empty())
             records.rows.push_back({node, answer.value});
         else

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MPL-2.0
 // page: serves the page for any cluster that this client can reach.
+#include "base/program/child.hpp"
+#include "base/program/interrupt.hpp"
 #include "cli/verb.hpp"
-#include "node/options.hpp"
+#include "node/config/options.hpp"
 #include "observe/page/client_page.hpp"
-#include "toolkit/child.hpp"
-#include "toolkit/interrupt.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -12,20 +12,20 @@ namespace {
 Exit run_page(Session& session) {
     const Options& options = session.options;
     const Setting* http = options.find("http");
-    const Endpoint at = http ? http_address_of(*http) : page::kAnyLocalPort;
+    const Endpoint at = http ? node::http_address_of(*http) : observe::page::kAnyLocalPort;
     if (!http::is_local_host(at.host))
         refuse(*http, "is not a loopback address, and this command has no TLS",
                "use an address such as 127.0.0.1:7237, or let a node serve the web UI "
                "(docs/operations/web-ui.md)");
     if (options.given("control") && !options.on("write"))
         throw Failure(Exit::refused, "--control needs --write");
-    std::optional<page::Faults> faults;
+    std::optional<observe::page::Faults> faults;
     if (options.given("control"))
         faults.emplace(*session.client, [&](const std::string& action, std::uint64_t node) {
             output_of({options.text("control"), action, std::to_string(node)});
         });
-    const page::ClientPage page(*session.client, at, options.on("write"),
-                                faults ? &*faults : nullptr);
+    const observe::page::ClientPage page(*session.client, at, options.on("write"),
+                                         faults ? &*faults : nullptr);
     session.output.note(
         "each link works once, and a new link is printed after each use; press Ctrl-C to stop");
     for (std::string printed; interrupt_pending() == 0;

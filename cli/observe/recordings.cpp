@@ -3,13 +3,13 @@
 
 #include <fmt/format.h>
 
+#include "base/program/display.hpp"
+#include "base/program/ids.hpp"
 #include "cli/runner.hpp"
 #include "messages/protocol/value_codec.hpp"
 #include "messages/text.hpp"
 #include "observe/health/questions.hpp"
 #include "observe/trace/draw.hpp"
-#include "toolkit/display.hpp"
-#include "toolkit/ids.hpp"
 
 namespace raftbus::cli {
 
@@ -17,7 +17,7 @@ using recording::Replay;
 using recording::ReplayFault;
 
 Recordings recordings_in(const Session& session, const std::string& path) {
-    TraceReader file(path);
+    node::TraceReader file(path);
     Recordings all{file.recordings()};
     all.whole = !file.broke_off();
     for (const auto& [whose, recording] : all) {
@@ -34,7 +34,7 @@ Recordings recordings_in(const Session& session, const std::string& path) {
     Recordings named{{}, all.whole};
     for (const std::string& name : split_list(session.options.text("node"))) {
         const auto is_named = [&](const auto& one) {
-            return one.first.node.value == node_from(name);
+            return one.first.node.value == observe::node_from(name);
         };
         if (std::ranges::none_of(all, is_named))
             refuse("--node", name, "has no recording in " + path,
@@ -48,14 +48,14 @@ Recordings recordings_in(const Session& session, const std::string& path) {
 }
 
 Recordings recordings_of_nodes(const Session& session) {
-    Client& client = *session.client;
-    std::vector<NodeView> nodes =
-        survey(client, std::min<Duration>(client.timeout(), std::chrono::seconds(2)));
+    blocking::Client& client = *session.client;
+    std::vector<blocking::NodeView> nodes =
+        blocking::survey(client, std::min<Duration>(client.timeout(), std::chrono::seconds(2)));
     if (session.options.given("node"))
-        nodes = nodes_named(nodes, session.options.text("node"), "--node");
+        nodes = observe::nodes_named(nodes, session.options.text("node"), "--node");
     Recordings all;
     for (const auto& [node, answer] :
-         ask_nodes(client, nodes, {{"ask", "recording"}}, 2 * client.timeout())) {
+         observe::ask_nodes(client, nodes, {{"ask", "recording"}}, 2 * client.timeout())) {
         all.whole = all.whole && answer.error.empty();
         if (!answer.error.empty())
             session.output.note(fmt::format("n{}: no recording: {}", node, answer.error));
@@ -69,13 +69,14 @@ Recordings recordings_of_nodes(const Session& session) {
 }
 
 std::string turn_line(NodeId node, const recording::Played& replay) {
-    return fmt::format("{} {} turn={} {}", time_of_day(replay.wall_time()),
+    return fmt::format("{} {} turn={} {}", observe::time_of_day(replay.wall_time()),
                        to_text(Address{node, replay.last_turn().actor}), replay.turns(),
                        escaped(recording::to_text(replay.last_turn())));
 }
 
-Failure replay_failure(Whose whose, const Recording& recording, const recording::Played& replay,
-                       const ReplayFault& fault, const std::string& path) {
+Failure replay_failure(node::Whose whose, const node::Recording& recording,
+                       const recording::Played& replay, const ReplayFault& fault,
+                       const std::string& path) {
     std::string what, next;
     for (const std::string& line : split(fault.what, '\n')) what += "\n  " + escaped(line);
     if (recording.build != build_id())
@@ -101,7 +102,7 @@ Failure replay_failure(Whose whose, const Recording& recording, const recording:
             next};
 }
 
-std::string whose_text(Whose whose) {
+std::string whose_text(node::Whose whose) {
     if (whose.part == recording::Part::raft) return to_text(whose.node);
     return fmt::format("{}.{}", to_text(whose.node), name_of_part(whose.part));
 }

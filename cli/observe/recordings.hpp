@@ -4,12 +4,12 @@
 #pragma once
 
 #include "cli/verb.hpp"
-#include "observe/trace/file.hpp"
-#include "recording/replay.hpp"
+#include "node/recording/replay.hpp"
+#include "node/trace_file.hpp"
 
 namespace raftbus::cli {
 
-struct Recordings : std::map<Whose, Recording> {
+struct Recordings : std::map<node::Whose, node::Recording> {
     bool whole = true;  // false: something is missing, and a note has said what
 };
 
@@ -22,11 +22,12 @@ Recordings recordings_of_nodes(const Session& session);
 std::string turn_line(NodeId node, const recording::Played& replay);
 // Says what went wrong, in which turn, and how to look at it. `path` is what the command
 // needs to find the recording; empty without a file.
-Failure replay_failure(Whose whose, const Recording& recording, const recording::Played& replay,
-                       const recording::ReplayFault& fault, const std::string& path);
+Failure replay_failure(node::Whose whose, const node::Recording& recording,
+                       const recording::Played& replay, const recording::ReplayFault& fault,
+                       const std::string& path);
 
 // "n2" for election and replicator, else "n2.gateway".
-std::string whose_text(Whose whose);
+std::string whose_text(node::Whose whose);
 // The part that --actor belongs to; without one, election and replicator.
 recording::Part part_wanted(const Options& options);
 // All members of the replayed actors by their names; only of `actor`, unless that is empty.

@@ -8,18 +8,18 @@
 #include <csignal>
 #include <filesystem>
 
+#include "base/program/child.hpp"
+#include "base/program/display.hpp"
+#include "base/program/files.hpp"
+#include "base/program/interrupt.hpp"
 #include "cli/observe/checkpoint.hpp"
 #include "cli/observe/recordings.hpp"
 #include "cli/runner.hpp"
 #include "messages/text.hpp"
+#include "node/recording/data/log_replay.hpp"
 #include "observe/trace/brief.hpp"
 #include "observe/trace/draw.hpp"
 #include "observe/trace/filter.hpp"
-#include "recording/data/log_replay.hpp"
-#include "toolkit/child.hpp"
-#include "toolkit/display.hpp"
-#include "toolkit/files.hpp"
-#include "toolkit/interrupt.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -67,10 +67,10 @@ std::string_view message_type_in(const recording::Step& step) {
 bool turn_matches(const std::vector<std::string>& wanted, const Turn& turn,
                   const std::string& line) {
     const std::string_view type = message_type_in(turn);
-    std::string forms = line + " " + with_paper_names(type, line);
+    std::string forms = line + " " + observe::with_paper_names(type, line);
     if (const auto* delivery = std::get_if<Delivery>(&turn.given))
         forms += " from " + to_text(delivery->envelope.from.node);
-    for (const std::string& field : brief_fields(type, line)) forms.append(" ") += field;
+    for (const std::string& field : observe::brief_fields(type, line)) forms.append(" ") += field;
     std::string bare = forms;
     std::ranges::replace_if(
         bare, [](char c) { return std::string_view("(){}[],").contains(c); }, ' ');
@@ -78,7 +78,7 @@ bool turn_matches(const std::vector<std::string>& wanted, const Turn& turn,
     return std::ranges::all_of(wanted, [&](const std::string& pattern) {
         // A field that was copied from a trace may contain brackets.
         return std::ranges::any_of(words, [&](const std::string& word) {
-            return word == pattern || matches_glob(word, pattern);
+            return word == pattern || observe::matches_glob(word, pattern);
         });
     });
 }
@@ -107,7 +107,8 @@ std::optional<Duration> until_from(const Options& options) {
 
 // Also across midnight.
 bool is_after(WallTime wall, Duration until) {
-    const Duration beyond = (end_of_time(time_of_day(wall)).value_or(until) - until + 24h) % 24h;
+    const Duration beyond =
+        (end_of_time(observe::time_of_day(wall)).value_or(until) - until + 24h) % 24h;
     return beyond > 0h && beyond < 12h;
 }
 
@@ -143,7 +144,8 @@ private:
         chosen_ = actor_.empty() || actor_ == to_string(turn.actor);
         if (!chosen_ || (!verbose_ && break_.empty())) return true;
         const std::string line = turn_line(node_, *played) + bodies_text(turn);
-        if (verbose_) output_.out << details_for(output_, message_type_in(turn), line) << '\n';
+        if (verbose_)
+            output_.out << observe::details_for(output_, message_type_in(turn), line) << '\n';
         if (break_.empty() || !turn_matches(break_, turn, line)) return true;
         broke = line;
         if (!debugged_) return false;
@@ -156,16 +158,17 @@ private:
         if (!verbose_ || !chosen_) return;
         const recording::Step done = *recording::decode_step(step);
         output_.out << "    "
-                    << details_for(output_, message_type_in(done),
-                                   escaped(recording::to_text(done)))
+                    << observe::details_for(output_, message_type_in(done),
+                                            escaped(recording::to_text(done)))
                     << bodies_text(done) << '\n';
     }
     void show_mark(RequestId request, std::string_view text, const MarkFacts& facts) {
         if (!verbose_ || !chosen_) return;
-        TraceEvent mark{
-            .type = std::string(kMarkEventType), .text = std::string(text), .facts = facts};
+        TraceEvent mark{.type = std::string(observe::kMarkEventType),
+                        .text = std::string(text),
+                        .facts = facts};
         if (!values_) hide_keys(mark.text, mark.facts);
-        output_.out << "    * " << whole_text(mark) << "  " << to_text(request) << '\n';
+        output_.out << "    * " << observe::whole_text(mark) << "  " << to_text(request) << '\n';
     }
     std::string bodies_text(const recording::Step& step) const {
         constexpr std::size_t kBytesMax = 4 << 10;  // of each
@@ -250,7 +253,7 @@ void print_end(const Session& session, NodeId node, const Player& player,
     record.emplace_back("next", replay.stopped() ? Value(next) : Value());
     if (replay.stopped())
         text += "\nstopped before " +
-                details_for(session.output, message_type_in(replay.last_turn()), next);
+                observe::details_for(session.output, message_type_in(replay.last_turn()), next);
     print_record(session.output, record, text);
 }
 
@@ -262,7 +265,7 @@ Exit verdict(const Options& options, const Player& player) {
     return Exit::done;
 }
 
-Exit replay_steps(Session& session, Whose whose, const Recording& recording) {
+Exit replay_steps(Session& session, node::Whose whose, const node::Recording& recording) {
     const Options& options = session.options;
     Player player(session, whose.node);
     recording::Replay replay(false, player.watch(), session.runner.machine());
@@ -295,7 +298,7 @@ std::string data_directory(const Options& options) {
 }
 
 // `recording` is that of the node's election and replicator.
-Exit replay_log(Session& session, NodeId node, const Recording& recording) {
+Exit replay_log(Session& session, NodeId node, const node::Recording& recording) {
     const Options& options = session.options;
     const std::string directory = data_directory(options);
     const recording::AppliedPast past = recording::applied_past_in(recording.steps);
@@ -353,7 +356,7 @@ Exit run_replay(Session& session) {
     const recording::Part part = part_wanted(session.options);
     refuse_conflicts(session, part);
     const Recordings all = recordings_in(session, path);
-    const Whose first = all.begin()->first, whose{first.node, part};
+    const node::Whose first = all.begin()->first, whose{first.node, part};
     if (all.rbegin()->first.node != first.node)
         throw Failure(Exit::refused, "only one node can be replayed at a time",
                       fmt::format("choose one: --node {}", first.node.value));

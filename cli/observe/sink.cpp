@@ -3,29 +3,29 @@
 
 #include <fmt/format.h>
 
+#include "base/program/display.hpp"
+#include "base/program/json.hpp"
+#include "base/program/terminal/flow.hpp"
 #include "messages/text.hpp"
 #include "observe/trace/diagram.hpp"
 #include "observe/trace/draw.hpp"
 #include "observe/trace/exports.hpp"
 #include "observe/trace/path.hpp"
-#include "toolkit/display.hpp"
-#include "toolkit/json.hpp"
-#include "toolkit/terminal/flow.hpp"
 
 namespace raftbus::cli {
 namespace {
 
 bool uses_brief_form(const Session& session) {
     const std::string view = session.options.text("view", "text");
-    return prefers_brief(session.output) && !session.options.on("all") &&
+    return observe::prefers_brief(session.output) && !session.options.on("all") &&
            !session.options.given("write") &&
            (view == "text" || view == "ladder" || view == "tree" || view == "path");
 }
 
 }  // namespace
 
-TraceFilter trace_filter_of(const Session& session) {
-    TraceFilter filter = TraceFilter::from(session.options);
+observe::TraceFilter trace_filter_of(const Session& session) {
+    observe::TraceFilter filter = observe::TraceFilter::from(session.options);
     if (uses_brief_form(session)) filter.include_heartbeats_of_requests();
     return filter;
 }
@@ -36,8 +36,8 @@ TraceSink::TraceSink(Session& session, std::uint64_t most)
       view_(session.options.text("view", "text")),
       brief_(uses_brief_form(session)),
       request_(session.options.given("request")
-                   ? RequestName::parse("--request", session.options.text("request"))
-                   : RequestName()),
+                   ? observe::RequestName::parse("--request", session.options.text("request"))
+                   : observe::RequestName()),
       left_(session.options.number("count").value_or(most)) {
     if (session.options.on("values")) values_.emplace(*session.client);
     if (session.options.given("write")) file_.emplace(session.options.text("write"));
@@ -68,7 +68,7 @@ TraceSink::TraceSink(Session& session, std::uint64_t most)
                              housekeeping_ ? "and other housekeeping messages " : ""));
 }
 
-void TraceSink::add(const OrderedEvent& ordered) {
+void TraceSink::add(const observe::OrderedEvent& ordered) {
     const TraceEvent& event = ordered.event;
     if (full()) return;
     constexpr std::size_t kUnprintedMax = 50'000;
@@ -107,10 +107,10 @@ void TraceSink::add_failure(const std::vector<TraceEvent>& events) {
     const TraceEvent& reply = events.back();
     headlines_[printed_ + before] = hanging_paragraph(
         "",
-        fmt::format("{} failed with {}{}{}", short_request_text(reply.request), reply.facts.error,
-                    reply.facts.explanation.empty() ? "" : ": ",
+        fmt::format("{} failed with {}{}{}", observe::short_request_text(reply.request),
+                    reply.facts.error, reply.facts.explanation.empty() ? "" : ": ",
                     with_readable_utf8(reply.facts.explanation)),
-        brief_columns(output_));
+        observe::brief_columns(output_));
 }
 
 void TraceSink::offer(const TraceEvent& event) {
@@ -121,12 +121,12 @@ void TraceSink::offer(const TraceEvent& event) {
         return;
     }
     if (repeated_ && repeated_->includes(event)) {
-        if (drawn_.erase(key_of(event.message)) > 0) to_draw_.push_back(event);
+        if (drawn_.erase(observe::key_of(event.message)) > 0) to_draw_.push_back(event);
         return;
     }
-    const bool may_fold = event.kind != TraceKind::mark || (failed_ && is_reply(event));
+    const bool may_fold = event.kind != TraceKind::mark || (failed_ && observe::is_reply(event));
     if (folding_ && may_fold && folding_->absorbs(event, printed_ + to_draw_.size())) return;
-    if (is_ladder && event.kind == TraceKind::sent) drawn_.insert(key_of(event.message));
+    if (is_ladder && event.kind == TraceKind::sent) drawn_.insert(observe::key_of(event.message));
     --left_;
     show(event);
 }
@@ -138,7 +138,7 @@ bool TraceSink::passes(const TraceEvent& event) {
     if (polls_ && event.kind == TraceKind::mark && polls_->includes(event)) return false;
     const bool is_side_step = side_steps_ && side_steps_->includes(event);
     if (!filter_.wants(event)) {
-        if (silent_.contains(peer_in(event)))
+        if (silent_.contains(observe::peer_in(event)))
             return filter_.wants_as_witness(event, /*with_heartbeats=*/true);
         // These forms join the two events of a message, so a peer's event adds no second line.
         if (!(brief_ || view_ == "ladder") ||
@@ -155,20 +155,20 @@ void TraceSink::show(TraceEvent event) {
     if (values_) event.text += values_->of(event);
     if (file_) return file_->add(std::move(event));
     if (output_.format == Format::json) {
-        output_.out << to_json(event_record(event)) << '\n';
+        output_.out << to_json(observe::event_record(event)) << '\n';
         return;
     }
     // A failure names its request and sender only if no earlier line has done that.
     if (begun_.size() == kBegunMax) begun_.clear();
-    if (event.kind == TraceKind::mark && !is_reply(event)) begun_.insert(event.request);
-    if (is_reply(event) && begun_.erase(event.request) > 0) event.facts.subject.clear();
+    if (event.kind == TraceKind::mark && !observe::is_reply(event)) begun_.insert(event.request);
+    if (observe::is_reply(event) && begun_.erase(event.request) > 0) event.facts.subject.clear();
     if (brief_ || view_ != "text")
         to_draw_.push_back(std::move(event));
     else
-        output_.out << event_line(output_, event) << '\n';
+        output_.out << observe::event_line(output_, event) << '\n';
 }
 
-void TraceSink::show_counts(const std::vector<Folding::Count>& counts) {
+void TraceSink::show_counts(const std::vector<observe::Folding::Count>& counts) {
     for (const auto& [last, line, suffix] : counts)
         (line >= printed_ ? to_draw_.at(line - printed_) : to_draw_.emplace_back(last)).text +=
             suffix;
@@ -177,9 +177,9 @@ void TraceSink::show_counts(const std::vector<Folding::Count>& counts) {
 void TraceSink::print_lines() {
     show_counts(folding_->take_due(now_));
     for (const TraceEvent& event : std::exchange(to_draw_, {})) {
-        if (printed_ == 0) output_.out << brief_heading(output_);
+        if (printed_ == 0) output_.out << observe::brief_heading(output_);
         if (const auto headline = headlines_.extract(printed_++)) output_.out << headline.mapped();
-        output_.out << brief_line(output_, event);
+        output_.out << observe::brief_line(output_, event);
     }
 }
 
@@ -208,17 +208,18 @@ void TraceSink::finish(std::uint64_t rate) {
                 : "no event matched");
     if (folding_) show_counts(folding_->take_all());
     if (view_ == "ladder") {
-        const std::string ladder =
-            brief_ ? draw_brief_diagram(output_, to_draw_) : draw_ladder(output_, to_draw_);
+        const std::string ladder = brief_ ? observe::draw_brief_diagram(output_, to_draw_)
+                                          : observe::draw_ladder(output_, to_draw_);
         if (brief_ && has_shown_ && ladder.empty())
             output_.note("a ladder shows messages between nodes, but no such message matched");
         output_.out << ladder;
     }
     if (view_ == "tree")
-        output_.out << (brief_ ? as_brief_tree(output_, to_draw_) : as_tree(to_draw_));
-    if (view_ == "mermaid") output_.out << as_mermaid(to_draw_);
-    if (view_ == "shiviz") output_.out << as_shiviz(to_draw_);
-    if (view_ == "perfetto") output_.out << as_perfetto(to_draw_);
+        output_.out << (brief_ ? observe::as_brief_tree(output_, to_draw_)
+                               : observe::as_tree(to_draw_));
+    if (view_ == "mermaid") output_.out << observe::as_mermaid(to_draw_);
+    if (view_ == "shiviz") output_.out << observe::as_shiviz(to_draw_);
+    if (view_ == "perfetto") output_.out << observe::as_perfetto(to_draw_);
     if (view_ == "otlp" || view_ == "path") draw_request();
     flush();
 }
@@ -236,7 +237,7 @@ void TraceSink::draw_request() {
         if (!request)
             throw Failure(Exit::answered_no, "there are no events for " + request_.text());
         std::erase_if(to_draw_, [&](const TraceEvent& event) { return event.request != request; });
-        output_.out << as_otlp(to_draw_, request);
+        output_.out << observe::as_otlp(to_draw_, request);
         return;
     }
     if (!request || std::ranges::none_of(to_draw_, [&](const TraceEvent& event) {
@@ -244,8 +245,9 @@ void TraceSink::draw_request() {
         }))
         throw Failure(Exit::answered_no, "the file does not show how " + request_.text() + " began",
                       "a path needs an unfiltered file from raftbus trace record");
-    const TracePath path = trace_path(to_draw_, request);
-    output_.out << (brief_ ? draw_brief_path(output_, path) : draw_path(output_, path));
+    const observe::TracePath path = observe::trace_path(to_draw_, request);
+    output_.out << (brief_ ? observe::draw_brief_path(output_, path)
+                           : observe::draw_path(output_, path));
 }
 
 }  // namespace raftbus::cli

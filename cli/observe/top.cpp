@@ -6,6 +6,9 @@
 #include <cmath>
 #include <thread>
 
+#include "base/os/clock.hpp"
+#include "base/program/interrupt.hpp"
+#include "base/program/terminal/live_screen.hpp"
 #include "cli/observe/recordings.hpp"
 #include "cli/observe/top_report.hpp"
 #include "cli/runner.hpp"
@@ -16,9 +19,6 @@
 #include "observe/health/final_diagnosis.hpp"
 #include "observe/health/lag.hpp"
 #include "observe/why/evidence.hpp"
-#include "os/clock.hpp"
-#include "toolkit/interrupt.hpp"
-#include "toolkit/terminal/live_screen.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -26,7 +26,7 @@ namespace {
 using namespace std::chrono_literals;
 
 struct TopTables {
-    const PeerLags& lags;
+    const observe::PeerLags& lags;
     Records nodes{{"node", "role", "term", "lag", "requests", "p99_us", "in_flight", "sync_us",
                    "cpu", "disk_ms"},
                   {}};
@@ -38,15 +38,16 @@ struct TopTables {
     Records machine{
         {"node", "machine", "version", "supports", "commands", "saving", "save_ms", "replay_ms"},
         {}};
-    Busiest busiest = {};
+    observe::Busiest busiest = {};
 
-    Value lag_of(const NodeLook& peer, const Look& now) const {
+    Value lag_of(const observe::NodeLook& peer, const observe::Look& now) const {
         const auto lag = lags.of(peer.node, now);
         return lag ? Value(*lag) : Value();
     }
 
-    void add(const NodeLook& node, const Look& before, const Look& now) {
-        const Figures growth = node.load_since(&before == &now ? nullptr : before.find(node.node));
+    void add(const observe::NodeLook& node, const observe::Look& before, const observe::Look& now) {
+        const observe::Figures growth =
+            node.load_since(&before == &now ? nullptr : before.find(node.node));
         const double seconds = std::chrono::duration<double>(now.at - before.at).count();
         const auto whole = [&](double figure) {
             return growth.empty() ? Value() : Value(std::lround(figure));
@@ -76,7 +77,7 @@ struct TopTables {
         }
     }
 
-    void add_machine(const NodeLook& node) {
+    void add_machine(const observe::NodeLook& node) {
         if (node[Field::machine].text().empty()) return;
         const auto ms = [&](const char* name) { return std::lround(1e3 * node.figures.sum(name)); };
         machine.rows.push_back({node.node, node[Field::machine], node[Field::machine_version],
@@ -85,8 +86,8 @@ struct TopTables {
                                 ms("machine_last_save_seconds"), ms("machine_replay_seconds")});
     }
 
-    void add_peers_and_clients(const NodeLook& node, const Look& now) {
-        for (const NodeLook& peer : now.nodes) {
+    void add_peers_and_clients(const observe::NodeLook& node, const observe::Look& now) {
+        for (const observe::NodeLook& peer : now.nodes) {
             if (&node != now.leader() || &peer == &node || node.figures.empty()) continue;
             const std::string label = fmt::format(R"(peer="{}")", peer.node);
             peers.rows.push_back({node.node, peer.node, lag_of(peer, now),
@@ -97,11 +98,12 @@ struct TopTables {
     }
 
     // Of the last minute, as far as the journals have them.
-    void add_slowest(const Client& like, const std::vector<NodeView>& views) {
+    void add_slowest(const blocking::Client& like, const std::vector<blocking::NodeView>& views) {
         constexpr std::size_t kShown = 3;
-        for (const auto& [node, journal] : ask_nodes(like, views, {{"ask", "journal"}}, 1s))
+        for (const auto& [node, journal] :
+             observe::ask_nodes(like, views, {{"ask", "journal"}}, 1s))
             for (const Value& entry : journal.value.list())
-                if (const auto clue = clue_from({}, entry, journal.came);
+                if (const auto clue = observe::clue_from({}, entry, journal.came);
                     clue && clue->kind == Incident::slow_request && clue->code != "STATUS" &&
                     journal.came - clue->at < 1min)
                     slowest.rows.push_back(
@@ -114,26 +116,27 @@ struct TopTables {
 };
 
 // `only`: empty for all nodes.
-bool is_among(const NodeView& node, const std::vector<NodeView>& only) {
-    return only.empty() || std::ranges::contains(only, node.node, &NodeView::node);
+bool is_among(const blocking::NodeView& node, const std::vector<blocking::NodeView>& only) {
+    return only.empty() || std::ranges::contains(only, node.node, &blocking::NodeView::node);
 }
 
 // The rates are unknown while there is only one look.
-TopReport report_of_looks(const Session& session, const Looks& looks, const PeerLags& lags,
-                          const std::vector<NodeView>& only) {
-    const Look& before = looks.size() > 1 ? looks[looks.size() - 2] : looks.back();
+TopReport report_of_looks(const Session& session, const observe::Looks& looks,
+                          const observe::PeerLags& lags,
+                          const std::vector<blocking::NodeView>& only) {
+    const observe::Look& before = looks.size() > 1 ? looks[looks.size() - 2] : looks.back();
     TopTables tables{lags};
-    std::vector<NodeView> shown;
-    std::vector<const NodeLook*> loaded;
-    for (const NodeLook& node : looks.back().nodes) {
+    std::vector<blocking::NodeView> shown;
+    std::vector<const observe::NodeLook*> loaded;
+    for (const observe::NodeLook& node : looks.back().nodes) {
         if (!is_among(node, only)) continue;
         tables.add(node, before, looks.back());
         tables.add_machine(node);
         tables.add_peers_and_clients(node, looks.back());
         loaded.push_back(&node);
-        if (!node.figures.empty()) shown.push_back(static_cast<const NodeView&>(node));
+        if (!node.figures.empty()) shown.push_back(static_cast<const blocking::NodeView&>(node));
     }
-    tables.busiest = busiest_of(loaded);
+    tables.busiest = observe::busiest_of(loaded);
     tables.add_slowest(*session.client, shown);
     auto& [columns, rows] = tables.actors;
     if (const Setting* actor = session.options.find("actor"))
@@ -142,7 +145,7 @@ TopReport report_of_looks(const Session& session, const Looks& looks, const Peer
         std::ranges::stable_sort(rows, std::greater(),
                                  [by = std::ranges::find(columns, sort->value) - columns.begin()](
                                      const auto& row) { return row.begin()[by].number(); });
-    return {.diagnosis = diagnose(looks).record(),
+    return {.diagnosis = observe::diagnose(looks).record(),
             .nodes = std::move(tables.nodes),
             .actors = std::move(tables.actors),
             .peers = std::move(tables.peers),
@@ -164,10 +167,10 @@ constexpr std::pair<std::string_view, std::string_view> kReported[] = {
      "clients requests_in_flight requests_in_flight_bytes replies_unread_bytes watches"}};
 
 Exit print_reported(const Session& session, std::string_view actor, std::string_view names,
-                    const std::vector<NodeView>& only) {
-    Looker looker(*session.client);
+                    const std::vector<blocking::NodeView>& only) {
+    observe::Looker looker(*session.client);
     Value::Map states;
-    for (const NodeLook& node : looker.look().back().nodes) {
+    for (const observe::NodeLook& node : looker.look().back().nodes) {
         if (!is_among(node, only)) continue;
         if (node.figures.empty()) {
             session.output.note(fmt::format("{}: no metrics: {}", node.name(), node.vitals.error));
@@ -183,7 +186,7 @@ Exit print_reported(const Session& session, std::string_view actor, std::string_
 }
 
 // A node's recording ends with the present, so its replay has the actors' members.
-Exit print_states(const Session& session, const std::vector<NodeView>& only) {
+Exit print_states(const Session& session, const std::vector<blocking::NodeView>& only) {
     const std::string actor = session.options.text("actor");
     if (actor == "bus") refuse("--actor", actor, "has no state to show", "omit --state");
     for (const auto& [name, reported] : kReported)
@@ -250,10 +253,10 @@ private:
 };
 
 // Returns the nodes that --node selects, or none if it is not given.
-std::vector<NodeView> selected_nodes(const Session& session) {
-    const std::vector<NodeView> all = survey(*session.client, 1s);
+std::vector<blocking::NodeView> selected_nodes(const Session& session) {
+    const std::vector<blocking::NodeView> all = blocking::survey(*session.client, 1s);
     if (!session.options.given("node")) return {};
-    return nodes_named(all, session.options.text("node"), "--node");
+    return observe::nodes_named(all, session.options.text("node"), "--node");
 }
 
 Exit run_top(Session& session) {
@@ -265,17 +268,17 @@ Exit run_top(Session& session) {
         options.number("count").value_or(session.output.out_terminal ? UINT64_MAX : 1);
     if (options.on("state")) return print_states(session, selected_nodes(session));
     TopDisplay display(session);
-    const std::vector<NodeView> only = selected_nodes(session);
-    Looker looker(*session.client);
-    PeerLags lags(*session.client);
-    const Looks& looks = looker.look();
+    const std::vector<blocking::NodeView> only = selected_nodes(session);
+    observe::Looker looker(*session.client);
+    observe::PeerLags lags(*session.client);
+    const observe::Looks& looks = looker.look();
     lags.observe(looks.back());
     if (display.redraws()) display.show(report_of_looks(session, looks, lags, only));
     for (; left > 0 && session.output.out && display.wait_until(Moment(looks.back().at + every));
          --left) {
         lags.observe(looker.look().back());
         auto report = report_of_looks(session, looks, lags, only);
-        if (left == 1) report.diagnosis = final_diagnosis(*session.client, looks).record();
+        if (left == 1) report.diagnosis = observe::final_diagnosis(*session.client, looks).record();
         display.show(std::move(report));
     }
     return Exit::done;

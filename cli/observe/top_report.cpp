@@ -6,11 +6,11 @@
 #include <algorithm>
 #include <span>
 
-#include "messages/check.hpp"
+#include "base/check.hpp"
+#include "base/program/display.hpp"
+#include "base/program/parsing/values.hpp"
 #include "messages/protocol/field.hpp"
 #include "observe/health/diagnosis.hpp"
-#include "toolkit/display.hpp"
-#include "toolkit/parsing/values.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -207,7 +207,7 @@ void print_top_report(const Output& output, const TopReport& report) {
         for (const std::string& line : top_frame(output, report, size, kFooter))
             output.out << line << '\n';
     } else {
-        output.out << diagnosis_text(report.diagnosis);
+        output.out << observe::diagnosis_text(report.diagnosis);
         print_top_section(output, {kNodesTitle, &report.nodes});
         for (const TopSection& section : top_sections(report, /*actors_first=*/false))
             print_top_section(output, section);

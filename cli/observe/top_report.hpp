@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
+#include "base/program/output.hpp"
+#include "base/program/terminal/window_size.hpp"
 #include "observe/health/busiest.hpp"
-#include "toolkit/output.hpp"
-#include "toolkit/terminal/window_size.hpp"
 
 namespace raftbus::cli {
 
@@ -22,7 +22,7 @@ struct TopReport {
     Records connections;
     Records slowest;
     Records machine;  // One row for each node that runs a user's machine.
-    Busiest busiest;
+    observe::Busiest busiest;
     bool actors_first = false;  // In a frame, the actors directly follow the nodes.
 };
 

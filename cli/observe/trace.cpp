@@ -6,18 +6,18 @@
 #include <csignal>
 #include <filesystem>
 
+#include "base/program/interrupt.hpp"
+#include "base/suggest.hpp"
 #include "cli/observe/recordings.hpp"
 #include "cli/observe/sink.hpp"
 #include "cli/observe/why.hpp"
+#include "clients/cpp/blocking/survey.hpp"
 #include "messages/protocol/field.hpp"
-#include "messages/suggest.hpp"
 #include "messages/text.hpp"
 #include "observe/health/questions.hpp"
 #include "observe/trace/draw.hpp"
 #include "observe/trace/past_marks.hpp"
 #include "observe/trace/source.hpp"
-#include "toolkit/client/survey.hpp"
-#include "toolkit/interrupt.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -38,16 +38,17 @@ class TracedNodes {
 public:
     TracedNodes(Session& session, TraceQuery query) : session_(session) {
         const auto began = Clock::now();
-        const TraceFilter filter = TraceFilter::from(session.options);
+        const observe::TraceFilter filter = observe::TraceFilter::from(session.options);
         wanted_ = filter.nodes();
-        views = survey(*session.client, std::min<Duration>(session.client->timeout(), 2s));
+        views =
+            blocking::survey(*session.client, std::min<Duration>(session.client->timeout(), 2s));
         for (const NodeId node : wanted_)
-            if (!std::ranges::contains(views, node.value, &NodeView::node))
+            if (!std::ranges::contains(views, node.value, &blocking::NodeView::node))
                 refuse("--node", to_text(node), "is not a member",
                        "raftbus members lists the members");
         // The marks of a request may be on any node. Peers stand in for a node that is silent, and
         // any node can fall silent during a live trace.
-        const auto is_silent = [&](const NodeView& view) {
+        const auto is_silent = [&](const blocking::NodeView& view) {
             return view.trace().empty() &&
                    wanted_.contains(NodeId(static_cast<NodeId::rep>(view.node)));
         };
@@ -72,22 +73,22 @@ public:
         if (missing_.empty() || Clock::now() < next_survey_) return;
         next_survey_ = Clock::now() + kSurveyEvery;
         try {
-            connect(survey(*session_.client, kTraceSurveyPatience));
+            connect(blocking::survey(*session_.client, kTraceSurveyPatience));
         } catch (const Failure& nobody) {  // the cluster may be down for a moment only
             if (nobody.exit != Exit::unreachable) throw;
         }
     }
 
-    std::vector<NodeView> views;  // The members, as the first survey found them.
-    std::uint64_t past_us = 0;    // As in the query that was sent.
+    std::vector<blocking::NodeView> views;  // The members, as the first survey found them.
+    std::uint64_t past_us = 0;              // As in the query that was sent.
     std::set<NodeId> connected;
-    std::optional<TraceSource> source;
-    std::vector<OrderedEvent> gaps;  // for the nodes that were missing at first
+    std::optional<observe::TraceSource> source;
+    std::vector<observe::OrderedEvent> gaps;  // for the nodes that were missing at first
 
 private:
-    void connect(const std::vector<NodeView>& members) {
+    void connect(const std::vector<blocking::NodeView>& members) {
         missing_.clear();
-        for (const NodeView& view : members) {
+        for (const blocking::NodeView& view : members) {
             const NodeId node(static_cast<NodeId::rep>(view.node));
             if (!wanted_.empty() && !wanted_.contains(node)) continue;
             source->connect(view.trace());
@@ -117,7 +118,7 @@ void add_recordings(const Session& session, TraceSink& sink) try {
 
 void trace_live(Session& session) {
     const Options& options = session.options;
-    const TraceFilter filter = trace_filter_of(session);
+    const observe::TraceFilter filter = trace_filter_of(session);
     TraceQuery query = filter.query();
     query.rate =
         options.number("rate").value_or(filter.selects_requests_itself() ? 0 : kDefaultRate);
@@ -125,13 +126,13 @@ void trace_live(Session& session) {
     TracedNodes nodes(session, query);
     const bool endless = span || options.given("write");
     TraceSink sink(session, endless ? UINT64_MAX : kDefaultCount);
-    for (const OrderedEvent& gap : nodes.gaps) sink.add(gap);
+    for (const observe::OrderedEvent& gap : nodes.gaps) sink.add(gap);
     if (!span && !options.given("count"))
         session.output.note(
             fmt::format("stops {}on Ctrl-C; use -n or --for to change this",
                         endless ? "" : fmt::format("after {} events or ", kDefaultCount)));
 
-    TraceMerge merge(kReorderWindow);
+    observe::TraceMerge merge(kReorderWindow);
     std::map<NodeId, Clock::time_point> heard;
     for (const NodeId node : nodes.connected) heard[node] = Clock::now();
     const auto deadline = span ? Clock::now() + *span : Clock::time_point::max();
@@ -147,10 +148,11 @@ void trace_live(Session& session) {
                 sink.add(
                     trace_gap(node, "it has fallen silent; the following events are its peers'"));
             }
-        for (const OrderedEvent& ordered : merge.take_ready(Clock::now())) sink.add(ordered);
+        for (const observe::OrderedEvent& ordered : merge.take_ready(Clock::now()))
+            sink.add(ordered);
         sink.flush();
     }
-    for (const OrderedEvent& ordered : merge.take_all()) sink.add(ordered);
+    for (const observe::OrderedEvent& ordered : merge.take_all()) sink.add(ordered);
     sink.finish(query.rate);
     const int signal = interrupt_pending();  // the usual end of a recording
     clear_interrupt();
@@ -165,20 +167,21 @@ using EventsByNode = std::map<NodeId, std::vector<TraceEvent>>;
 // `complete` has the nodes whose events end with a Progress event.
 void add_past_marks(Session& session, const TracedNodes& nodes, const std::set<NodeId>& complete,
                     EventsByNode& events) {
-    const bool needed =
-        TraceFilter::from(session.options).follows_marks() || session.options.given("type");
+    const bool needed = observe::TraceFilter::from(session.options).follows_marks() ||
+                        session.options.given("type");
     // Marks contain keys, and a written recording is meant to be attached to a bug report.
     if (session.options.given("write") && !needed) return;
-    std::vector<NodeView> asked = nodes.views;
-    std::erase_if(asked, [&](const NodeView& view) {
+    std::vector<blocking::NodeView> asked = nodes.views;
+    std::erase_if(asked, [&](const blocking::NodeView& view) {
         return !complete.contains(NodeId(static_cast<NodeId::rep>(view.node)));
     });
-    for (const auto& [node, answer] :
-         ask_nodes(*session.client, asked, {{"ask", "marks"}}, session.client->timeout())) {
+    for (const auto& [node, answer] : observe::ask_nodes(*session.client, asked, {{"ask", "marks"}},
+                                                         session.client->timeout())) {
         std::string lack = answer.error;
         if (lack.empty()) {
-            if (!insert_past_marks(events[NodeId(static_cast<NodeId::rep>(node))], answer.value,
-                                   nodes.past_us, session.options.on("errors")))
+            if (!observe::insert_past_marks(events[NodeId(static_cast<NodeId::rep>(node))],
+                                            answer.value, nodes.past_us,
+                                            session.options.on("errors")))
                 lack = "it has not kept all of them";
             if (!answer.value["with_keys"].is_true()) lack = "it hides keys without a quorum";
         }
@@ -191,11 +194,11 @@ bool asks_for_marks(const TraceQuery& query) {
     const auto among = [](const std::vector<std::string>& names, std::string_view name) {
         return names.empty() || std::ranges::contains(names, name);
     };
-    return !query.term && among(query.types, kMarkEventType) &&
+    return !query.term && among(query.types, observe::kMarkEventType) &&
            among(query.actors, to_string(ActorName::gateway));
 }
 
-std::vector<OrderedEvent> recall_events(Session& session, const TraceQuery& query) {
+std::vector<observe::OrderedEvent> recall_events(Session& session, const TraceQuery& query) {
     TracedNodes nodes(session, query);
     std::set<NodeId> awaited = nodes.connected, complete;
     EventsByNode received;
@@ -212,10 +215,10 @@ std::vector<OrderedEvent> recall_events(Session& session, const TraceQuery& quer
     for (const NodeId node : awaited)
         nodes.gaps.push_back(trace_gap(node, "it did not send all recorded events"));
     if (asks_for_marks(query)) add_past_marks(session, nodes, complete, received);
-    TraceMerge merge(0ms);
+    observe::TraceMerge merge(0ms);
     for (auto& [node, events] : received)
         for (TraceEvent& event : events) merge.add(std::move(event), Clock::now());
-    std::vector<OrderedEvent> events = merge.take_all();
+    std::vector<observe::OrderedEvent> events = merge.take_all();
     events.insert(events.begin(), nodes.gaps.begin(), nodes.gaps.end());
     return events;
 }
@@ -226,26 +229,27 @@ void trace_last(Session& session) {
         span.add("time", {.value = session.options.words[1], .where = "trace last"});
     TraceQuery query = trace_filter_of(session).query();
     query.past_us = std::max<std::uint64_t>(span.duration("time", 1s).value_or(5s).count(), 1);
-    const std::vector<OrderedEvent> events = recall_events(session, query);
+    const std::vector<observe::OrderedEvent> events = recall_events(session, query);
     TraceSink sink(session);
-    for (const OrderedEvent& ordered : events) sink.add(ordered);
+    for (const observe::OrderedEvent& ordered : events) sink.add(ordered);
     sink.finish();
     add_recordings(session, sink);
 }
 
 void trace_around(Session& session) {
     const std::string& name = session.options.words[1];
-    const RequestName wanted = RequestName::parse("trace around", name);
-    const std::vector<OrderedEvent> events = recall_events(session, {.past_us = kIndexEnd});
+    const observe::RequestName wanted = observe::RequestName::parse("trace around", name);
+    const std::vector<observe::OrderedEvent> events =
+        recall_events(session, {.past_us = kIndexEnd});
     // A short ID can match a request from each run of a node. The newest one is meant.
     RequestId request;
-    for (const OrderedEvent& ordered : events)
+    for (const observe::OrderedEvent& ordered : events)
         if (wanted.matches(ordered.event.request)) request = ordered.event.request;
     std::set<std::int64_t> times;
-    for (const OrderedEvent& ordered : events)
+    for (const observe::OrderedEvent& ordered : events)
         if (request && ordered.event.request == request) times.insert(ordered.event.wall.value);
     TraceSink sink(session);
-    for (const OrderedEvent& ordered : events) {
+    for (const observe::OrderedEvent& ordered : events) {
         const TraceEvent& event = ordered.event;
         const bool near = !times.empty() && event.wall.value >= *times.begin() - kAround.count() &&
                           event.wall.value <= *times.rbegin() + kAround.count();
@@ -265,8 +269,9 @@ std::map<NodeId, std::uint64_t> silences_in(const Session& session, const std::s
     if (std::error_code unknown;
         !session.options.given("node") || !std::filesystem::is_regular_file(path, unknown))
         return silences;
-    for (const NodeId node : TraceFilter::from(session.options).nodes()) silences[node] = 0;
-    TraceReader file(path);
+    for (const NodeId node : observe::TraceFilter::from(session.options).nodes())
+        silences[node] = 0;
+    node::TraceReader file(path);
     for (std::uint64_t count = 1; const auto event = file.next(); ++count)
         if (event->type != kGapType && silences.contains(event->node))
             silences[event->node] = count;
@@ -275,7 +280,7 @@ std::map<NodeId, std::uint64_t> silences_in(const Session& session, const std::s
 
 void trace_read(Session& session) {
     const std::string& path = session.options.words[1];
-    TraceReader file(path);
+    node::TraceReader file(path);
     TraceSink sink(session);
     const auto silences = silences_in(session, path);
     std::uint64_t count = 0;
@@ -292,8 +297,8 @@ void trace_read(Session& session) {
 // Times, and the numbers of messages and requests, do not count.
 void trace_diff(Session& session) {
     struct Side {
-        TraceReader file;
-        TraceFilter filter;
+        node::TraceReader file;
+        observe::TraceFilter filter;
         std::optional<TraceEvent> next() {
             std::optional<TraceEvent> event = file.next();
             while (event && event->type != kGapType && !filter.wants(*event)) event = file.next();
@@ -302,8 +307,8 @@ void trace_diff(Session& session) {
     };
     const Output& output = session.output;
     const std::vector<std::string>& words = session.options.words;
-    const TraceFilter filter = TraceFilter::from(session.options);
-    Side one{TraceReader(words[1]), filter}, other{TraceReader(words[2]), filter};
+    const observe::TraceFilter filter = observe::TraceFilter::from(session.options);
+    Side one{node::TraceReader(words[1]), filter}, other{node::TraceReader(words[2]), filter};
     const auto essence = [](const TraceEvent& e) {
         return std::tie(e.node, e.kind, e.actor, e.other, e.text);
     };
@@ -320,10 +325,10 @@ void trace_diff(Session& session) {
                             fmt::format("all {} events are the same", same));
     print_record(output,
                  {{"same", same},
-                  {"a", a ? event_record(*a) : Value()},
-                  {"b", b ? event_record(*b) : Value()}},
-                 fmt::format("< {}\n> {}", a ? event_line(output, *a) : "(the end)",
-                             b ? event_line(output, *b) : "(the end)"));
+                  {"a", a ? observe::event_record(*a) : Value()},
+                  {"b", b ? observe::event_record(*b) : Value()}},
+                 fmt::format("< {}\n> {}", a ? observe::event_line(output, *a) : "(the end)",
+                             b ? observe::event_line(output, *b) : "(the end)"));
     throw Failure(Exit::answered_no, fmt::format("the files differ after {} events", same));
 }
 
@@ -384,7 +389,7 @@ Exit run_trace(Session& session) {
 }
 
 std::vector<OptionSpec> trace_options() {
-    std::vector<OptionSpec> options = trace_filter_specs();
+    std::vector<OptionSpec> options = observe::trace_filter_specs();
     options.insert(
         options.end(),
         {{.name = "errors", .help = "show only failed requests, with their steps"},

@@ -9,6 +9,8 @@
 #include <set>
 #include <streambuf>
 
+#include "base/program/display.hpp"
+#include "clients/cpp/blocking/survey.hpp"
 #include "messages/protocol/errors.hpp"
 #include "messages/protocol/field.hpp"
 #include "messages/protocol/traced_keys.hpp"
@@ -20,8 +22,6 @@
 #include "observe/trace/path.hpp"
 #include "observe/trace/source.hpp"
 #include "observe/trace/stall.hpp"
-#include "toolkit/client/survey.hpp"
-#include "toolkit/display.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -35,20 +35,21 @@ constexpr auto kQuiet = 50ms;                // then no more events of the reque
 constexpr auto kGatherMost = 1s;
 constexpr std::size_t kTracedRequestsMax = 8;
 
-std::vector<NodeView> connect_to_traces(std::vector<NodeView> views, TraceSource& source) {
-    std::erase_if(views, [](const NodeView& view) { return view.trace().empty(); });
+std::vector<blocking::NodeView> connect_to_traces(std::vector<blocking::NodeView> views,
+                                                  observe::TraceSource& source) {
+    std::erase_if(views, [](const blocking::NodeView& view) { return view.trace().empty(); });
     if (views.empty()) {
         throw Failure(Exit::refused, "no node publishes a trace",
                       "start nodes with --trace tcp://HOST:PORT");
     }
-    for (const NodeView& view : views) source.connect(view.trace());
+    for (const blocking::NodeView& view : views) source.connect(view.trace());
     return views;
 }
 
-void wait_until_heard(const Output& output, TraceSource& source,
-                      const std::vector<NodeView>& views) {
+void wait_until_heard(const Output& output, observe::TraceSource& source,
+                      const std::vector<blocking::NodeView>& views) {
     std::set<std::uint64_t> silent;
-    for (const NodeView& view : views) silent.insert(view.node);
+    for (const blocking::NodeView& view : views) silent.insert(view.node);
     const auto deadline = Clock::now() + kSubscribePatience;
     while (!silent.empty() && Clock::now() < deadline) {
         for (const TraceEvent& event : source.receive(20ms))
@@ -61,8 +62,8 @@ void wait_until_heard(const Output& output, TraceSource& source,
 }
 
 // Returns all events until no more of the request arrive. Without an ID, any request counts.
-std::vector<TraceEvent> gather(TraceSource& source, RequestId request) {
-    TraceMerge merge(0ms);
+std::vector<TraceEvent> gather(observe::TraceSource& source, RequestId request) {
+    observe::TraceMerge merge(0ms);
     const auto deadline = Clock::now() + kGatherMost;
     auto last_heard = Clock::now();
     while (Clock::now() < deadline && Clock::now() < last_heard + kQuiet) {
@@ -72,7 +73,8 @@ std::vector<TraceEvent> gather(TraceSource& source, RequestId request) {
         }
     }
     std::vector<TraceEvent> events;
-    for (OrderedEvent& ordered : merge.take_all()) events.push_back(std::move(ordered.event));
+    for (observe::OrderedEvent& ordered : merge.take_all())
+        events.push_back(std::move(ordered.event));
     return events;
 }
 
@@ -85,13 +87,15 @@ RequestId find_attempt(const std::vector<TraceEvent>& events, const Value& reque
     for (const TraceEvent& event : events) {
         if (event.kind == TraceKind::mark && event.facts.sender.protocol != "etcd") {
             const std::string& keys = event.facts.keys;
-            if (same_name(step_name(event), request[Field::op].text()) &&
+            if (observe::same_name(observe::step_name(event), request[Field::op].text()) &&
                 (key.empty() || keys.empty() || traced_keys_include(keys, key)))
                 attempts[event.request] = 0;
-            if (same_name(step_name(event), "SESSION")) sessions[event.request] = 0;
+            if (observe::same_name(observe::step_name(event), "SESSION"))
+                sessions[event.request] = 0;
         }
         for (auto* candidates : {&attempts, &sessions}) {
-            if (is_reply(event) && event.facts.error.empty()) candidates->erase(event.request);
+            if (observe::is_reply(event) && event.facts.error.empty())
+                candidates->erase(event.request);
             if (candidates->contains(event.request)) ++candidates->at(event.request);
         }
     }
@@ -101,7 +105,7 @@ RequestId find_attempt(const std::vector<TraceEvent>& events, const Value& reque
     return farthest == attempts.end() ? RequestId() : farthest->first;
 }
 
-std::string outcome_text(const Reply& reply) {
+std::string outcome_text(const blocking::Reply& reply) {
     if (reply.body.empty()) return "no reply";
     if (!reply.ok()) return escaped(reply.error_name());
     const Value& found = reply.body[Field::found];
@@ -116,8 +120,8 @@ std::string outcome_text(const Reply& reply) {
 }
 
 // The survey is older than the request, so it counts only if the path does not show the leader.
-std::string leader_text(const Reply& reply, const TracePath& path,
-                        const std::vector<NodeView>& views) {
+std::string leader_text(const blocking::Reply& reply, const observe::TracePath& path,
+                        const std::vector<blocking::NodeView>& views) {
     if (reply.error() == ErrorCode::no_leader) return "no leader";
     const auto led =
         std::find_if(path.events.rbegin(), path.events.rend(), [](const TraceEvent& event) {
@@ -134,27 +138,29 @@ std::string leader_text(const Reply& reply, const TracePath& path,
                        (*newest->status)[Field::term].number());
 }
 
-void print_as_json(const Output& output, const Reply& reply, const TracePath& path) {
+void print_as_json(const Output& output, const blocking::Reply& reply,
+                   const observe::TracePath& path) {
     Value::List events;
-    for (const TraceEvent& event : path.events) events.push_back(event_record(event));
+    for (const TraceEvent& event : path.events) events.push_back(observe::event_record(event));
     Value::Map record{{"reply", reply.body}, {"took_us", reply.took.count()}, {"events", events}};
-    if (path.stalled) record.emplace_back("waiting_for", awaited_by(path));
+    if (path.stalled) record.emplace_back("waiting_for", observe::awaited_by(path));
     print_json(output, record);
 }
 
 void print_briefly(const Output& output, const std::string& outcome, const std::string& origin,
-                   const TracePath& path) {
-    const std::size_t columns = brief_columns(output);
+                   const observe::TracePath& path) {
+    const std::size_t columns = observe::brief_columns(output);
     const bool fits = width(outcome) + 3 + width(origin) <= columns;
     output.out << outcome << (fits ? "   " : "\n") << origin << '\n'
-               << draw_brief_path(output, path);
+               << observe::draw_brief_path(output, path);
 }
 
 // Prints the paths of a client's requests while it exists. It is subscribed to the nodes' traces
 // from before the first request until after the last traced one.
-class RequestTracer final : public CallObserver {
+class RequestTracer final : public blocking::CallObserver {
 public:
-    RequestTracer(Client& client, const Output& output) : client_(client), output_(output) {
+    RequestTracer(blocking::Client& client, const Output& output)
+        : client_(client), output_(output) {
         client_.set_observer(this);
     }
     ~RequestTracer() override { client_.set_observer(nullptr); }
@@ -166,7 +172,7 @@ public:
         if (traced_ >= kTracedRequestsMax || request.op() == client::kInfo<client::Status>.name)
             return;
         if (!source_) {
-            members_ = survey(client_, kSurveyPatience);
+            members_ = blocking::survey(client_, kSurveyPatience);
             views_ = connect_to_traces(members_, source_.emplace(client_));
             wait_until_heard(output_, *source_, views_);
         }
@@ -175,15 +181,15 @@ public:
         sent_ = Clock::now();
     }
 
-    void replied(const Reply& last_attempt) override {
+    void replied(const blocking::Reply& last_attempt) override {
         const Value request = std::exchange(awaited_, {});
         if (request.empty()) return;
-        Reply reply = last_attempt;
+        blocking::Reply reply = last_attempt;
         if (!reply.ok()) reply.took = std::chrono::duration_cast<Duration>(Clock::now() - sent_);
         RequestId id = request_from_text(reply.body[Field::request].text()).value_or(RequestId());
         const std::vector<TraceEvent> events = gather(*source_, id);
         if (!id && !reply.ok()) id = find_attempt(events, request);
-        const TracePath path = id ? trace_path(events, id) : TracePath();
+        const observe::TracePath path = id ? observe::trace_path(events, id) : observe::TracePath();
         if (id)
             print(reply, id, path);
         else
@@ -191,9 +197,9 @@ public:
                                     : "no traced node has seen the request");
         if (path.stalled)
             output_.note("the path shows one attempt; the client retries until --timeout");
-        if (std::ranges::contains(path.hops, "Session", &Hop::type) && !reply.ok())
+        if (std::ranges::contains(path.hops, "Session", &observe::Hop::type) && !reply.ok())
             output_.note("the write itself was not sent, because it needs that session");
-        for (const NodeView& member : members_)
+        for (const blocking::NodeView& member : members_)
             if (!member.status && (path.stalled || !id))
                 output_.note(fmt::format("n{}: not traced: {}", member.node, member.reason));
         if (++traced_ == kTracedRequestsMax) source_.reset();
@@ -203,25 +209,25 @@ public:
     void on_failure() { replied({}); }
 
 private:
-    void print(const Reply& reply, RequestId id, const TracePath& path) {
+    void print(const blocking::Reply& reply, RequestId id, const observe::TracePath& path) {
         const std::string outcome =
             fmt::format("{} in {} ms", outcome_text(reply), milliseconds_text(reply.took));
         const std::string origin =
             fmt::format("request {}   {}", to_text(id), leader_text(reply, path, views_));
         if (output_.format == Format::json)
             print_as_json(output_, reply, path);
-        else if (prefers_brief(output_))
+        else if (observe::prefers_brief(output_))
             print_briefly(output_, outcome, origin, path);
         else
-            output_.out << outcome << "   " << origin << '\n' << draw_path(output_, path);
+            output_.out << outcome << "   " << origin << '\n' << observe::draw_path(output_, path);
         output_.out.flush();
     }
 
-    Client& client_;
+    blocking::Client& client_;
     const Output& output_;
-    std::optional<TraceSource> source_;
-    std::vector<NodeView> members_;
-    std::vector<NodeView> views_;  // The nodes that publish a trace.
+    std::optional<observe::TraceSource> source_;
+    std::vector<blocking::NodeView> members_;
+    std::vector<blocking::NodeView> views_;  // The nodes that publish a trace.
     std::size_t traced_ = 0;
     Value awaited_;  // The traced request that has no reply yet, if there is one.
     Clock::time_point sent_;

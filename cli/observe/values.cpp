@@ -5,10 +5,10 @@
 
 #include <cinttypes>
 
+#include "base/program/display.hpp"
+#include "base/program/parsing/values.hpp"
 #include "cli/cluster/log_table.hpp"
 #include "messages/protocol/field.hpp"
-#include "toolkit/display.hpp"
-#include "toolkit/parsing/values.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -36,8 +36,8 @@ std::vector<EntryId> entries_named_in(const std::string& text) {
 
 }  // namespace
 
-EntryValues::EntryValues(Client& client) : client_(client) {
-    succeeded(client.call(client::Log{.limit = 1}, Effect::reads));
+EntryValues::EntryValues(blocking::Client& client) : client_(client) {
+    blocking::succeeded(client.call(client::Log{.limit = 1}, blocking::Effect::reads));
 }
 
 std::string EntryValues::of(const TraceEvent& event) {

@@ -7,15 +7,15 @@
 
 #include <map>
 
+#include "clients/cpp/blocking/client.hpp"
 #include "messages/trace.hpp"
-#include "toolkit/client/client.hpp"
 
 namespace raftbus::cli {
 
 class EntryValues {
 public:
     // Throws Failure if the client may not read the log.
-    explicit EntryValues(Client& client);
+    explicit EntryValues(blocking::Client& client);
 
     // " | 1041 set colour = red | …" for the first few entries of an Append, AppendEntries or
     // Apply; empty for other events.
@@ -25,7 +25,7 @@ private:
     std::string text_of(EntryId entry);
     void fetch(LogIndex from);
 
-    Client& client_;
+    blocking::Client& client_;
     std::map<std::pair<LogIndex, Term>, std::string> known_;
     std::chrono::steady_clock::time_point next_attempt_;  // after one that failed
 };

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: MPL-2.0
 // watch: the changes of a key or a prefix, as they happen.
 
+#include "base/program/display.hpp"
+#include "base/program/json.hpp"
 #include "cli/verb.hpp"
+#include "clients/cpp/blocking/watch_feed.hpp"
 #include "messages/protocol/field.hpp"
-#include "toolkit/client/watch_feed.hpp"
-#include "toolkit/display.hpp"
-#include "toolkit/json.hpp"
 
 namespace raftbus::cli {
 namespace {
 
-WatchTarget target_from(const Options& options) {
+blocking::WatchTarget target_from(const Options& options) {
     const bool prefix = options.given("prefix");
     if (prefix == !options.words.empty())
         throw Failure(Exit::refused, "watch needs either a key or --prefix",
@@ -18,8 +18,8 @@ WatchTarget target_from(const Options& options) {
                       "--prefix '' watches all keys");
     if (!prefix && options.words[0].empty())
         throw Failure(Exit::refused, "the key is empty", "--prefix '' watches all keys");
-    WatchTarget target{prefix ? options.text("prefix") : options.words[0], prefix,
-                       options.number("from")};
+    blocking::WatchTarget target{prefix ? options.text("prefix") : options.words[0], prefix,
+                                 options.number("from")};
     target.only = choice_named<WatchOnly>(options.text("only"), kWatchOnlyNames).value();
     target.previous = options.on("prev");
     return target;
@@ -49,10 +49,11 @@ void print_change(const Output& output, const Value& reply, bool previous) {
 
 Exit run_watch(Session& session) {
     const std::uint64_t most = session.options.number("count").value_or(UINT64_MAX);
-    WatchFeed feed(*session.client, target_from(session.options),
-                   [&](std::string_view text) { session.output.note(text); });
+    blocking::WatchFeed feed(*session.client, target_from(session.options),
+                             [&](std::string_view text) { session.output.note(text); });
     for (std::uint64_t shown = 0; shown < most && session.output.out; ++shown)
-        print_change(session.output, feed.next(WatchFeed::Clock::time_point::max()).value(),
+        print_change(session.output,
+                     feed.next(blocking::WatchFeed::Clock::time_point::max()).value(),
                      session.options.on("prev"));
     return Exit::done;
 }

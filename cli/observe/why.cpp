@@ -7,13 +7,13 @@
 #include <algorithm>
 #include <thread>
 
-#include "messages/suggest.hpp"
+#include "base/os/clock.hpp"
+#include "base/program/display.hpp"
+#include "base/program/terminal/flow.hpp"
+#include "base/suggest.hpp"
 #include "messages/text.hpp"
 #include "observe/trace/brief.hpp"
 #include "observe/why/chain.hpp"
-#include "os/clock.hpp"
-#include "toolkit/display.hpp"
-#include "toolkit/terminal/flow.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -21,19 +21,21 @@ namespace {
 using namespace std::chrono_literals;
 
 // `twice`: to see what does not move.
-Evidence gather_evidence(const Session& session, bool twice) {
+observe::Evidence gather_evidence(const Session& session, bool twice) {
     const Duration patience = std::min<Duration>(session.client->timeout(), 2s);
-    Looker looker(*session.client);
-    Evidence evidence;
+    observe::Looker looker(*session.client);
+    observe::Evidence evidence;
     evidence.before = evidence.now = looker.look(patience).back();
-    if (evidence.now.nodes.empty()) survey(*session.client, patience);  // throws the reason
+    if (evidence.now.nodes.empty())
+        blocking::survey(*session.client, patience);  // throws the reason
     if (twice) {
         std::this_thread::sleep_for(500ms);
         evidence.now = looker.look(patience).back();
     }
-    const std::vector<NodeView> nodes(evidence.now.nodes.begin(), evidence.now.nodes.end());
+    const std::vector<blocking::NodeView> nodes(evidence.now.nodes.begin(),
+                                                evidence.now.nodes.end());
     for (const auto& [node, answer] :
-         ask_nodes(*session.client, nodes, {{"ask", "journal"}}, patience)) {
+         observe::ask_nodes(*session.client, nodes, {{"ask", "journal"}}, patience)) {
         if (answer.error.empty())
             evidence.add(NodeId(NodeId::rep(node)), answer.value, answer.came);
         else
@@ -47,30 +49,31 @@ Evidence gather_evidence(const Session& session, bool twice) {
 }
 
 // A terminal gets the chain in the order of time: the root cause first, and its last effect last.
-void print_story(const Output& output, const Chain& chain, Duration wall_ahead) {
+void print_story(const Output& output, const observe::Chain& chain, Duration wall_ahead) {
     const std::string_view leads_to = output.unicode ? "→" : "->";
     std::string_view joint;
     for (auto link = chain.links.rbegin(); link != chain.links.rend(); ++link) {
         const std::string time =
-            link->at ? brief_time(WallTime((*link->at + wall_ahead).time_since_epoch().count()))
-                     : "";
+            link->at
+                ? observe::brief_time(WallTime((*link->at + wall_ahead).time_since_epoch().count()))
+                : "";
         output.out << hanging_paragraph(fmt::format("{:12} {}", time, padded(joint, 3)), link->text,
-                                        brief_columns(output));
+                                        observe::brief_columns(output));
         joint = link->besides ? "and" : leads_to;
     }
 }
 
-void print_chain(const Output& output, const Chain& chain) {
+void print_chain(const Output& output, const observe::Chain& chain) {
     const Duration wall_ahead = Duration(wall_now().value) - steady_now().time_since_epoch();
-    if (prefers_brief(output)) return print_story(output, chain, wall_ahead);
+    if (observe::prefers_brief(output)) return print_story(output, chain, wall_ahead);
     Value::List links;
     std::vector<std::string> lines;
     for (const auto& [at, text, besides] : chain.links) {
         const WallTime wall(at ? (*at + wall_ahead).time_since_epoch().count() : 0);
         links.emplace_back(Value::Map{
             {"wall_us", at ? Value(wall.value) : Value()}, {"text", text}, {"besides", besides}});
-        const std::string time =
-            output.painted(fmt::format("{:12.12}", at ? time_of_day(wall) : ""), Colour::dim);
+        const std::string time = output.painted(
+            fmt::format("{:12.12}", at ? observe::time_of_day(wall) : ""), Colour::dim);
         lines.push_back(fmt::format("{} {}{}", time,
                                     lines.empty()    ? ""
                                     : besides        ? "and "
@@ -96,22 +99,23 @@ void trace_why(Session& session) {
     if (words.size() > 2 && question != "refused" && question != "slow")
         throw Failure(Exit::refused, fmt::format("trace why {} takes no request", question),
                       "name a node with --node");
-    const RequestName request =
-        words.size() > 2 ? RequestName::parse("trace why", words[2]) : RequestName();
+    const observe::RequestName request = words.size() > 2
+                                             ? observe::RequestName::parse("trace why", words[2])
+                                             : observe::RequestName();
 
-    const Evidence evidence = gather_evidence(session, question == "commit");
-    const NodeId node(NodeId::rep(node_from(session.options.text("node"))));
+    const observe::Evidence evidence = gather_evidence(session, question == "commit");
+    const NodeId node(NodeId::rep(observe::node_from(session.options.text("node"))));
     if (session.options.given("node") && (!node || !evidence.look_of(node)))
         refuse("--node", session.options.text("node"), "is not a member",
                "pass one node ID; raftbus status lists them");
-    Chain chain = question == "leader"    ? why_leader(evidence, node)
-                  : question == "term"    ? why_term(evidence, node)
-                  : question == "commit"  ? why_commit(evidence, node)
-                  : question == "refused" ? why_refused(evidence, node, request)
-                                          : why_slow(evidence, node, request);
+    observe::Chain chain = question == "leader"    ? observe::why_leader(evidence, node)
+                           : question == "term"    ? observe::why_term(evidence, node)
+                           : question == "commit"  ? observe::why_commit(evidence, node)
+                           : question == "refused" ? observe::why_refused(evidence, node, request)
+                                                   : observe::why_slow(evidence, node, request);
     chain.order_times();
     print_chain(session.output, chain);
-    if (chain.cause == Chain::kUnknown)
+    if (chain.cause == observe::Chain::kUnknown)
         throw Failure(Exit::answered_no, "the root cause is unknown");
 }
 

@@ -7,20 +7,20 @@
 #include <csignal>
 #include <filesystem>
 
+#include "base/os/posix_calls.hpp"
+#include "base/os/this_process.hpp"
+#include "base/os/thread.hpp"
+#include "base/program/child.hpp"
+#include "base/program/files.hpp"
+#include "base/program/interrupt.hpp"
+#include "base/program/terminal/input.hpp"
 #include "cli/runner.hpp"
 #include "cli/shell/line_editor.hpp"
 #include "cli/shell/shell.hpp"
 #include "cli/shell/words.hpp"
 #include "messages/protocol/field.hpp"
-#include "node/memory_budget.hpp"
+#include "node/config/memory_budget.hpp"
 #include "observe/page/client_page.hpp"
-#include "os/this_process.hpp"
-#include "os/thread.hpp"
-#include "storage/disk/posix_calls.hpp"
-#include "toolkit/child.hpp"
-#include "toolkit/files.hpp"
-#include "toolkit/interrupt.hpp"
-#include "toolkit/terminal/input.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -72,11 +72,12 @@ private:
         command.push_back(data);
         if (!environment_variable("RAFTBUS_MEMORY")) {
             const std::uint64_t share =
-                MemoryBudget::default_bytes(host_memory()) / endpoints.size();
-            command.push_back(fmt::format("--memory={}", std::max(share, MemoryBudget::kBytesMin)));
+                node::MemoryBudget::default_bytes(host_memory()) / endpoints.size();
+            command.push_back(
+                fmt::format("--memory={}", std::max(share, node::MemoryBudget::kBytesMin)));
         }
         Child& child = running_.try_emplace(node, command, file.get(), false).first->second;
-        for (Client client({address(node, 0)}, 1s); child.runs();
+        for (blocking::Client client({address(node, 0)}, 1s); child.runs();
              std::this_thread::sleep_for(20ms)) {
             const auto reply = client.ask_each(client.endpoints(), client::Status{}, 1s)[0].reply;
             if (reply && reply->body[Field::cluster_name].text() == name) return;
@@ -96,11 +97,11 @@ private:
 // Gives the page something to show.
 void write_now_and_then(const std::stop_token& stop, const std::vector<std::string>& endpoints) {
     enter_thread("raftbus-writer");
-    Client client(endpoints, 1s);
+    blocking::Client client(endpoints, 1s);
     for (std::uint64_t count = 1; !stop.stop_requested(); ++count) {
         try {
             client.call(client::Set{.key = "demo/count", .value = std::to_string(count)},
-                        Effect::writes_once);
+                        blocking::Effect::writes_once);
         } catch (const Failure&) {  // the user has broken the cluster
         }
         std::this_thread::sleep_for(500ms);
@@ -116,8 +117,9 @@ void open_in_browser(const Session& session, const std::string& link) try {
 }
 
 // Returns nullopt for `quit` and `exit`.
-std::optional<Exit> run_demo_line(Session& session, const std::string& line, page::Faults& faults,
-                                  const page::ClientPage& page) try {
+std::optional<Exit> run_demo_line(Session& session, const std::string& line,
+                                  observe::page::Faults& faults,
+                                  const observe::page::ClientPage& page) try {
     std::vector<std::string> words = or_refuse(split_words(line));
     if (!words.empty() && words.front() == "raftbus") words.erase(words.begin());
     if (words.empty()) return Exit::done;
@@ -128,7 +130,7 @@ std::optional<Exit> run_demo_line(Session& session, const std::string& line, pag
     }
     if (words.front() == "page" && words.size() > 1)
         throw Failure(Exit::refused, "page takes no arguments in the demo");
-    if (page::Faults::knows(words.front())) {
+    if (observe::page::Faults::knows(words.front())) {
         faults.cause(fmt::to_string(fmt::join(words, " ")));
         session.output.note("done");
         return Exit::done;
@@ -136,8 +138,8 @@ std::optional<Exit> run_demo_line(Session& session, const std::string& line, pag
     if (words.front() == "page")
         session.output.out << page.link() << '\n';
     else if (words.front() == "help" &&
-             (words.size() == 1 || (words.size() == 2 && page::Faults::knows(words[1]))))
-        session.output.out << page::kFaultCommands
+             (words.size() == 1 || (words.size() == 2 && observe::page::Faults::knows(words[1]))))
+        session.output.out << observe::page::kFaultCommands
                            << "page                 print a new link to the web UI\n"
                               "set k v, status, …   run any command of raftbus shell\n"
                               "quit                 stop the nodes and delete their data\n";
@@ -150,7 +152,8 @@ std::optional<Exit> run_demo_line(Session& session, const std::string& line, pag
 }
 
 // From a pipe, the exit code is that of the first line that failed.
-Exit run_demo_prompt(Session& session, page::Faults& faults, const page::ClientPage& page) {
+Exit run_demo_prompt(Session& session, observe::page::Faults& faults,
+                     const observe::page::ClientPage& page) {
     std::optional<LineEditor> editor;
     std::optional<ScriptInput> script;
     if (session.runner.terminal().in)
@@ -182,12 +185,12 @@ Exit run_demo(Session& session) {
         refuse("--port", std::to_string(port), "must be from 1024 to 32000");
     watch_signals_to_forward();  // also a terminal that closes leaves no data behind
     DemoNodes nodes(size, port);
-    Client client(nodes.endpoints, 20s);
-    succeeded(client.call(client::Heartbeat{}, Effect::reads));
-    Client impatient(nodes.endpoints, 5s);
-    page::Faults faults(impatient, std::bind_front(&DemoNodes::control, &nodes));
-    const page::ClientPage page(impatient, {"127.0.0.1", static_cast<std::uint16_t>(port + 2)},
-                                true, &faults);
+    blocking::Client client(nodes.endpoints, 20s);
+    blocking::succeeded(client.call(client::Heartbeat{}, blocking::Effect::reads));
+    blocking::Client impatient(nodes.endpoints, 5s);
+    observe::page::Faults faults(impatient, std::bind_front(&DemoNodes::control, &nodes));
+    const observe::page::ClientPage page(
+        impatient, {"127.0.0.1", static_cast<std::uint16_t>(port + 2)}, true, &faults);
     std::jthread writer;
     if (!session.options.on("idle")) writer = std::jthread(write_now_and_then, nodes.endpoints);
 

@@ -5,34 +5,38 @@
 #include "cli/runner.hpp"
 #include "cli/running/node.hpp"
 #include "cli/verb.hpp"
-#include "node/drop_in/member_process.hpp"
-#include "node/drop_in/obstacles.hpp"
-#include "node/drop_in/rehearsal.hpp"
-#include "node/drop_in/translation.hpp"
+#include "etcd/etcd_port.hpp"
+#include "etcd/member/member_process.hpp"
+#include "etcd/member/obstacles.hpp"
+#include "etcd/member/rehearsal.hpp"
+#include "etcd/member/translation.hpp"
 #include "node/logger.hpp"
-#include "node/member_settings.hpp"
 
 namespace raftbus::cli {
 namespace {
 
-Exit run_member_process(const drop_in::Translation& node) {
-    NodeSettings settings = node.settings;
-    if (const auto obstacle = drop_in::obstacle_to_start(*settings.ports.etcd.member))
+Exit run_member_process(const etcd::member::Translation& given) {
+    node::NodeSettings settings = given.settings;
+    if (const auto obstacle = etcd::member::obstacle_to_start(given.member))
         throw Failure(*obstacle);
-    NodeProcess process(settings);
-    drop_in::EtcdMemberProcess member(settings, process.log());
-    const auto reread = [&node] { return node.options; };
-    return process.run(node.options, settings, reread, member.hooks(settings.data));
+    node::Ports ports;
+    ports.push_back(etcd::make_port(settings, given.member.server));
+    node::NodeProcess process(settings, etcd::member::peer_addresses(given.member),
+                              std::move(ports));
+    etcd::member::EtcdMemberProcess member(given.member, settings, process.log());
+    const auto reread = [&given] { return given.options; };
+    return process.run(given.options, settings, reread, member.hooks(settings.data));
 }
 
 // A pipeline that expects JSON would drop the plain text of the error that ends the member.
-Exit run_member(const drop_in::Translation& node) {
-    if (node.settings.ports.etcd.member->logs_to_stdout) ::dup2(STDOUT_FILENO, STDERR_FILENO);
+Exit run_member(const etcd::member::Translation& given) {
+    if (given.member.logs_to_stdout) ::dup2(STDOUT_FILENO, STDERR_FILENO);
     try {
-        return with_disk_advice(node.settings.data, [&node] { return run_member_process(node); });
+        return with_disk_advice(given.settings.data,
+                                [&given] { return run_member_process(given); });
     } catch (const Failure& failure) {
-        if (node.settings.log_format != "json") throw;
-        const NodeLogger last("error", "json");
+        if (given.settings.log_format != "json") throw;
+        const node::NodeLogger last("error", "json");
         last.logger()->error("{}", failure.text("; "));
         last.logger()->flush();
         return failure.exit;
@@ -47,13 +51,14 @@ Exit run_etcd(Session& session) {
     // etcd has no such flag, so no variable or file may turn a start into a rehearsal.
     std::vector<std::string> words = session.options.words;
     const bool rehearses = std::erase(words, "--check") + std::erase(words, "-check") > 0;
-    const drop_in::FlagValues flags(words, environment);
+    const etcd::member::FlagValues flags(words, environment);
     if (flags.on("help") || flags.on("version")) {
-        session.output.out << (flags.on("help") ? drop_in::flags_help() : drop_in::version_text());
+        session.output.out << (flags.on("help") ? etcd::member::flags_help()
+                                                : etcd::member::version_text());
         return Exit::done;
     }
     if (rehearses) {
-        drop_in::rehearse_switch(flags, environment, session.output.out);
+        etcd::member::rehearse_switch(flags, environment, session.output.out);
         return Exit::done;
     }
     const auto recover = [&session](const std::string& data) {
@@ -62,7 +67,7 @@ Exit run_etcd(Session& session) {
             throw Failure(exit, "--force-new-cluster has failed",
                           "the error above has the cause and the next step");
     };
-    return run_member(drop_in::translate(flags, environment, recover));
+    return run_member(etcd::member::translate(flags, environment, recover));
 }
 
 }  // namespace

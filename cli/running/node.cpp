@@ -2,38 +2,44 @@
 // node: runs one node of a cluster.
 #include "cli/running/node.hpp"
 
+#include "base/os/posix_calls.hpp"
 #include "cli/runner.hpp"
 #include "cli/verb.hpp"
+#include "library/ports.hpp"
+#include "node/config/options.hpp"
 #include "node/config/preflight.hpp"
 #include "node/config/printing.hpp"
 #include "node/config/sources.hpp"
+#include "node/listen_addresses.hpp"
 #include "node/node_process.hpp"
-#include "node/options.hpp"
 #include "storage/disk/disk.hpp"
-#include "storage/disk/posix_calls.hpp"
 
 namespace raftbus::cli {
 namespace {
 
 Exit run_node(Session& session) {
     if (session.options.on("print-example")) {
-        session.output.out << example_config();
+        session.output.out << node::example_config();
         return Exit::done;
     }
     const auto read_options = [&] {
-        return read_node_options(session.options, session.runner.environment());
+        return node::read_node_options(session.options, session.runner.environment());
     };
     const Options options = read_options();
     if (options.on("print-config")) {
-        for (const std::string& warning : check_node_options(options))
+        for (const std::string& warning : node::check_node_options(options))
             session.output.note("raftbus: warning: " + warning);
-        session.output.out << printed_config(options);
+        session.output.out << node::printed_config(options);
         return Exit::done;
     }
-    NodeSettings settings = node_settings(options);
-    use_machine(settings, session.runner.machine());
-    return with_disk_advice(
-        settings.data, [&] { return NodeProcess(settings).run(options, settings, read_options); });
+    node::NodeSettings settings = node::node_settings(options);
+    node::use_machine(settings, session.runner.machine());
+    return with_disk_advice(settings.data, [&] {
+        node::NodeProcess process(settings, node::bus_addresses(settings),
+                                  embedded::ports_for(settings, options));
+        for (const auto& port : process.ports()) node::warn_of_listen_names(*port, process.log());
+        return process.run(options, settings, read_options);
+    });
 }
 
 }  // namespace
@@ -67,7 +73,7 @@ Verb node_verb() {
             "--config.\n"
             "Exit codes: 0 stopped normally, 2 invalid configuration, 70 disk failure or internal "
             "error.",
-        .options = node_option_specs(),
+        .options = node::node_option_specs(),
         .examples =
             {{{"raftbus node --id 1 --data ./raftbus-data/n1 --peers 1=tcp://127.0.0.1:7239",
                "start a single-node cluster"},

@@ -6,8 +6,8 @@
 
 #include <algorithm>
 
+#include "base/program/parsing/values.hpp"
 #include "cli/verb.hpp"
-#include "toolkit/parsing/values.hpp"
 
 namespace raftbus::cli {
 namespace {

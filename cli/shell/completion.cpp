@@ -16,7 +16,7 @@ using namespace std::chrono_literals;
 constexpr std::uint64_t kKeysShown = 50;
 constexpr auto kCompletionPatience = 300ms;
 
-std::vector<std::string> keys_with(Client* client, const std::string& prefix) {
+std::vector<std::string> keys_with(blocking::Client* client, const std::string& prefix) {
     if (client == nullptr) return {};
     std::vector<std::string> keys;
     const Value reply = client->ask_any(client::Scan{.keys = client::Prefix{prefix},
@@ -28,7 +28,7 @@ std::vector<std::string> keys_with(Client* client, const std::string& prefix) {
     return keys;
 }
 
-std::vector<std::string> nodes_of(Client* client) {
+std::vector<std::string> nodes_of(blocking::Client* client) {
     if (client == nullptr) return {};
     std::vector<std::string> nodes;
     const Value reply = client->ask_any(client::Status{}, kCompletionPatience);
@@ -50,7 +50,7 @@ const OptionSpec* awaiting_value(const std::vector<OptionSpec>& specs,
 }
 
 std::vector<std::string> words_for(const Verb& verb, std::size_t place, const std::string& word,
-                                   Client* client) {
+                                   blocking::Client* client) {
     if (verb.words == Words::changes && place == 1) return nodes_of(client);
     if (place > 0) return {};
     switch (verb.words) {
@@ -74,7 +74,7 @@ std::vector<std::string> words_for(const Verb& verb, std::size_t place, const st
 }
 
 std::vector<std::string> candidates(const std::vector<std::string>& before, const std::string& word,
-                                    Client* client) {
+                                    blocking::Client* client) {
     const auto is_verb = [](const std::string& w) { return find_verb(w) != nullptr; };
     const auto at = std::find_if(before.begin(), before.end(), is_verb);
     if (at == before.end()) return verb_names();
@@ -99,7 +99,7 @@ std::vector<std::string> candidates(const std::vector<std::string>& before, cons
 }  // namespace
 
 std::vector<std::string> completions(const std::vector<std::string>& before,
-                                     const std::string& word, Client* client) {
+                                     const std::string& word, blocking::Client* client) {
     std::vector<std::string> fitting = candidates(before, word, client);
     std::erase_if(fitting,
                   [&](const std::string& candidate) { return !candidate.starts_with(word); });

@@ -12,8 +12,8 @@
 #include <csignal>
 #include <filesystem>
 
+#include "base/program/interrupt.hpp"
 #include "cli/shell/typed_text.hpp"
-#include "toolkit/interrupt.hpp"
 
 namespace raftbus::cli {
 namespace {

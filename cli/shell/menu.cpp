@@ -7,10 +7,10 @@
 #include <algorithm>
 #include <variant>
 
+#include "base/program/display.hpp"
+#include "base/program/parsing/config_file.hpp"
+#include "base/program/parsing/values.hpp"
 #include "cli/shell/words.hpp"
-#include "toolkit/display.hpp"
-#include "toolkit/parsing/config_file.hpp"
-#include "toolkit/parsing/values.hpp"
 
 namespace raftbus::cli {
 namespace {

@@ -7,6 +7,10 @@
 #include <csignal>
 #include <optional>
 
+#include "base/program/display.hpp"
+#include "base/program/interrupt.hpp"
+#include "base/program/parsing/values.hpp"
+#include "base/program/terminal/input.hpp"
 #include "cli/runner.hpp"
 #include "cli/shell/completion.hpp"
 #include "cli/shell/line_editor.hpp"
@@ -14,10 +18,6 @@
 #include "cli/shell/words.hpp"
 #include "messages/protocol/field.hpp"
 #include "storage/machine/machine_type.hpp"
-#include "toolkit/display.hpp"
-#include "toolkit/interrupt.hpp"
-#include "toolkit/parsing/values.hpp"
-#include "toolkit/terminal/input.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -34,7 +34,7 @@ std::string history_file(const Environment& environment) {
 
 // Inside an open quote, a Tab is text.
 std::optional<std::vector<std::string>> complete_line(const std::string& before, std::size_t& start,
-                                                      Client* client) {
+                                                      blocking::Client* client) {
     start = last_word_start(before);
     const auto words = split_words(before.substr(0, start));
     const auto last = split_words(before.substr(start));

@@ -6,12 +6,11 @@
 
 #include <string>
 
+#include "base/program/terminal/input.hpp"
 #include "cli/shell/line_input.hpp"
 #include "cli/verb.hpp"
 
 namespace raftbus::cli {
-
-class ScriptInput;
 
 // The script must outlive the result.
 LineSource lines_of(ScriptInput& script);

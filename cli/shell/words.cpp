@@ -6,7 +6,7 @@
 #include <charconv>
 #include <optional>
 
-#include "toolkit/display.hpp"
+#include "base/program/display.hpp"
 
 namespace raftbus::cli {
 namespace {

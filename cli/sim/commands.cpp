@@ -5,18 +5,18 @@
 
 #include <algorithm>
 
+#include "base/program/display.hpp"
+#include "base/program/failure.hpp"
+#include "base/program/interrupt.hpp"
 #include "cli/sim/console.hpp"
 #include "cli/sim/picture.hpp"
 #include "cli/sim/replay.hpp"
 #include "cli/sim/summary.hpp"
 #include "cli/sim/words.hpp"
 #include "messages/text.hpp"
-#include "storage/kv/commands/command.hpp"
-#include "storage/kv/commands/transaction.hpp"
+#include "storage/commands/command.hpp"
+#include "storage/commands/transaction.hpp"
 #include "storage/log/log.hpp"
-#include "toolkit/display.hpp"
-#include "toolkit/failure.hpp"
-#include "toolkit/interrupt.hpp"
 
 namespace raftbus::cli {
 namespace sim_commands {

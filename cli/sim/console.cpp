@@ -6,13 +6,13 @@
 
 #include <algorithm>
 
+#include "base/program/failure.hpp"
+#include "base/program/interrupt.hpp"
+#include "base/program/parsing/config_file.hpp"
+#include "base/suggest.hpp"
 #include "cli/shell/words.hpp"
 #include "cli/sim/summary.hpp"
-#include "messages/suggest.hpp"
 #include "observe/trace/draw.hpp"
-#include "toolkit/failure.hpp"
-#include "toolkit/interrupt.hpp"
-#include "toolkit/parsing/config_file.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -29,7 +29,7 @@ SimConsole::SimConsole(Session& session, const SimSettings& settings, LineSource
       settings_(settings),
       lines_(std::move(lines)),
       interactive_(interactive),
-      filter_(TraceFilter::from(session.options)),
+      filter_(observe::TraceFilter::from(session.options)),
       simulation_(listened()) {}
 
 sim::RunOptions SimConsole::listened() {
@@ -156,7 +156,7 @@ void SimConsole::trace(Tracing tracing) {
     if (tracing == Tracing::off) return;
     listener_.messages = [this, tracing](const TraceEvent& event) {
         if ((tracing == Tracing::all || event.kind == TraceKind::handled) && filter_.wants(event))
-            output_.out << event_line(output_, event, message_time(event)) << '\n';
+            output_.out << observe::event_line(output_, event, message_time(event)) << '\n';
     };
 }
 

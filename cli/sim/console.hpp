@@ -71,7 +71,7 @@ private:
     const SimSettings& settings_;
     const LineSource lines_;
     const bool interactive_;
-    TraceFilter filter_;
+    observe::TraceFilter filter_;
     std::vector<SimNews> news_;  // since the last command
     SimListener listener_;
     sim::Simulation simulation_;

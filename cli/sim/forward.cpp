@@ -11,13 +11,13 @@
 #include <cstdlib>
 #include <filesystem>
 
+#include "base/os/posix_calls.hpp"
+#include "base/program/child.hpp"
+#include "base/program/failure.hpp"
+#include "base/program/files.hpp"
+#include "base/program/ids.hpp"
 #include "cli/runner.hpp"
 #include "cli/sim/verb.hpp"
-#include "storage/disk/posix_calls.hpp"
-#include "toolkit/child.hpp"
-#include "toolkit/failure.hpp"
-#include "toolkit/files.hpp"
-#include "toolkit/ids.hpp"
 
 namespace raftbus::cli {
 namespace {

@@ -7,10 +7,10 @@
 #include <atomic>
 #include <csignal>
 
+#include "base/os/thread.hpp"
+#include "base/program/failure.hpp"
 #include "cli/sim/replay.hpp"
-#include "os/thread.hpp"
 #include "storage/machine/machine.hpp"
-#include "toolkit/failure.hpp"
 
 namespace raftbus::cli {
 namespace {

@@ -8,8 +8,8 @@
 namespace raftbus::cli {
 namespace {
 
-NodeLook look_at(const sim::SimNode& node) {
-    NodeLook look{
+observe::NodeLook look_at(const sim::SimNode& node) {
+    observe::NodeLook look{
         {.node = node.id().value,
          .reason = node.state() == sim::SimNode::State::paused ? "it is paused" : "it is down"}};
     if (!node.alive() || node.state() == sim::SimNode::State::paused) return look;
@@ -32,14 +32,14 @@ NodeLook look_at(const sim::SimNode& node) {
 }
 
 // The members are those that the longest committed log names.
-Look look_at(const sim::Cluster& cluster, Duration elapsed) {
+observe::Look look_at(const sim::Cluster& cluster, Duration elapsed) {
     const RaftLog* best = nullptr;
     for (std::uint32_t n = 1; n <= cluster.size(); ++n) {
         if (!cluster.born(n) || !cluster.node(n).alive()) continue;
         const RaftLog& log = cluster.node(n).replicator().log();
         if (!best || best->commit() < log.commit()) best = &log;
     }
-    Look look{.at = elapsed};
+    observe::Look look{.at = elapsed};
     for (std::uint32_t n = 1; n <= cluster.size(); ++n) {
         const Member* member =
             best ? best->configurations().in_force().configuration.find(NodeId(n)) : nullptr;
@@ -54,12 +54,14 @@ Look look_at(const sim::Cluster& cluster, Duration elapsed) {
 
 SimPage::SimPage()
     : site_(feed_, {.mode = "sim"}),
-      server_(page::kAnyLocalPort, std::bind_front(&page::Site::answer, &site_)) {}
+      server_(observe::page::kAnyLocalPort, std::bind_front(&observe::page::Site::answer, &site_)) {
+}
 
 void SimPage::on_message(TraceEvent event) {
     constexpr std::size_t kOfAFrame = 2'000;
     event.wall = WallTime(time_of(event).count());
-    if (happenings_.events.size() < kOfAFrame * (page::tells_of_elections(event.type) ? 2 : 1))
+    if (happenings_.events.size() <
+        kOfAFrame * (observe::page::tells_of_elections(event.type) ? 2 : 1))
         happenings_.events.push_back(std::move(event));
     else
         ++happenings_.not_shown;
@@ -71,7 +73,7 @@ void SimPage::on_news(const SimNews& news) {
 
 void SimPage::show(const sim::Cluster& cluster, Duration elapsed, bool last) {
     if (!last && std::chrono::steady_clock::now() < next_frame_) return;
-    next_frame_ = std::chrono::steady_clock::now() + page::kFrameEvery;
+    next_frame_ = std::chrono::steady_clock::now() + observe::page::kFrameEvery;
     if (last) on_news({elapsed, "The run has ended."});
     if (looks_.size() > 200) looks_.pop_front();  // in slow motion
     looks_.add(look_at(cluster, elapsed));

@@ -21,11 +21,11 @@ public:
     void show(const sim::Cluster& cluster, Duration elapsed, bool last = false);
 
 private:
-    page::Feed feed_;
-    page::Site site_;
+    observe::page::Feed feed_;
+    observe::page::Site site_;
     http::Server server_;
-    Looks looks_;
-    page::Happenings happenings_;
+    observe::Looks looks_;
+    observe::page::Happenings happenings_;
     std::chrono::steady_clock::time_point next_frame_;
 };
 

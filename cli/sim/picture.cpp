@@ -5,8 +5,8 @@
 
 #include "actors/election/election.hpp"
 #include "actors/replicator/replicator.hpp"
+#include "base/program/display.hpp"
 #include "messages/text.hpp"
-#include "toolkit/display.hpp"
 
 namespace raftbus::cli {
 namespace {

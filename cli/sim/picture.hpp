@@ -2,8 +2,8 @@
 // picture: a simulated cluster at one moment, as a table with one row per node.
 #pragma once
 
+#include "base/program/output.hpp"
 #include "sim/cluster.hpp"
-#include "toolkit/output.hpp"
 
 namespace raftbus::cli {
 

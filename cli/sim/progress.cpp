@@ -5,8 +5,8 @@
 
 #include <cmath>
 
+#include "base/program/display.hpp"
 #include "cli/sim/summary.hpp"
-#include "toolkit/display.hpp"
 
 namespace raftbus::cli {
 namespace {

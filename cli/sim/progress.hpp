@@ -5,8 +5,8 @@
 #include <cstdint>
 #include <string>
 
-#include "messages/types.hpp"
-#include "toolkit/output.hpp"
+#include "base/program/output.hpp"
+#include "base/types.hpp"
 
 namespace raftbus::cli {
 

@@ -9,6 +9,11 @@
 #include <ranges>
 #include <thread>
 
+#include "base/os/this_process.hpp"
+#include "base/program/display.hpp"
+#include "base/program/ids.hpp"
+#include "base/program/interrupt.hpp"
+#include "base/program/json.hpp"
 #include "cli/sim/listener.hpp"
 #include "cli/sim/machine_guard.hpp"
 #include "cli/sim/page.hpp"
@@ -16,16 +21,11 @@
 #include "cli/sim/replay.hpp"
 #include "cli/sim/screen.hpp"
 #include "cli/sim/summary.hpp"
+#include "node/trace_file.hpp"
 #include "observe/trace/diagram.hpp"
 #include "observe/trace/draw.hpp"
-#include "observe/trace/file.hpp"
 #include "observe/trace/filter.hpp"
-#include "os/this_process.hpp"
 #include "sim/faults/shrink.hpp"
-#include "toolkit/display.hpp"
-#include "toolkit/ids.hpp"
-#include "toolkit/interrupt.hpp"
-#include "toolkit/json.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -62,7 +62,7 @@ public:
           output_(session.output),
           settings_(settings),
           page_(page),
-          filter_(TraceFilter::from(session.options)),
+          filter_(observe::TraceFilter::from(session.options)),
           simulation_(listened()) {}
 
     Exit run() {
@@ -121,9 +121,9 @@ private:
         if (settings_.view == TraceView::diagram)
             for_diagram_.push_back(event);
         else if (output_.format == Format::json)
-            output_.out << to_json(event_record(event)) << '\n';
+            output_.out << to_json(observe::event_record(event)) << '\n';
         else
-            output_.out << event_line(output_, event, message_time(event)) << '\n';
+            output_.out << observe::event_line(output_, event, message_time(event)) << '\n';
     }
 
     // Advances as far as the speed allows; without a speed, until the next frame is due.
@@ -167,7 +167,7 @@ private:
 
     void print_diagram() const {
         if (settings_.trace && settings_.view == TraceView::diagram)
-            output_.out << draw_diagram(output_, for_diagram_, message_time);
+            output_.out << observe::draw_diagram(output_, for_diagram_, message_time);
     }
 
     void print(const SimReport& report) {
@@ -206,7 +206,7 @@ private:
         constexpr std::size_t kShown = 30;
         constexpr Duration kTraced = 10s;  // Tracing a whole run would take too long.
         const bool as_diagram = settings_.view == TraceView::diagram;
-        TraceFilter filter = TraceFilter::from(session_.options);
+        observe::TraceFilter filter = observe::TraceFilter::from(session_.options);
         std::deque<TraceEvent> last;
         SimListener listener;
         sim::RunOptions run = settings_.run;
@@ -221,10 +221,10 @@ private:
         };
         while (!replay.done()) replay.advance(1s);
         if (as_diagram)
-            return draw_diagram(output_, std::ranges::to<std::vector>(last), message_time);
+            return observe::draw_diagram(output_, std::ranges::to<std::vector>(last), message_time);
         std::string text;
         for (const TraceEvent& event : last)
-            text += event_line(output_, event, message_time(event)) + "\n";
+            text += observe::event_line(output_, event, message_time(event)) + "\n";
         return text;
     }
 
@@ -245,10 +245,10 @@ private:
     const Output& output_;
     const SimSettings& settings_;
     SimPage* const page_;
-    TraceFilter filter_;
+    observe::TraceFilter filter_;
     std::deque<SimNews> news_;
     std::vector<TraceEvent> for_diagram_;
-    std::optional<TraceWriter> file_;
+    std::optional<node::TraceWriter> file_;
     SimListener listener_;
     sim::Simulation simulation_;
     SimScreen screen_{output_.out};

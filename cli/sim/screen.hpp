@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "toolkit/terminal/window_size.hpp"
+#include "base/program/terminal/window_size.hpp"
 
 namespace raftbus::cli {
 

@@ -12,13 +12,13 @@
 #include <mutex>
 #include <thread>
 
+#include "base/program/interrupt.hpp"
 #include "cli/sim/listener.hpp"
 #include "cli/sim/machine_guard.hpp"
 #include "cli/sim/progress.hpp"
 #include "cli/sim/replay.hpp"
 #include "cli/sim/screen.hpp"
 #include "cli/sim/summary.hpp"
-#include "toolkit/interrupt.hpp"
 
 namespace raftbus::cli {
 namespace {

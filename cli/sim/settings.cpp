@@ -7,9 +7,9 @@
 #include <algorithm>
 #include <thread>
 
-#include "messages/suggest.hpp"
+#include "base/program/failure.hpp"
+#include "base/suggest.hpp"
 #include "observe/trace/filter.hpp"
-#include "toolkit/failure.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -116,7 +116,7 @@ void refuse_together(const Options& options, std::string_view one, std::string_v
 void refuse_without_trace(const Options& options) {
     if (options.on("trace") || options.on("interactive")) return;
     std::vector<std::string_view> choosing{"view"};
-    for (const OptionSpec& filter : trace_filter_specs()) choosing.push_back(filter.name);
+    for (const OptionSpec& filter : observe::trace_filter_specs()) choosing.push_back(filter.name);
     for (const std::string_view name : choosing)
         if (options.given(name) && options.text(name) != "false")
             throw Failure(Exit::refused, fmt::format("--{} needs --trace", name),

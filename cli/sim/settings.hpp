@@ -10,9 +10,9 @@
 #include <string_view>
 #include <vector>
 
+#include "base/program/options.hpp"
 #include "cli/sim/verb.hpp"
 #include "sim/faults/plan.hpp"
-#include "toolkit/options.hpp"
 
 namespace raftbus::cli {
 

@@ -5,6 +5,9 @@
 #include <iostream>
 #include <random>
 
+#include "base/os/text_file.hpp"
+#include "base/program/display.hpp"
+#include "base/program/interrupt.hpp"
 #include "cli/runner.hpp"
 #include "cli/shell/line_editor.hpp"
 #include "cli/shell/words.hpp"
@@ -14,11 +17,8 @@
 #include "cli/sim/seeds.hpp"
 #include "cli/sim/settings.hpp"
 #include "cli/sim/verb.hpp"
-#include "os/text_file.hpp"
 #include "sim/machine/machine_check.hpp"
 #include "sim/machine/machine_warnings.hpp"
-#include "toolkit/display.hpp"
-#include "toolkit/interrupt.hpp"
 
 namespace raftbus::cli {
 namespace {

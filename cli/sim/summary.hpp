@@ -5,9 +5,9 @@
 #include <optional>
 #include <string>
 
+#include "base/program/failure.hpp"
+#include "base/program/output.hpp"
 #include "sim/simulation.hpp"
-#include "toolkit/failure.hpp"
-#include "toolkit/output.hpp"
 
 namespace raftbus::cli {
 

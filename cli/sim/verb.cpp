@@ -105,7 +105,7 @@ std::vector<OptionSpec> make_sim_option_specs() {
                  "(default lines)",
          .choices = "lines|diagram"},
     };
-    const auto& filters = trace_filter_specs();
+    const auto& filters = observe::trace_filter_specs();
     specs.append_range(filters);
     specs.push_back({.name = "output",
                      .value = "FORMAT",

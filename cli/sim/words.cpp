@@ -6,9 +6,9 @@
 #include <algorithm>
 #include <set>
 
-#include "toolkit/display.hpp"
-#include "toolkit/failure.hpp"
-#include "toolkit/options.hpp"
+#include "base/program/display.hpp"
+#include "base/program/failure.hpp"
+#include "base/program/options.hpp"
 
 namespace raftbus::cli {
 namespace {

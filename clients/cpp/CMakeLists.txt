@@ -27,10 +27,10 @@ set(own c_client c_ranges c_values client engine lease lock scan threads txn wat
 list(TRANSFORM own REPLACE ".+" "src/\\0.cpp")
 # Compiled once more, as code for a shared library and with hidden symbols.
 set(borrowed
-    messages/auth/key_files messages/check messages/endpoint messages/msgpack/reader
+    messages/auth/key_files base/check base/endpoint messages/msgpack/reader
     messages/protocol/native_request messages/protocol/parcel messages/protocol/value_codec
     messages/protocol/request_encoding messages/protocol/value_view
-    os/curve os/monitor os/resolver os/text_file os/wakeup)
+    messages/auth/curve base/os/monitor base/os/resolver base/os/text_file base/os/wakeup)
 list(TRANSFORM borrowed REPLACE ".+" "${top}/\\0.cpp")
 
 add_library(raftbus_library OBJECT ${own} ${borrowed})
@@ -81,7 +81,7 @@ install(FILES ${CMAKE_CURRENT_BINARY_DIR}/raftbus-config-version.cmake
     DESTINATION ${cmake_dir} COMPONENT library)
 # value.hpp is a link to the file that the program uses.
 install(DIRECTORY include/ TYPE INCLUDE COMPONENT library PATTERN value.hpp EXCLUDE)
-install(FILES ${top}/messages/protocol/value.hpp
+install(FILES ${top}/base/value.hpp
     DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/raftbus COMPONENT library)
 
 # The prefix is known only then: `cmake --install --prefix` may name another one.

@@ -7,9 +7,9 @@
 
 #include <algorithm>
 
+#include "base/value.hpp"
 #include "etcd/api/decoding.hpp"
 #include "etcd/api/messages.hpp"
-#include "messages/protocol/value.hpp"
 
 namespace raftbus::etcd::json {
 

@@ -6,9 +6,9 @@
 #include <protozero/pbf_reader.hpp>
 #include <protozero/varint.hpp>
 
+#include "base/check.hpp"
 #include "etcd/api/decoding.hpp"
 #include "etcd/api/messages.hpp"
-#include "messages/check.hpp"
 
 namespace raftbus::etcd::protobuf {
 

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "messages/endpoint.hpp"
+#include "base/endpoint.hpp"
 
 namespace raftbus::etcd {
 

@@ -7,8 +7,8 @@
 #include <iterator>
 #include <utility>
 
-#include "messages/auth/budget.hpp"
-#include "messages/check.hpp"
+#include "base/budget.hpp"
+#include "base/check.hpp"
 
 namespace raftbus::etcd {
 namespace {
@@ -39,7 +39,7 @@ bool equal_in_constant_time(const std::string& a, const std::string& b) {
 void LoginQueue::add(Login login) {
     Line& line = lines_[client_of(login)];
     const auto has_room = [&] {
-        return auth::within_fair_share(line.size(), waiting_, kWaitingLoginsMax);
+        return within_fair_share(line.size(), waiting_, kWaitingLoginsMax);
     };
     if (!has_room())
         waiting_ -= std::erase_if(line, [](const Login& one) { return !one.attempt.awaited(); });

@@ -5,9 +5,9 @@
 
 #include <utility>
 
+#include "base/os/clock.hpp"
+#include "base/os/peer_address.hpp"
 #include "messages/protocol/protocol.hpp"
-#include "os/clock.hpp"
-#include "os/peer_address.hpp"
 
 namespace raftbus::etcd {
 namespace {

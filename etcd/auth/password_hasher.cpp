@@ -7,7 +7,7 @@
 #include <memory>
 #include <utility>
 
-#include "os/thread.hpp"
+#include "base/os/thread.hpp"
 
 namespace raftbus::etcd {
 namespace {

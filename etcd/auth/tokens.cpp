@@ -10,7 +10,7 @@
 #include <cstdlib>
 #include <utility>
 
-#include "messages/check.hpp"
+#include "base/check.hpp"
 #include "messages/protocol/route.hpp"
 
 namespace raftbus::etcd {

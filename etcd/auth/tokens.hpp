@@ -17,8 +17,8 @@
 #include <string_view>
 #include <unordered_map>
 
+#include "base/types.hpp"
 #include "messages/auth/credential.hpp"
-#include "messages/types.hpp"
 
 namespace raftbus::etcd {
 

@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "messages/check.hpp"
+#include "base/check.hpp"
 
 namespace raftbus::etcd::database {
 

@@ -5,9 +5,9 @@
 
 #include <optional>
 
+#include "base/fnv.hpp"
 #include "etcd/api/decoding.hpp"
 #include "etcd/database/bolt_format.hpp"
-#include "messages/fnv.hpp"
 
 namespace raftbus::etcd::database {
 namespace {

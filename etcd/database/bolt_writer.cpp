@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "etcd/database/bolt_writer.hpp"
 
+#include "base/check.hpp"
+#include "base/fnv.hpp"
 #include "etcd/database/bolt_format.hpp"
-#include "messages/check.hpp"
-#include "messages/fnv.hpp"
 
 namespace raftbus::etcd::database {
 namespace {

@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
+#include "base/check.hpp"
 #include "etcd/api/protobuf.hpp"
-#include "messages/check.hpp"
 
 namespace raftbus::etcd::database {
 namespace {

@@ -7,8 +7,8 @@
 #include <charconv>
 #include <nlohmann/json.hpp>
 
+#include "base/crc32c.hpp"
 #include "etcd/api/protobuf.hpp"
-#include "messages/crc32c.hpp"
 
 namespace raftbus::etcd::database {
 namespace {

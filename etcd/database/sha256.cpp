@@ -3,7 +3,7 @@
 
 #include <openssl/evp.h>
 
-#include "messages/check.hpp"
+#include "base/check.hpp"
 
 namespace raftbus::etcd::database {
 

@@ -6,10 +6,10 @@
 #include <algorithm>
 #include <set>
 
+#include "base/crc32c.hpp"
 #include "etcd/api/protobuf.hpp"
 #include "etcd/database/bolt_format.hpp"
 #include "etcd/database/raft_members.hpp"
-#include "messages/crc32c.hpp"
 
 namespace raftbus::etcd::database {
 namespace {

@@ -4,8 +4,8 @@
 #include <array>
 #include <utility>
 
+#include "base/check.hpp"
 #include "etcd/api/protobuf.hpp"
-#include "messages/check.hpp"
 
 namespace raftbus::etcd {
 namespace {

@@ -12,8 +12,8 @@
 #include <optional>
 #include <utility>
 
+#include "base/check.hpp"
 #include "etcd/api/messages.hpp"
-#include "messages/check.hpp"
 
 namespace raftbus::etcd {
 

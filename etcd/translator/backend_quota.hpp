@@ -6,9 +6,9 @@
 // quota on all keys is an operator's, and is never changed.
 #pragma once
 
+#include "base/types.hpp"
 #include "etcd/translator/native_client.hpp"
 #include "messages/protocol/flag_quota.hpp"
-#include "messages/types.hpp"
 
 namespace raftbus::etcd {
 

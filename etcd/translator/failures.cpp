@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <array>
 
-#include "messages/check.hpp"
+#include "base/check.hpp"
 
 namespace raftbus::etcd {
 namespace {

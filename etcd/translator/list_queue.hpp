@@ -13,8 +13,8 @@
 #include <memory>
 #include <optional>
 
+#include "base/service_time.hpp"
 #include "etcd/translator/budget.hpp"
-#include "messages/service_time.hpp"
 
 namespace raftbus::etcd {
 

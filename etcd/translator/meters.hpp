@@ -9,8 +9,8 @@
 #include <string_view>
 #include <vector>
 
+#include "base/time_buckets.hpp"
 #include "etcd/api/rpc_status.hpp"
-#include "messages/time_buckets.hpp"
 
 namespace raftbus::etcd {
 

@@ -13,11 +13,11 @@
 #include <memory>
 #include <string>
 
+#include "base/bytes.hpp"
 #include "bus/client_port/local_route.hpp"
 #include "etcd/api/rpc_status.hpp"
 #include "etcd/translator/budget.hpp"
 #include "etcd/translator/event_decoder.hpp"
-#include "messages/bytes.hpp"
 #include "messages/protocol/request_encoding.hpp"
 #include "messages/protocol/value_view.hpp"
 

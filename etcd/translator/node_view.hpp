@@ -8,9 +8,9 @@
 #include <optional>
 #include <vector>
 
+#include "base/types.hpp"
 #include "etcd/api/messages.hpp"
 #include "etcd/translator/native_client.hpp"
-#include "messages/types.hpp"
 
 namespace raftbus::etcd {
 

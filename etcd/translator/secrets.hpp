@@ -8,8 +8,8 @@
 #include <string>
 #include <string_view>
 
+#include "base/types.hpp"
 #include "messages/auth/credential.hpp"
-#include "messages/types.hpp"
 
 namespace raftbus::etcd {
 

@@ -4,12 +4,12 @@
 #include <absl/strings/match.h>
 #include <fmt/format.h>
 
+#include "base/net/http_session.hpp"
 #include "etcd/translator/exchange.hpp"
 #include "etcd/translator/failures.hpp"
 #include "etcd/translator/methods.hpp"
 #include "etcd/transport/json_splitter.hpp"
 #include "etcd/transport/session.hpp"
-#include "net/http_session.hpp"
 
 namespace raftbus::etcd {
 namespace {

@@ -2,9 +2,9 @@
 // output_queue: the bytes of responses that wait for a client, counted against the budget.
 #pragma once
 
+#include "base/net/byte_queue.hpp"
 #include "etcd/translator/block_pool.hpp"
 #include "etcd/translator/budget.hpp"
-#include "net/byte_queue.hpp"
 
 namespace raftbus::etcd {
 

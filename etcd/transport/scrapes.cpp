@@ -3,7 +3,7 @@
 
 #include <utility>
 
-#include "os/thread.hpp"
+#include "base/os/thread.hpp"
 
 namespace raftbus::etcd {
 

@@ -6,8 +6,8 @@
 #include <memory>
 #include <string>
 
+#include "base/net/session.hpp"
 #include "etcd/translator/translator.hpp"
-#include "net/session.hpp"
 
 namespace raftbus::etcd {
 

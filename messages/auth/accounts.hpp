@@ -13,9 +13,9 @@
 #include <string_view>
 #include <vector>
 
-#include "messages/fields.hpp"
+#include "base/fields.hpp"
+#include "base/types.hpp"
 #include "messages/incident.hpp"
-#include "messages/types.hpp"
 
 namespace raftbus::auth {
 

@@ -5,8 +5,8 @@
 // where the files are, how keys are made.
 #pragma once
 
+#include "base/result.hpp"
 #include "messages/auth/keyring.hpp"
-#include "messages/result.hpp"
 
 namespace raftbus::auth {
 

@@ -9,11 +9,11 @@
 
 #include <map>
 
+#include "base/result.hpp"
 #include "messages/auth/accounts.hpp"
 #include "messages/auth/credential.hpp"
 #include "messages/auth/messages.hpp"
 #include "messages/auth/roles.hpp"
-#include "messages/result.hpp"
 
 namespace raftbus::auth {
 

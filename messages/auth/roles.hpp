@@ -11,8 +11,8 @@
 #include <string_view>
 #include <vector>
 
+#include "base/fields.hpp"
 #include "messages/auth/accounts.hpp"
-#include "messages/fields.hpp"
 
 namespace raftbus::auth {
 

@@ -7,10 +7,10 @@
 #include <cstdint>
 #include <variant>
 
-#include "messages/bytes.hpp"
-#include "messages/fields.hpp"
+#include "base/bytes.hpp"
+#include "base/fields.hpp"
+#include "base/types.hpp"
 #include "messages/raft/raft.hpp"
-#include "messages/types.hpp"
 
 namespace raftbus {
 

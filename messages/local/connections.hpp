@@ -10,9 +10,9 @@
 #include <variant>
 #include <vector>
 
-#include "messages/bytes.hpp"
-#include "messages/fields.hpp"
-#include "messages/types.hpp"
+#include "base/bytes.hpp"
+#include "base/fields.hpp"
+#include "base/types.hpp"
 
 namespace raftbus {
 

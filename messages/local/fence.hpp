@@ -8,9 +8,9 @@
 #include <variant>
 #include <vector>
 
-#include "messages/fields.hpp"
+#include "base/fields.hpp"
+#include "base/types.hpp"
 #include "messages/raft/membership.hpp"
-#include "messages/types.hpp"
 
 namespace raftbus {
 

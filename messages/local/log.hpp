@@ -7,9 +7,9 @@
 #include <optional>
 #include <vector>
 
-#include "messages/fields.hpp"
+#include "base/fields.hpp"
+#include "base/types.hpp"
 #include "messages/raft/batch.hpp"
-#include "messages/types.hpp"
 
 namespace raftbus {
 

@@ -8,10 +8,10 @@
 #include <variant>
 #include <vector>
 
-#include "messages/bytes.hpp"
-#include "messages/fields.hpp"
+#include "base/bytes.hpp"
+#include "base/fields.hpp"
+#include "base/types.hpp"
 #include "messages/protocol/choices.hpp"
-#include "messages/types.hpp"
 
 namespace raftbus {
 

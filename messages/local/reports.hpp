@@ -10,13 +10,13 @@
 #include <variant>
 #include <vector>
 
-#include "messages/fields.hpp"
+#include "base/fields.hpp"
+#include "base/time_buckets.hpp"
+#include "base/types.hpp"
 #include "messages/local/state.hpp"
 #include "messages/raft/alarms.hpp"
 #include "messages/raft/membership.hpp"
 #include "messages/settings.hpp"
-#include "messages/time_buckets.hpp"
-#include "messages/types.hpp"
 
 namespace raftbus {
 

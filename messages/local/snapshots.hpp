@@ -5,9 +5,9 @@
 
 #include <cstdint>
 
-#include "messages/fields.hpp"
+#include "base/fields.hpp"
+#include "base/types.hpp"
 #include "messages/raft/raft.hpp"
-#include "messages/types.hpp"
 
 namespace raftbus {
 

@@ -9,12 +9,12 @@
 #include <variant>
 #include <vector>
 
-#include "messages/bytes.hpp"
-#include "messages/fields.hpp"
+#include "base/bytes.hpp"
+#include "base/fields.hpp"
+#include "base/types.hpp"
 #include "messages/incident.hpp"
 #include "messages/local/reads.hpp"
 #include "messages/raft/batch.hpp"
-#include "messages/types.hpp"
 
 namespace raftbus {
 

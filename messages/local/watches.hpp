@@ -7,11 +7,11 @@
 #include <optional>
 #include <vector>
 
-#include "messages/bytes.hpp"
-#include "messages/fields.hpp"
+#include "base/bytes.hpp"
+#include "base/fields.hpp"
+#include "base/types.hpp"
 #include "messages/protocol/choices.hpp"
 #include "messages/raft/membership.hpp"
-#include "messages/types.hpp"
 
 namespace raftbus {
 

@@ -15,9 +15,9 @@
 #include <variant>
 #include <vector>
 
+#include "base/types.hpp"
 #include "messages/peers/preamble.hpp"
 #include "messages/raft/membership.hpp"
-#include "messages/types.hpp"
 
 namespace raftbus {
 

@@ -12,8 +12,8 @@
 #include <string_view>
 #include <vector>
 
-#include "messages/endpoint.hpp"
-#include "messages/types.hpp"
+#include "base/endpoint.hpp"
+#include "base/types.hpp"
 
 namespace raftbus {
 

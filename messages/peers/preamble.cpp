@@ -5,7 +5,7 @@
 #include <msgpack.hpp>
 #include <optional>
 
-#include "messages/fnv.hpp"
+#include "base/fnv.hpp"
 #include "messages/msgpack/reader.hpp"
 
 namespace raftbus {

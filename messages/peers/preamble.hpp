@@ -24,9 +24,9 @@
 #include <string>
 #include <string_view>
 
+#include "base/result.hpp"
+#include "base/types.hpp"
 #include "messages/raft/versions.hpp"
-#include "messages/result.hpp"
-#include "messages/types.hpp"
 
 namespace raftbus {
 

@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "messages/types.hpp"
+#include "base/types.hpp"
 
 namespace raftbus {
 

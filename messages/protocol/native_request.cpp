@@ -6,7 +6,7 @@
 #include <cstring>
 #include <msgpack/pack.hpp>
 
-#include "messages/check.hpp"
+#include "base/check.hpp"
 #include "messages/msgpack/reader.hpp"
 #include "messages/msgpack/sink.hpp"
 #include "messages/protocol/value_codec.hpp"

@@ -11,8 +11,8 @@
 #include <string_view>
 #include <variant>
 
+#include "base/value.hpp"
 #include "messages/protocol/field.hpp"
-#include "messages/protocol/value.hpp"
 
 namespace raftbus {
 

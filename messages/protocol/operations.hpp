@@ -13,11 +13,11 @@
 #include <variant>
 #include <vector>
 
+#include "base/types.hpp"
 #include "messages/auth/roles.hpp"
 #include "messages/protocol/choices.hpp"
 #include "messages/protocol/flag_quota.hpp"
 #include "messages/settings.hpp"
-#include "messages/types.hpp"
 
 namespace raftbus::client {
 

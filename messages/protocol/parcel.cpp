@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "messages/protocol/parcel.hpp"
 
-#include "messages/check.hpp"
+#include "base/check.hpp"
 #include "messages/msgpack/reader.hpp"
 
 namespace raftbus {

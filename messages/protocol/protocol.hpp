@@ -13,6 +13,7 @@
 #include <variant>
 #include <vector>
 
+#include "base/types.hpp"
 #include "messages/auth/keyring.hpp"
 #include "messages/incident.hpp"
 #include "messages/local/backups.hpp"
@@ -27,7 +28,6 @@
 #include "messages/raft/membership.hpp"
 #include "messages/raft/versions.hpp"
 #include "messages/settings.hpp"
-#include "messages/types.hpp"
 
 namespace raftbus::client {
 

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "messages/fnv.hpp"
+#include "base/fnv.hpp"
 #include "messages/text.hpp"
 
 namespace raftbus {

@@ -3,8 +3,8 @@
 
 #include <vector>
 
+#include "base/suggest.hpp"
 #include "messages/protocol/protocol.hpp"
-#include "messages/suggest.hpp"
 
 namespace raftbus::client {
 namespace {

@@ -9,8 +9,8 @@
 #include <string>
 #include <string_view>
 
-#include "messages/protocol/value.hpp"
-#include "messages/result.hpp"
+#include "base/result.hpp"
+#include "base/value.hpp"
 
 namespace raftbus {
 

@@ -12,9 +12,9 @@
 #include <span>
 #include <string_view>
 
+#include "base/value.hpp"
 #include "messages/msgpack/reader.hpp"
 #include "messages/protocol/field.hpp"
-#include "messages/protocol/value.hpp"
 
 namespace raftbus {
 

@@ -9,8 +9,8 @@
 #include <cstdint>
 #include <string_view>
 
-#include "messages/fields.hpp"
-#include "messages/types.hpp"
+#include "base/fields.hpp"
+#include "base/types.hpp"
 
 namespace raftbus {
 

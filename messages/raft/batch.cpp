@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "messages/raft/batch.hpp"
 
-#include "messages/crc32c.hpp"
+#include "base/crc32c.hpp"
 
 namespace raftbus {
 

@@ -11,9 +11,9 @@
 #include <string_view>
 #include <vector>
 
-#include "messages/bytes.hpp"
-#include "messages/fields.hpp"
-#include "messages/types.hpp"
+#include "base/bytes.hpp"
+#include "base/fields.hpp"
+#include "base/types.hpp"
 
 namespace raftbus {
 

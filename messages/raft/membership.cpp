@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
-#include "messages/check.hpp"
-#include "messages/endpoint.hpp"
+#include "base/check.hpp"
+#include "base/endpoint.hpp"
 #include "messages/text.hpp"
 #include "messages/type_tables.hpp"
 

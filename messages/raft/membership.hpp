@@ -15,11 +15,11 @@
 #include <string_view>
 #include <vector>
 
-#include "messages/bytes.hpp"
-#include "messages/fields.hpp"
+#include "base/bytes.hpp"
+#include "base/fields.hpp"
+#include "base/result.hpp"
+#include "base/types.hpp"
 #include "messages/raft/versions.hpp"
-#include "messages/result.hpp"
-#include "messages/types.hpp"
 
 namespace raftbus {
 

@@ -12,11 +12,11 @@
 #include <variant>
 #include <vector>
 
-#include "messages/fields.hpp"
+#include "base/fields.hpp"
+#include "base/types.hpp"
 #include "messages/raft/alarms.hpp"
 #include "messages/raft/batch.hpp"
 #include "messages/raft/membership.hpp"
-#include "messages/types.hpp"
 
 namespace raftbus {
 

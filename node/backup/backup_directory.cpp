@@ -9,11 +9,11 @@
 #include <ctime>
 #include <sstream>
 
-#include "messages/fnv.hpp"
-#include "toolkit/failure.hpp"
-#include "toolkit/progress.hpp"
+#include "base/fnv.hpp"
+#include "base/program/failure.hpp"
+#include "base/program/progress.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 namespace {
 
 constexpr const char* kTimeInName = "%Y%m%dT%H%M%SZ";
@@ -125,4 +125,4 @@ BackupDirectory::File BackupDirectory::add(const BackupHead& head,
     return file;
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

@@ -11,7 +11,7 @@
 
 #include "node/backup/backup_file.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 
 class BackupDirectory {
 public:
@@ -46,4 +46,4 @@ private:
     const std::string prefix_;  // The names of this node's files begin with it.
 };
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

@@ -7,15 +7,15 @@
 
 #include <filesystem>
 
-#include "messages/crc32c.hpp"
+#include "base/crc32c.hpp"
+#include "base/os/clock.hpp"
+#include "base/program/failure.hpp"
+#include "base/program/files.hpp"
+#include "base/program/input/file_kind.hpp"
 #include "messages/protocol/field.hpp"
 #include "messages/protocol/value_codec.hpp"
-#include "os/clock.hpp"
-#include "toolkit/failure.hpp"
-#include "toolkit/files.hpp"
-#include "toolkit/input/file_kind.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 namespace {
 
 namespace fs = std::filesystem;
@@ -261,4 +261,4 @@ Result<ArchiveCounts> verify_state(KvArchive& state, const BackupHead& head,
     return counts;
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

@@ -13,14 +13,14 @@
 #include <string>
 #include <string_view>
 
-#include "messages/protocol/value.hpp"
-#include "messages/result.hpp"
-#include "storage/disk/posix_calls.hpp"
+#include "base/os/posix_calls.hpp"
+#include "base/program/whole_file.hpp"
+#include "base/result.hpp"
+#include "base/value.hpp"
 #include "storage/kv/rocksdb/archive.hpp"
 #include "storage/kv/rocksdb/snapshot_files.hpp"
-#include "toolkit/whole_file.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 
 struct BackupHead {
     std::string cluster;
@@ -99,4 +99,4 @@ Result<BackupHead> unpack_backup(const std::string& path, DirectoryIntake& into,
 Result<ArchiveCounts> verify_state(KvArchive& state, const BackupHead& head,
                                    const std::function<void(std::uint64_t)>& done);
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

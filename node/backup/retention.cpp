@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-namespace raftbus::cli {
+namespace raftbus::node {
 
 Result<std::uint64_t> BackupRetention::revision_of(const File& file) {
     const auto known = intact_.find(file.path);
@@ -62,4 +62,4 @@ void BackupRetention::make_room(const std::vector<File>& files, std::uint64_t by
     }
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

@@ -8,7 +8,7 @@
 
 #include "node/backup/backup_directory.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 
 // Only intact files count towards `keep`. The newest intact file, and every file of a newer format,
 // is never deleted. An intact file is read again only if its size or modification time has changed.
@@ -46,4 +46,4 @@ private:
     std::map<std::filesystem::path, Intact> intact_;
 };
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

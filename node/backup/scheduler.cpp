@@ -5,16 +5,16 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "base/os/clock.hpp"
+#include "base/os/thread.hpp"
+#include "base/program/failure.hpp"
+#include "base/program/progress.hpp"
 #include "messages/protocol/errors.hpp"
 #include "messages/protocol/field.hpp"
 #include "messages/protocol/value_codec.hpp"
 #include "node/backup/backup_directory.hpp"
-#include "os/clock.hpp"
-#include "os/thread.hpp"
-#include "toolkit/failure.hpp"
-#include "toolkit/progress.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 namespace {
 
 using namespace std::chrono_literals;
@@ -206,4 +206,4 @@ void BackupScheduler::pause(Duration longest, bool until_request) {
     if (stop_.stop_requested()) throw BackupAbandoned();
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

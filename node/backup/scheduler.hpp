@@ -11,13 +11,13 @@
 #include <filesystem>
 #include <thread>
 
+#include "base/value.hpp"
 #include "bus/client_port/local_clients.hpp"
 #include "messages/protocol/request_encoding.hpp"
-#include "messages/protocol/value.hpp"
 #include "node/backup/retention.hpp"
-#include "node/options.hpp"
+#include "node/config/options.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 
 class BackupScheduler {
 public:
@@ -71,4 +71,4 @@ private:
     std::filesystem::path requested_;
 };
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

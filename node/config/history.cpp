@@ -6,7 +6,7 @@
 
 #include <set>
 
-namespace raftbus::cli {
+namespace raftbus::node {
 namespace {
 
 constexpr const char* kHistoryForms =
@@ -68,4 +68,4 @@ HistoryLimits history_from(const Setting& setting) {
     return limits;
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

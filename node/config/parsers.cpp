@@ -10,13 +10,13 @@
 #include <array>
 #include <set>
 
+#include "base/program/parsing/values.hpp"
 #include "clients/cpp/core/endpoints.hpp"
 #include "node/config/history.hpp"
 #include "node/config/row.hpp"
 #include "node/discovery.hpp"
-#include "toolkit/parsing/values.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 
 Endpoint http_address_of(const Setting& setting) {
     std::string address = setting.value;
@@ -212,4 +212,4 @@ std::string show_log_writes(NodeSettings& settings) {
 }
 
 }  // namespace node_config
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

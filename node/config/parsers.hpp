@@ -5,9 +5,9 @@
 // function formats an option's value. Must not know: the values of other options.
 #pragma once
 
-#include "node/options.hpp"
+#include "node/config/options.hpp"
 
-namespace raftbus::cli::node_config {
+namespace raftbus::node::node_config {
 
 void read_id(const Setting& setting, NodeSettings& settings);
 void read_peers(const Setting& setting, NodeSettings& settings);
@@ -35,4 +35,4 @@ std::string show_backup_every(NodeSettings& settings);
 std::string show_priority(NodeSettings& settings);
 std::string show_log_writes(NodeSettings& settings);
 
-}  // namespace raftbus::cli::node_config
+}  // namespace raftbus::node::node_config

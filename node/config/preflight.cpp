@@ -7,12 +7,12 @@
 #include <cerrno>
 #include <filesystem>
 
+#include "base/program/failure.hpp"
 #include "bus/peers/endpoint.hpp"
+#include "clients/cpp/blocking/key_files.hpp"
 #include "node/config/table.hpp"
-#include "toolkit/failure.hpp"
-#include "toolkit/key_files.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 namespace {
 
 // A host name may resolve to a loopback address, so only the node can judge it.
@@ -64,4 +64,4 @@ std::vector<std::string> check_node_options(const Options& options) {
     return warnings;
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

@@ -7,11 +7,11 @@
 #include <string>
 #include <vector>
 
-#include "toolkit/options.hpp"
+#include "base/program/options.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 
 // Throws Failure{refused} for a value that a node would refuse. Returns the warnings.
 std::vector<std::string> check_node_options(const Options& options);
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

@@ -6,10 +6,10 @@
 #include <cctype>
 #include <utility>
 
+#include "base/program/parsing/config_file.hpp"
 #include "node/config/table.hpp"
-#include "toolkit/parsing/config_file.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 namespace {
 
 constexpr std::string_view kExampleIntroduction =
@@ -71,4 +71,4 @@ std::string example_config() {
     return text;
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

@@ -4,9 +4,9 @@
 
 #include <string>
 
-#include "toolkit/options.hpp"
+#include "base/program/options.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 
 // Returns every option with its value and source, as a configuration file.
 std::string printed_config(const Options& options);
@@ -14,4 +14,4 @@ std::string printed_config(const Options& options);
 // Returns the content of launch/raftbus.conf.example.
 std::string example_config();
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

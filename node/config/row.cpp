@@ -3,9 +3,9 @@
 
 #include <fmt/format.h>
 
-#include "toolkit/failure.hpp"
+#include "base/program/failure.hpp"
 
-namespace raftbus::cli::node_config {
+namespace raftbus::node::node_config {
 namespace {
 
 // "48MiB"
@@ -141,4 +141,4 @@ std::string address_of(const Setting& setting) {
     return endpoint->text();
 }
 
-}  // namespace raftbus::cli::node_config
+}  // namespace raftbus::node::node_config

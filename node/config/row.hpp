@@ -7,14 +7,14 @@
 
 #include <variant>
 
-#include "node/options.hpp"
+#include "node/config/options.hpp"
 
 // The accessor for a member of NodeSettings. The member's initial value is the option's default.
 // NOLINTBEGIN(bugprone-macro-parentheses): the macro is a lambda, which needs no parentheses.
 #define RAFTBUS_AT(member) [](NodeSettings& node) -> auto& { return node.member; }
 // NOLINTEND(bugprone-macro-parentheses)
 
-namespace raftbus::cli::node_config {
+namespace raftbus::node::node_config {
 
 template <class T>
 using Accessor = T& (*)(NodeSettings&);
@@ -112,4 +112,4 @@ std::string time_text(Duration time);
 // Returns the normalized address. Throws Failure{refused}.
 std::string address_of(const Setting& setting);
 
-}  // namespace raftbus::cli::node_config
+}  // namespace raftbus::node::node_config

@@ -6,14 +6,14 @@
 
 #include <filesystem>
 
+#include "base/os/text_file.hpp"
+#include "base/program/failure.hpp"
+#include "base/program/files.hpp"
+#include "base/program/parsing/config_file.hpp"
 #include "clients/cpp/core/user_files.hpp"
 #include "node/config/table.hpp"
-#include "os/text_file.hpp"
-#include "toolkit/failure.hpp"
-#include "toolkit/files.hpp"
-#include "toolkit/parsing/config_file.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 namespace {
 
 bool path_exists(const std::string& path) {
@@ -116,4 +116,4 @@ Options read_node_options(Options flags, const Environment& environment) {
     return options;
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

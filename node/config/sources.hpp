@@ -4,11 +4,11 @@
 // Owns: the resolution of paths, and the unit of a lease in a file. Errors throw Failure{refused}.
 #pragma once
 
-#include "node/options.hpp"
+#include "node/config/options.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 
 // Adds the environment and the --config file to the flags, and resolves the paths.
 Options read_node_options(Options flags, const Environment& environment);
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

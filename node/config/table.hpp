@@ -2,7 +2,7 @@
 // table: the options of `raftbus node`, one row for each.
 //
 // Parsing, range checks, the help, the reference page and the example file follow from these rows.
-// Rules that involve several options are in node/options.cpp.
+// Rules that involve several options are in node/config/options.cpp.
 #pragma once
 
 #include <algorithm>
@@ -11,7 +11,7 @@
 #include "node/config/row.hpp"
 #include "storage/log/format.hpp"
 
-namespace raftbus::cli::node_config {
+namespace raftbus::node::node_config {
 
 // A recording has to fit into the queues of the trace port.
 inline constexpr std::uint64_t kRecordingBytesMax = 256 << 20;
@@ -447,4 +447,4 @@ constexpr bool has_row(const Tunable& tunable) {
 static_assert(std::ranges::all_of(kTunables, has_row),
               "each of kTunables in messages/settings.hpp needs a row with its name and unit");
 
-}  // namespace raftbus::cli::node_config
+}  // namespace raftbus::node::node_config

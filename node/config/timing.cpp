@@ -7,7 +7,7 @@
 
 #include "node/config/table.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 namespace {
 
 // Derives the timeouts of one node. It never changes an option that the user has set.
@@ -98,4 +98,4 @@ void derive_timing(const Options& options, NodeSettings& settings) {
     TimingDerivation(options, settings).run();
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

@@ -5,11 +5,11 @@
 // valid with the defaults keeps them. Conflicts between set options remain for fault_in().
 #pragma once
 
-#include "node/options.hpp"
+#include "node/config/options.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 
 // Adjusts `settings.raft`, and lists the changed options in `settings.derived`.
 void derive_timing(const Options& options, NodeSettings& settings);
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

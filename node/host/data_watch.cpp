@@ -8,9 +8,9 @@
 #include <filesystem>
 #include <mutex>
 
-#include "os/thread.hpp"
+#include "base/os/thread.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 namespace {
 
 // A snapshot's installation replaces the state and the log, so one failed check proves nothing.
@@ -82,4 +82,4 @@ std::jthread watch_data_directory(const std::string& path,
     });
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

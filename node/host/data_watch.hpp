@@ -9,11 +9,11 @@
 #include <string>
 #include <thread>
 
-namespace raftbus::cli {
+namespace raftbus::node {
 
 // Checks the directory once a second until the thread is destroyed. After three consecutive checks
 // have failed, the thread calls `lost` with the reason, and ends.
 std::jthread watch_data_directory(const std::string& path,
                                   std::function<void(const std::string& reason)> lost);
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

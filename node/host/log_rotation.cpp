@@ -8,7 +8,7 @@
 #include <set>
 #include <string>
 
-namespace raftbus::cli {
+namespace raftbus::node {
 namespace {
 
 // etcd.log becomes etcd-2027-01-05T12-30-00.000.log.
@@ -53,4 +53,4 @@ bool rotate_if_full(const std::filesystem::path& file, const LogRotation& rotati
     return true;
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <filesystem>
 
-namespace raftbus::cli {
+namespace raftbus::node {
 
 struct LogRotation {
     std::uint64_t file_bytes = 100 << 20;
@@ -18,4 +18,4 @@ struct LogRotation {
 // Returns true if the file was full, and has been renamed. Throws filesystem_error.
 bool rotate_if_full(const std::filesystem::path& file, const LogRotation& rotation);
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

@@ -11,9 +11,9 @@
 #include <mutex>
 #include <utility>
 
-#include "os/thread.hpp"
+#include "base/os/thread.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 namespace {
 
 using namespace std::chrono_literals;
@@ -131,4 +131,4 @@ std::uint64_t LogWriter::dropped() const {
     return queue_->dropped.load();
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

@@ -8,7 +8,7 @@
 #include <string>
 #include <thread>
 
-namespace raftbus::cli {
+namespace raftbus::node {
 
 // Queues lines for a thread that writes them in order. No call waits without a time limit, and the
 // queue holds at most `bytes_max`. A line that does not fit or cannot be written is dropped and
@@ -41,4 +41,4 @@ private:
     std::thread thread_;
 };
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

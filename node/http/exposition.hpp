@@ -7,9 +7,9 @@
 #include <string>
 #include <string_view>
 
-#include "messages/time_buckets.hpp"
+#include "base/time_buckets.hpp"
 
-namespace raftbus::cli::http {
+namespace raftbus::node {
 
 inline double seconds_of(Duration duration) {
     return std::chrono::duration<double>(duration).count();
@@ -68,4 +68,4 @@ private:
     std::string name_;
 };
 
-}  // namespace raftbus::cli::http
+}  // namespace raftbus::node

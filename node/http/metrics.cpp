@@ -8,17 +8,17 @@
 #include <fstream>
 #include <semaphore>
 
+#include "base/os/clock.hpp"
+#include "base/time_buckets.hpp"
 #include "bus/open_files.hpp"
 #include "messages/protocol/field.hpp"
 #include "messages/text.hpp"
-#include "messages/time_buckets.hpp"
 #include "node/http/exposition.hpp"
 #include "node/http/paths.hpp"
-#include "observe/health/trouble.hpp"
-#include "os/clock.hpp"
+#include "node/http/trouble.hpp"
 #include "storage/kv/metadata/command_limits.hpp"
 
-namespace raftbus::cli::http {
+namespace raftbus::node {
 namespace {
 
 std::string peer_label(NodeId peer) {
@@ -183,31 +183,15 @@ void add_backups(Exposition& out, const Observed& observed) {
     add("backup_failures_total", "attempts that have failed.", meters.failures.load());
 }
 
-void add_certificates(Exposition& out, const Certificates& certificates) {
+void add_ports(Exposition& out, const Observed& observed) {
     out.family("certificate_expiry_timestamp_seconds",
                "Unix time at which the port's TLS certificate, or one of its chain, expires.");
-    for (const auto& [port, tls] :
-         {std::pair("etcd", certificates.etcd), std::pair("http", certificates.http),
-          std::pair("metrics", certificates.metrics), std::pair("peer", certificates.peer)})
-        if (tls) out.sample(tls->expires(), fmt::format(R"(port="{}")", port));
-    out.family("authority_expiry_timestamp_seconds",
-               "Unix time at which the first authority in --etcd-ca expires.");
-    if (certificates.etcd != nullptr && certificates.etcd->authority_expires() != 0)
-        out.sample(certificates.etcd->authority_expires());
-}
-
-void add_etcd_port(Exposition& out, const etcd::Meters* meters) {
-    out.family("etcd_connections", "Number of open connections to the etcd port.");
-    if (meters != nullptr) out.sample(meters->connections.load());
-    out.family("etcd_memory_bytes", "Bytes of requests and responses that the etcd port holds.");
-    if (meters != nullptr) out.sample(meters->memory_bytes.load());
-    out.family("grpc_server_handled_total",
-               "Calls of the etcd port that have ended, also in JSON.");
-    if (meters == nullptr) return;
-    for (const auto& [type, service, method, code, count] : meters->calls())
-        out.sample(count, fmt::format(
-                              R"(grpc_code="{}",grpc_method="{}",grpc_service="{}",grpc_type="{}")",
-                              code, method, service, type));
+    const auto add_certificate = [&out](std::string_view port, const net::TlsContext* tls) {
+        if (tls != nullptr) out.sample(tls->expires(), fmt::format(R"(port="{}")", port));
+    };
+    for (const auto& port : observed.ports) add_certificate(port->name(), port->tls());
+    add_certificate("peer", observed.peer_tls);
+    for (const auto& port : observed.ports) port->add_metrics(out);
 }
 
 void add_peers(Exposition& out, const Vitals& vitals) {
@@ -390,10 +374,9 @@ std::string metrics_text(const Observed& observed, const Vitals* vitals) {
     add_backups(out, observed);
     out.family("log_lines_dropped_total", "Lines of the server log that its output did not accept.")
         .sample(observed.logger.dropped_lines());
-    add_certificates(out, observed.certificates);
-    add_etcd_port(out, observed.etcd_port);
+    add_ports(out, observed);
     add_process(out);
     return std::move(out.text);
 }
 
-}  // namespace raftbus::cli::http
+}  // namespace raftbus::node

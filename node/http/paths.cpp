@@ -3,12 +3,12 @@
 
 #include <fmt/format.h>
 
+#include "base/program/json.hpp"
+#include "base/program/parsing/values.hpp"
 #include "messages/protocol/value_codec.hpp"
-#include "observe/health/trouble.hpp"
-#include "toolkit/json.hpp"
-#include "toolkit/parsing/values.hpp"
+#include "node/http/trouble.hpp"
 
-namespace raftbus::cli::http {
+namespace raftbus::node {
 namespace {
 
 constexpr const char* kIndex =
@@ -20,8 +20,8 @@ constexpr const char* kIndex =
     "/status          this node's STATUS reply as JSON\n";
 
 // In the form of Kubernetes's own probes.
-Response verdict_of(const std::vector<HealthCheck>& checks, bool verbose) {
-    Response response;
+http::Response verdict_of(const std::vector<HealthCheck>& checks, bool verbose) {
+    http::Response response;
     for (const auto& [name, fault] : checks) {
         if (!fault.empty()) {
             response.status = 503;
@@ -57,7 +57,7 @@ Value status_in(const Vitals* vitals) {
     return vitals ? Value(unpack(vitals->gateway.status.view()).value()) : Value();
 }
 
-Response answer_path(const Observed& observed, const Request& request) {
+http::Response answer_path(const Observed& observed, const http::Request& request) {
     if (request.post) return {405, "this port is read-only: use GET\n"};
     const std::string_view path = request.path;
     if (path != "/metrics" && path != "/livez" && path != "/readyz" && path != "/status")
@@ -72,14 +72,13 @@ Response answer_path(const Observed& observed, const Request& request) {
     std::string warning;
     if (vitals && path == "/readyz") {
         checks = readiness_of(status);
-        if (observed.etcd_port != nullptr)
-            checks.push_back({"etcd", observed.etcd_port->ready ? "" : "the port does not serve"});
+        for (const auto& port : observed.ports) port->add_checks(checks);
         warning = exclude_checks(checks, request.query);
     }
     checks.insert(checks.begin(), {"actors", vitals ? "" : "no answer within a second"});
-    Response response = verdict_of(checks, request.query.contains("verbose"));
+    http::Response response = verdict_of(checks, request.query.contains("verbose"));
     response.body += warning;
     return response;
 }
 
-}  // namespace raftbus::cli::http
+}  // namespace raftbus::node

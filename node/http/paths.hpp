@@ -5,23 +5,19 @@
 // Must not know: any key or value of the store.
 #pragma once
 
+#include "base/net/http_server.hpp"
+#include "base/value.hpp"
 #include "bus/node.hpp"
-#include "etcd/translator/meters.hpp"
-#include "messages/protocol/value.hpp"
 #include "node/backup/scheduler.hpp"
+#include "node/config/options.hpp"
 #include "node/logger.hpp"
-#include "node/options.hpp"
-#include "observe/page/server.hpp"
+#include "node/port.hpp"
 #include "storage/kv/rocksdb/state_memory.hpp"
 #include "storage/values/large_values.hpp"
 
-namespace raftbus::cli::http {
+namespace raftbus::node {
 
-// A pointer is null if its port has no TLS.
-struct Certificates {
-    const net::TlsContext *etcd = nullptr, *http = nullptr, *metrics = nullptr, *peer = nullptr;
-};
-
+// What the ports and the inspector may read of a running node, from any thread.
 struct Observed {
     Node& node;
     const TimeMeter& syncs;  // of its log
@@ -32,15 +28,16 @@ struct Observed {
     const LargeValues& values;       // Only its meters may be read.
     const BackupScheduler* backups;  // It is null if the node writes no backups.
     const NodeLogger& logger;
-    Certificates certificates;
-    const etcd::Meters* etcd_port;  // It is null if the port is off.
+    const Ports& ports;
+    const net::TlsContext* peer_tls;  // It is null if the peers use no TLS.
+    std::string server_key;           // The public key of the client port; empty without keys.
 };
 
 // Waits up to a second for the node's main thread.
-Response answer_path(const Observed& observed, const Request& request);
+http::Response answer_path(const Observed& observed, const http::Request& request);
 
 // `vitals` is null if the main thread does not answer.
 Value status_in(const Vitals* vitals);
 std::string metrics_text(const Observed& observed, const Vitals* vitals);
 
-}  // namespace raftbus::cli::http
+}  // namespace raftbus::node

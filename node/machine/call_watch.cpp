@@ -8,9 +8,9 @@
 #include <mutex>
 #include <utility>
 
-#include "os/thread.hpp"
+#include "base/os/thread.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 namespace {
 
 struct CurrentCall {
@@ -127,4 +127,4 @@ void CallWatch::log_progress() {
                   index, log_end_);
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

@@ -13,7 +13,7 @@
 
 #include "storage/machine/machine_host.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 
 // A call costs a few plain stores: a thread of its own samples them, and reads the clock.
 //
@@ -55,4 +55,4 @@ private:
     std::jthread thread_;         // It is last, so it ends first.
 };
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

@@ -5,7 +5,7 @@
 #include <system_error>
 #include <utility>
 
-namespace raftbus::cli {
+namespace raftbus::node {
 
 HostedMachine::HostedMachine(MachineType type, const Identity& identity, const Options& options,
                              spdlog::logger& log)
@@ -48,4 +48,4 @@ bool HostedMachine::accepts_new_state() {
     return true;
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

@@ -6,7 +6,7 @@
 #include "node/machine/reply_log.hpp"
 #include "storage/log/identity.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 
 // It must outlive the state that is opened with type(), and that state's jobs.
 class HostedMachine final : private MachineHost {
@@ -43,4 +43,4 @@ private:
     std::atomic<std::uint64_t> accepted_{0};
 };
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

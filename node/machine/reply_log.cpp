@@ -8,10 +8,10 @@
 #include <cerrno>
 #include <fstream>
 
-#include "messages/crc32c.hpp"
-#include "storage/kv/numbers.hpp"
+#include "base/crc32c.hpp"
+#include "storage/commands/numbers.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 namespace {
 
 constexpr std::size_t kReplyRecordBytes = 16, kReplyCheckedBytes = 12;
@@ -99,4 +99,4 @@ void ReplyLog::flushed(std::uint64_t index) {
     std::swap(files_[0], files_[1]);
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

@@ -11,7 +11,7 @@
 #include <string>
 #include <utility>
 
-namespace raftbus::cli {
+namespace raftbus::node {
 
 // The files are never synced, so they outlast a crash of the process, but a power loss may take
 // their newest records. A missing or damaged record only skips a check. An entry is committed
@@ -51,4 +51,4 @@ private:
     std::string unwritten_;
 };
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

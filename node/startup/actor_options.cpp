@@ -3,14 +3,12 @@
 
 #include <algorithm>
 
+#include "base/program/ids.hpp"
 #include "clients/cpp/core/endpoints.hpp"
-#include "node/etcd_port.hpp"
-#include "node/http/ports.hpp"
-#include "node/memory_budget.hpp"
+#include "node/config/memory_budget.hpp"
 #include "node/startup/file_budget.hpp"
-#include "toolkit/ids.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 namespace {
 
 // Returns the election timeout as a measure of the network. A leader lease lengthens that timeout,
@@ -59,7 +57,7 @@ recording::MachineOptions machine_options_for(const NodeSettings& settings, cons
 }
 
 GatewayOptions gateway_options_for(const NodeSettings& settings, const NodeData& data,
-                                   const NodeConfig& bus) {
+                                   const Ports& ports, const NodeConfig& bus) {
     GatewayOptions gateway = settings.gateway;
     gateway.read_patience = std::max(gateway.read_patience, network_timeout(settings.raft) / 3);
     gateway.cluster = data.identity.cluster;
@@ -69,8 +67,7 @@ GatewayOptions gateway_options_for(const NodeSettings& settings, const NodeData&
     gateway.client = reachable(settings.client, data.address.at);
     gateway.trace =
         withholds_traces(settings, data) ? "" : reachable(settings.trace, data.address.at);
-    gateway.etcd = EtcdPort::url(settings, data.address.at);
-    gateway.page = HttpPorts::page_url(settings, gateway.client);
+    for (const auto& port : ports) port->advertise(gateway, data.address.at);
     gateway.life = bus.life.value();
     gateway.security = bus.security();
     gateway.open_ports = has_open_ports(settings, data);
@@ -81,7 +78,7 @@ GatewayOptions gateway_options_for(const NodeSettings& settings, const NodeData&
     return gateway;
 }
 
-NodeConfig bus_config_for(const NodeSettings& settings, const NodeData& data,
+NodeConfig bus_config_for(const NodeSettings& settings, const NodeData& data, const Ports& ports,
                           const NodeHooks& hooks, std::shared_ptr<spdlog::logger> log) {
     warn_of_open_ports(settings, data, *log);
     NodeConfig config;
@@ -111,8 +108,9 @@ NodeConfig bus_config_for(const NodeSettings& settings, const NodeData& data,
         config.state_failure_delay = std::max<Duration>(1s, 3 * settings.raft.heartbeat);
     }
     const std::size_t members = data.identity.members.size();
-    const ClientFiles files =
-        files_for_clients(settings, members, hooks.files_max ? hooks.files_max(members) : 0, *log);
+    std::uint64_t program_files = hooks.files_max ? hooks.files_max(members) : 0;
+    for (const auto& port : ports) program_files += port->files_max(members);
+    const ClientFiles files = files_for_clients(settings, members, program_files, *log);
     config.client_port.connections_max = files.connections;
     config.client_port.accepted_max = files.accepted;
     config.peer_connections_max = 2 * members + other_connections_max();
@@ -123,4 +121,4 @@ NodeConfig bus_config_for(const NodeSettings& settings, const NodeData& data,
     return config;
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

@@ -3,11 +3,11 @@
 
 #include <algorithm>
 
+#include "base/program/failure.hpp"
 #include "clients/cpp/core/endpoints.hpp"
 #include "node/join.hpp"
-#include "toolkit/failure.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 namespace {
 
 std::string first_peer_endpoint(const Identity& identity) {
@@ -60,4 +60,4 @@ void remember_address(const NodeData& data, const NodeSettings& settings) {
     expect_saved(save_own_address(*data.disk, data.address), settings.data);
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

@@ -4,7 +4,7 @@
 
 #include "node/startup/node_data.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 
 // Returns where this node is reached, from the command line now and at the last start.
 OwnAddress own_address(const NodeData& data, const NodeSettings& settings, spdlog::logger& log);
@@ -12,4 +12,4 @@ OwnAddress own_address(const NodeData& data, const NodeSettings& settings, spdlo
 // Call it once the ports are bound, so that a start that fails changes nothing.
 void remember_address(const NodeData& data, const NodeSettings& settings);
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

@@ -4,10 +4,8 @@
 #include <algorithm>
 
 #include "node/backup/scheduler.hpp"
-#include "node/etcd_port.hpp"
-#include "node/http/ports.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 
 // Under a low limit, the tables need a larger part of it. RocksDB takes the result as an int.
 std::uint64_t tables_open_max(std::uint64_t files_max) {
@@ -33,13 +31,11 @@ ClientFiles files_for_clients(const NodeSettings& settings, std::size_t members,
     const std::uint64_t limit = open_files_limit();
     const std::uint64_t used =
         open_files() + kSockets + kOfMember * members + 2 * other_connections_max() +
-        EtcdPort::connections_max(settings) + HttpPorts::files_max(settings, members) +
         program_files + (settings.backups.directory.empty() ? 0 : BackupScheduler::kFilesMax);
     const std::uint64_t for_data = tables_open_max(limit) + value_files_open_max(limit) + kReserve;
     const ClientFiles files = share_files(limit, used, for_data, settings.connections_max);
-    // Only the tools use the native port of `raftbus etcd`.
-    if (files.connections < settings.connections_max && !settings.ports.etcd.member &&
-        !settings.client_bind.empty())
+    // Only the tools use a client port on a Unix socket.
+    if (files.connections < settings.connections_max && settings.client_bind.contains("tcp://"))
         log.warn(
             "open files are limited to {}, and the node itself needs {}, so it serves at most {} "
             "clients instead of {} (--connections-max); raise the limit with ulimit -n, or "
@@ -48,4 +44,4 @@ ClientFiles files_for_clients(const NodeSettings& settings, std::size_t members,
     return files;
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

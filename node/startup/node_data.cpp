@@ -4,8 +4,9 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "clients/cpp/blocking/key_files.hpp"
+#include "node/config/memory_budget.hpp"
 #include "node/inspector.hpp"
-#include "node/memory_budget.hpp"
 #include "node/startup/address_change.hpp"
 #include "node/startup/file_budget.hpp"
 #include "node/startup/own_identity.hpp"
@@ -16,9 +17,8 @@
 #include "storage/kv/rocksdb/archive.hpp"
 #include "storage/log/log_mark.hpp"
 #include "storage/startup.hpp"
-#include "toolkit/key_files.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 namespace {
 
 // Opening the log would create a first segment, beside which the missing ones cannot be put back.
@@ -163,4 +163,4 @@ NodeData open_node_data(const NodeSettings& settings, Inspector& inspector, cons
     throw;
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

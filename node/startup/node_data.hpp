@@ -4,16 +4,16 @@
 
 #include <spdlog/logger.h>
 
+#include "node/config/options.hpp"
 #include "node/hooks.hpp"
 #include "node/machine/hosted_machine.hpp"
-#include "node/options.hpp"
-#include "recording/data/recorder.hpp"
+#include "node/recording/data/recorder.hpp"
 #include "storage/kv/rocksdb/open_state.hpp"
 #include "storage/log/identity.hpp"
 #include "storage/log/log.hpp"
 #include "storage/log/own_address.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 
 class Inspector;
 
@@ -36,4 +36,4 @@ struct NodeData {
 NodeData open_node_data(const NodeSettings& settings, Inspector& inspector, const NodeHooks& hooks,
                         spdlog::logger& log);
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

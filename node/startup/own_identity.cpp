@@ -5,14 +5,14 @@
 
 #include <algorithm>
 
+#include "base/program/failure.hpp"
+#include "base/program/ids.hpp"
 #include "messages/peers/machine_cluster.hpp"
 #include "node/discovery.hpp"
 #include "node/join.hpp"
 #include "storage/startup.hpp"
-#include "toolkit/failure.hpp"
-#include "toolkit/ids.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 namespace {
 
 bool same_peers(const std::vector<Member>& a, const std::vector<Member>& b) {
@@ -143,4 +143,4 @@ Identity establish_identity(Disk& disk, const NodeSettings& settings,
     return identity;
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

@@ -5,14 +5,14 @@
 #include <spdlog/logger.h>
 
 #include "bus/config.hpp"
-#include "node/options.hpp"
+#include "node/config/options.hpp"
 #include "storage/log/identity.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 
 // Returns the directory's identity. A first start writes one, for which it may join a cluster.
 // Throws Failure{refused} if the identity contradicts the settings.
 Identity establish_identity(Disk& disk, const NodeSettings& settings,
                             const std::optional<KeyOptions>& keys, spdlog::logger& log);
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

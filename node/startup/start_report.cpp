@@ -3,10 +3,10 @@
 
 #include <fmt/format.h>
 
-#include "node/memory_budget.hpp"
+#include "node/config/memory_budget.hpp"
 #include "node/startup/node_data.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 
 void log_settings(const NodeSettings& settings, spdlog::logger& log) {
     for (const DerivedOption& option : settings.derived)
@@ -27,4 +27,4 @@ void log_start(spdlog::logger& log, const NodeData& data, const std::string& pat
                                                      recovered.torn_bytes));
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

@@ -4,9 +4,9 @@
 
 #include <spdlog/logger.h>
 
-#include "node/options.hpp"
+#include "node/config/options.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 
 struct NodeData;
 
@@ -16,4 +16,4 @@ void log_settings(const NodeSettings& settings, spdlog::logger& log);
 // Logs the term, and how far the log and the state reach.
 void log_start(spdlog::logger& log, const NodeData& data, const std::string& path);
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

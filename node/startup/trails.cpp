@@ -4,10 +4,10 @@
 #include <fmt/format.h>
 
 #include "actors/state_machine/state_machine.hpp"
-#include "os/clock.hpp"
-#include "toolkit/failure.hpp"
+#include "base/os/clock.hpp"
+#include "base/program/failure.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 
 std::optional<AuditFiles> open_trail(const AuditOptions& options, const NodeData& data,
                                      spdlog::logger& log) {
@@ -41,4 +41,4 @@ void finish_trails(NodeData& data, spdlog::logger& log) {
         written(data.archive->mark_stop(wall_now()), *data.archive);
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

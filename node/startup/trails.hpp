@@ -4,7 +4,7 @@
 
 #include "node/startup/node_data.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 
 // Returns nullopt if the options name no directory. Throws Failure{refused}.
 std::optional<AuditFiles> open_trail(const AuditOptions& options, const NodeData& data,
@@ -13,4 +13,4 @@ std::optional<AuditFiles> open_trail(const AuditOptions& options, const NodeData
 // Call it at an orderly stop, after the node's threads have ended and before its actors are gone.
 void finish_trails(NodeData& data, spdlog::logger& log);
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

@@ -9,9 +9,9 @@
 #include <map>
 #include <sstream>
 
-#include "toolkit/display.hpp"
+#include "base/program/display.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 namespace {
 
 constexpr std::size_t kRowsByRequests = 6, kRowsByBytes = 4;
@@ -121,4 +121,4 @@ Busiest busiest_of(const std::vector<const NodeLook*>& nodes) {
     return busiest;
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

@@ -4,10 +4,10 @@
 
 #include <vector>
 
+#include "base/program/output.hpp"
 #include "observe/health/look.hpp"
-#include "toolkit/output.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 
 // The rows have rates per second, and are sorted by requests. A name that ends in `*` includes the
 // load of the rows that begin like it.
@@ -20,4 +20,4 @@ struct Busiest {
 // Adds up the statistics in the nodes' answers to the question `vitals`.
 Busiest busiest_of(const std::vector<const NodeLook*>& nodes);
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

@@ -5,16 +5,16 @@
 
 #include <ranges>
 
-#include "messages/check.hpp"
-#include "messages/duration.hpp"
+#include "base/check.hpp"
+#include "base/duration.hpp"
+#include "base/program/display.hpp"
+#include "base/program/progress.hpp"
 #include "messages/incident.hpp"
 #include "messages/peers/member_advice.hpp"
 #include "messages/protocol/field.hpp"
 #include "observe/health/mismatch.hpp"
-#include "toolkit/display.hpp"
-#include "toolkit/progress.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 namespace {
 
 using namespace std::chrono_literals;
@@ -32,7 +32,8 @@ std::uint64_t leader_id_in(const Look& look) {
 Duration longest_lease_wait(const Look& look) {
     Duration longest{};
     for (const NodeLook& node : look.nodes)
-        if (node.status) longest = std::max<Duration>(longest, NodeHealth(*node.status).lease_wait);
+        if (node.status)
+            longest = std::max<Duration>(longest, node::NodeHealth(*node.status).lease_wait);
     return longest;
 }
 
@@ -132,7 +133,7 @@ private:
     }
 
     bool works(const NodeLook& node) {
-        const NodeHealth health = node.health();
+        const node::NodeHealth health = node.health();
         return (node.status || node.connected) && !health.removed && !health.disk_silent &&
                !health.disk_full && !cut_off(node);
     }
@@ -450,4 +451,4 @@ std::string diagnosis_text(const Value& record) {
     return text;
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

@@ -7,7 +7,7 @@
 
 #include "observe/health/look.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 
 // What a busy cluster shows for a moment is a fault only if it lasts this long.
 inline constexpr Duration kLasting = std::chrono::milliseconds(1400);
@@ -36,4 +36,4 @@ Diagnosis diagnose(const Looks& looks);
 // A Diagnosis::record() as lines for a terminal.
 std::string diagnosis_text(const Value& record);
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

@@ -5,9 +5,9 @@
 #include <charconv>
 #include <cmath>
 
-#include "toolkit/options.hpp"
+#include "base/program/options.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 namespace {
 
 // "+Inf" is no number to from_chars.
@@ -78,4 +78,4 @@ void Figures::drop(std::string_view label) {
         std::erase_if(family, [&](const auto& one) { return one.first.contains(label); });
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 
 // Names are those of docs/operations/monitoring.md without `raftbus_`. `label` is one such as
 // actor="storage"; without it, all series of the name count.
@@ -34,4 +34,4 @@ private:
         series_;  // by name, by labels
 };
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

@@ -4,20 +4,21 @@
 #include <algorithm>
 #include <thread>
 
-#include "os/clock.hpp"
+#include "base/os/clock.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 namespace {
 
 using namespace std::chrono_literals;
 
 constexpr Duration kRefreshPatience = 1s;
 
-void refresh_statuses(Client& client, Look& look) {
+void refresh_statuses(blocking::Client& client, Look& look) {
     std::vector<std::string> endpoints;
     for (const NodeLook& node : look.nodes)
         if (node.status && node.reason.empty()) endpoints.push_back(node.client);
-    for (Answer& answer : client.ask_each(endpoints, client::Status{}, kRefreshPatience)) {
+    for (blocking::Answer& answer :
+         client.ask_each(endpoints, client::Status{}, kRefreshPatience)) {
         for (NodeLook& node : look.nodes) {
             if (!node.status || node.client != answer.endpoint) continue;
             if (answer.reply && answer.reply->ok()) {
@@ -30,10 +31,10 @@ void refresh_statuses(Client& client, Look& look) {
     }
 }
 
-void refresh_figures(const Client& client, Look& look) {
-    std::vector<NodeView> measured;
+void refresh_figures(const blocking::Client& client, Look& look) {
+    std::vector<blocking::NodeView> measured;
     for (const NodeLook& node : look.nodes)
-        if (!node.figures.empty()) measured.push_back(static_cast<const NodeView&>(node));
+        if (!node.figures.empty()) measured.push_back(static_cast<const blocking::NodeView&>(node));
     const auto answers = ask_nodes(client, measured, {{"ask", "vitals"}}, kRefreshPatience);
     for (NodeLook& node : look.nodes) {
         if (!answers.contains(node.node)) continue;
@@ -46,7 +47,7 @@ void refresh_figures(const Client& client, Look& look) {
 
 }  // namespace
 
-Diagnosis final_diagnosis(Client& client, Looks looks) {
+Diagnosis final_diagnosis(blocking::Client& client, Looks looks) {
     for (Duration pause = 50ms;; pause = std::min<Duration>(2 * pause, 250ms)) {
         if (Diagnosis diagnosis = diagnose(looks); !diagnosis.provisional) return diagnosis;
         std::this_thread::sleep_for(pause);
@@ -58,4 +59,4 @@ Diagnosis final_diagnosis(Client& client, Looks looks) {
     }
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

@@ -4,11 +4,11 @@
 
 #include "observe/health/diagnosis.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 
 // Continues the looks, of which there is at least one, until their diagnosis is not provisional.
 // That takes about one heartbeat on a healthy cluster, and kLasting if a symptom persists. A port
 // that was silent is not asked again.
-Diagnosis final_diagnosis(Client& client, Looks looks);
+Diagnosis final_diagnosis(blocking::Client& client, Looks looks);
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

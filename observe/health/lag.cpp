@@ -6,7 +6,7 @@
 
 #include "messages/protocol/field.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 
 void PeerLags::observe(const Look& look) {
     const NodeLook* leader = look.leader();
@@ -32,7 +32,7 @@ void PeerLags::observe_previous_leader(const NodeLook& leader) {
     std::uint64_t high = leader[Field::last].number();
     while (low <= high) {
         const std::uint64_t index = low + (high - low) / 2;
-        const std::vector<Answer> answers =
+        const std::vector<blocking::Answer> answers =
             client_.ask_each({leader.client}, client::Log{.from = LogIndex(index), .limit = 1},
                              std::chrono::seconds(1));
         if (!answers[0].reply || answers[0].reply->body[Field::entries].list().empty()) return;
@@ -58,4 +58,4 @@ std::optional<std::uint64_t> PeerLags::of(std::uint64_t peer, const Look& look) 
     return last - std::min(last, held->second);
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

@@ -9,12 +9,12 @@
 
 #include "observe/health/look.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 
 class PeerLags {
 public:
     // `client` must outlive this object.
-    explicit PeerLags(Client& client) : client_(client) {}
+    explicit PeerLags(blocking::Client& client) : client_(client) {}
 
     // Remembers what the nodes hold. Call it for every look, before of().
     void observe(const Look& look);
@@ -24,9 +24,9 @@ public:
 private:
     void observe_previous_leader(const NodeLook& leader);
 
-    Client& client_;
+    blocking::Client& client_;
     std::map<std::uint64_t, std::uint64_t> held_;  // by node: an index that its log has reached
     std::uint64_t searched_term_ = 0;              // the last term whose predecessor was looked up
 };
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

@@ -4,13 +4,13 @@
 #include <ranges>
 #include <set>
 
+#include "base/os/clock.hpp"
+#include "base/program/interrupt.hpp"
 #include "clients/cpp/core/endpoints.hpp"
 #include "messages/catalog.hpp"
 #include "messages/protocol/field.hpp"
-#include "os/clock.hpp"
-#include "toolkit/interrupt.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 
 const Value& NodeLook::operator[](Field field) const {
     static const Value none;
@@ -52,7 +52,7 @@ bool carries_client_frames(std::string_view type) {
 }
 
 const NodeLook* Look::find(std::uint64_t node) const {
-    const auto found = std::ranges::find(nodes, node, &NodeView::node);
+    const auto found = std::ranges::find(nodes, node, &blocking::NodeView::node);
     return found != nodes.end() && found->status ? &*found : nullptr;
 }
 
@@ -85,7 +85,7 @@ const Look* Looks::before(Duration least) const {
 const Looks& Looker::look(Duration patience) {
     Look look{.at = steady_now().time_since_epoch()};
     std::set<std::string> endpoints(like_.endpoints().begin(), like_.endpoints().end());
-    for (NodeView& member : members_) {
+    for (blocking::NodeView& member : members_) {
         if (!member.kind.empty() && known_.contains(member.node))
             endpoints.insert(known_[member.node].client);
         member.status.reset();
@@ -94,9 +94,9 @@ const Looks& Looker::look(Duration patience) {
         member.connected = false;
     }
     try {
-        Client client(std::ranges::to<std::vector>(endpoints), patience, like_.key(),
-                      like_.context());
-        members_ = survey(client, patience);
+        blocking::Client client(std::ranges::to<std::vector>(endpoints), patience, like_.key(),
+                                like_.context());
+        members_ = blocking::survey(client, patience);
     } catch (const std::exception& failure) {  // also of libzmq, when files run out
         throw_if_interrupted();
         look.trouble = failure.what();
@@ -104,7 +104,7 @@ const Looks& Looker::look(Duration patience) {
     return complete(std::move(look), patience);
 }
 
-const Looks& Looker::look_at(std::vector<NodeView> members, Duration patience) {
+const Looks& Looker::look_at(std::vector<blocking::NodeView> members, Duration patience) {
     members_ = std::move(members);
     return complete({.at = steady_now().time_since_epoch()}, patience);
 }
@@ -119,7 +119,7 @@ const Looks& Looker::complete(Look look, Duration patience) {
         throw_if_interrupted();
         look.trouble = failure.what();
     }
-    for (const NodeView& member : members_) {
+    for (const blocking::NodeView& member : members_) {
         const NodeAnswer& vitals =
             answers.try_emplace(member.node, NodeAnswer{.error = look.trouble}).first->second;
         look.nodes.push_back({member, Figures(vitals.value["metrics"].text()), vitals});
@@ -132,16 +132,16 @@ const Looks& Looker::complete(Look look, Duration patience) {
 // A node that has all the clients it can take is not dead.
 void Looker::ask_the_silent(Look& look, Duration patience) try {
     for (const NodeLook& node : look.nodes) {
-        if (node.status) known_[node.node] = static_cast<const NodeView&>(node);
+        if (node.status) known_[node.node] = static_cast<const blocking::NodeView&>(node);
         for (const Value& member : node[Field::members].list())
             if (const std::string client = reachable(member[Field::client].text(), node.client);
                 is_connectable(client))
                 known_.try_emplace(
                     member[Field::node].number(),
-                    NodeView{
+                    blocking::NodeView{
                         .node = member[Field::node].number(), .client = client, .status = member});
     }
-    std::vector<NodeView> silent;
+    std::vector<blocking::NodeView> silent;
     for (const NodeLook& node : look.nodes)
         if (!node.status && known_.contains(node.node)) silent.push_back(known_[node.node]);
     if (silent.empty()) return;
@@ -157,4 +157,4 @@ void Looker::ask_the_silent(Look& look, Duration patience) try {
     throw_if_interrupted();
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

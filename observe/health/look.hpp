@@ -7,20 +7,22 @@
 #include <deque>
 
 #include "messages/protocol/field.hpp"
+#include "node/http/trouble.hpp"
 #include "observe/health/figures.hpp"
 #include "observe/health/questions.hpp"
-#include "observe/health/trouble.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 
 // With both `status` and `reason`, it answers only at its trace port.
-struct NodeLook : NodeView {
+struct NodeLook : blocking::NodeView {
     Figures figures = {};  // empty: `vitals.error` says why
     NodeAnswer vitals = {};
 
     // A field of its STATUS; empty if it does not answer.
     const Value& operator[](Field field) const;
-    NodeHealth health() const { return status ? NodeHealth(*status) : NodeHealth(Value()); }
+    node::NodeHealth health() const {
+        return status ? node::NodeHealth(*status) : node::NodeHealth(Value());
+    }
     // The number of seconds for which the storage actor's current turn has lasted.
     double disk_wait() const { return figures.sum("actor_turn_age_seconds", R"(actor="storage")"); }
     std::string name() const { return "n" + std::to_string(node); }
@@ -59,21 +61,22 @@ struct Looks : std::deque<Look> {
 class Looker {
 public:
     // Uses the endpoints, key and context of `like`, which outlives it.
-    explicit Looker(const Client& like) : like_(like) {}
+    explicit Looker(const blocking::Client& like) : like_(like) {}
 
     // Adds a look. Each silent port costs up to `patience`. Throws Failure only when interrupted.
     const Looks& look(Duration patience = std::chrono::seconds(1));
     // Adds a look at members that the caller has just surveyed.
-    const Looks& look_at(std::vector<NodeView> members, Duration patience);
+    const Looks& look_at(std::vector<blocking::NodeView> members, Duration patience);
 
 private:
     const Looks& complete(Look look, Duration patience);
     void ask_the_silent(Look& look, Duration patience);
 
-    const Client& like_;
-    std::vector<NodeView> members_;
-    std::map<std::uint64_t, NodeView> known_;  // each member as it last answered, or was described
+    const blocking::Client& like_;
+    std::vector<blocking::NodeView> members_;
+    std::map<std::uint64_t, blocking::NodeView>
+        known_;  // each member as it last answered, or was described
     Looks looks_;
 };
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

@@ -7,11 +7,11 @@
 #include <algorithm>
 #include <map>
 
+#include "base/program/display.hpp"
 #include "messages/protocol/field.hpp"
-#include "observe/health/trouble.hpp"
-#include "toolkit/display.hpp"
+#include "node/http/trouble.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 namespace {
 
 using NodesByValue = std::map<std::string, std::vector<std::uint64_t>>;
@@ -39,7 +39,7 @@ std::map<std::string, std::string> common_options_in(const Value& status) {
 std::vector<Mismatch> mismatches_among(const std::vector<const Value*>& statuses) {
     std::map<std::string, NodesByValue> options;
     for (const Value* status : statuses) {
-        if (NodeHealth(*status).removed) continue;
+        if (node::NodeHealth(*status).removed) continue;
         for (const auto& [name, value] : common_options_in(*status))
             options[name][value].push_back((*status)[Field::node].number());
     }
@@ -57,4 +57,4 @@ std::vector<Mismatch> mismatches_among(const std::vector<const Value*>& statuses
     return mismatches;
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
-#include "messages/protocol/value.hpp"
+#include "base/value.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 
 struct Mismatch {
     std::uint64_t node = 0;  // This node differs from the most common value.
@@ -17,4 +17,4 @@ struct Mismatch {
 // Takes the nodes' replies to STATUS. An option that a node does not report is no mismatch.
 std::vector<Mismatch> mismatches_among(const std::vector<const Value*>& statuses);
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

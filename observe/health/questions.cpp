@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "observe/health/questions.hpp"
 
+#include "base/os/clock.hpp"
+#include "base/program/display.hpp"
+#include "base/program/interrupt.hpp"
+#include "base/program/json.hpp"
+#include "base/program/options.hpp"
 #include "messages/protocol/field.hpp"
 #include "observe/trace/source.hpp"
-#include "os/clock.hpp"
-#include "toolkit/display.hpp"
-#include "toolkit/interrupt.hpp"
-#include "toolkit/json.hpp"
-#include "toolkit/options.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 namespace {
 
 struct AnswerPieces {
@@ -28,14 +28,14 @@ struct AnswerPieces {
 
 }  // namespace
 
-std::map<std::uint64_t, NodeAnswer> ask_nodes(const Client& like,
-                                              const std::vector<NodeView>& nodes,
+std::map<std::uint64_t, NodeAnswer> ask_nodes(const blocking::Client& like,
+                                              const std::vector<blocking::NodeView>& nodes,
                                               const Value::Map& question, Duration patience) {
     const WallTime asked = wall_now();
     TraceSource source(like, {.question = to_json(question)});
     std::map<std::uint64_t, NodeAnswer> answers;
     std::map<std::uint64_t, AnswerPieces> awaited;
-    for (const NodeView& view : nodes) {
+    for (const blocking::NodeView& view : nodes) {
         answers[view.node].error = view.status ? "it runs without --trace" : view.reason;
         if (view.trace().empty()) continue;
         answers[view.node].error = "no answer on its trace port";
@@ -63,11 +63,11 @@ std::uint64_t node_from(std::string_view name) {
     return number_from(name.substr(name.starts_with('n') ? 1 : 0)).value_or(0);
 }
 
-std::vector<NodeView> nodes_named(const std::vector<NodeView>& nodes, std::string_view list,
-                                  std::string_view where) {
-    std::vector<NodeView> named;
+std::vector<blocking::NodeView> nodes_named(const std::vector<blocking::NodeView>& nodes,
+                                            std::string_view list, std::string_view where) {
+    std::vector<blocking::NodeView> named;
     for (const std::string& name : split_list(list)) {
-        const auto found = std::ranges::find(nodes, node_from(name), &NodeView::node);
+        const auto found = std::ranges::find(nodes, node_from(name), &blocking::NodeView::node);
         if (found == nodes.end())
             refuse(where, name, "is not a member", "use a node ID from raftbus status");
         named.push_back(*found);
@@ -76,4 +76,4 @@ std::vector<NodeView> nodes_named(const std::vector<NodeView>& nodes, std::strin
     return named;
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

@@ -6,10 +6,10 @@
 
 #include <map>
 
-#include "messages/types.hpp"
-#include "toolkit/client/survey.hpp"
+#include "base/types.hpp"
+#include "clients/cpp/blocking/survey.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 
 struct NodeAnswer {
     Value value;
@@ -19,14 +19,14 @@ struct NodeAnswer {
 };
 
 // One for each of `nodes`, by id. Throws Failure if the key may not trace.
-std::map<std::uint64_t, NodeAnswer> ask_nodes(const Client& like,
-                                              const std::vector<NodeView>& nodes,
+std::map<std::uint64_t, NodeAnswer> ask_nodes(const blocking::Client& like,
+                                              const std::vector<blocking::NodeView>& nodes,
                                               const Value::Map& question, Duration patience);
 
 // Of "3" or "n3"; 0 if it is neither.
 std::uint64_t node_from(std::string_view name);
 // Those that "1,n3" names. Throws Failure if one is not among them; `where` is for that message.
-std::vector<NodeView> nodes_named(const std::vector<NodeView>& nodes, std::string_view list,
-                                  std::string_view where);
+std::vector<blocking::NodeView> nodes_named(const std::vector<blocking::NodeView>& nodes,
+                                            std::string_view list, std::string_view where);
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

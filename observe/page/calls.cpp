@@ -3,18 +3,18 @@
 
 #include <algorithm>
 
+#include "base/program/options.hpp"
 #include "messages/protocol/field.hpp"
 #include "observe/page/key_history.hpp"
 #include "observe/page/listing.hpp"
-#include "toolkit/options.hpp"
 
-namespace raftbus::cli::page {
+namespace raftbus::observe::page {
 namespace {
 
 // So that the page outlives the node that it was told of.
-std::vector<std::string> all_endpoints(Client& client) {
+std::vector<std::string> all_endpoints(blocking::Client& client) {
     std::vector<std::string> endpoints = client.endpoints();
-    for (const NodeView& view : survey(client, std::chrono::seconds(1)))
+    for (const blocking::NodeView& view : blocking::survey(client, std::chrono::seconds(1)))
         if (view.status && !std::ranges::contains(endpoints, view.client))
             endpoints.push_back(view.client);
     return endpoints;
@@ -38,10 +38,11 @@ std::uint64_t lease_from_text(const Value& text) {
 }
 
 // The requests that are passed on to the cluster.
-constexpr std::pair<std::string_view, Effect> kForwarded[] = {
-    {"GET", Effect::reads},          {"LEASES", Effect::reads},       {"SET", Effect::writes_once},
-    {"DELETE", Effect::writes_once}, {"REVOKE", Effect::writes_once}, {"ELECT", Effect::writes},
-    {"SNAPSHOT", Effect::writes},    {"SCAN", Effect::reads}};
+constexpr std::pair<std::string_view, blocking::Effect> kForwarded[] = {
+    {"GET", blocking::Effect::reads},          {"LEASES", blocking::Effect::reads},
+    {"SET", blocking::Effect::writes_once},    {"DELETE", blocking::Effect::writes_once},
+    {"REVOKE", blocking::Effect::writes_once}, {"ELECT", blocking::Effect::writes},
+    {"SNAPSHOT", blocking::Effect::writes},    {"SCAN", blocking::Effect::reads}};
 
 Value::Map forwarded_fields(const Value& request) {
     Value::Map fields;
@@ -63,7 +64,7 @@ Value::Map forwarded_fields(const Value& request) {
 
 }  // namespace
 
-Calls::Calls(Client& like, bool writes, Faults* faults)
+Calls::Calls(blocking::Client& like, bool writes, Faults* faults)
     : writes_(writes),
       faults_(faults),
       client_(all_endpoints(like), like.timeout(), like.key(), like.context()) {}
@@ -88,11 +89,11 @@ Value Calls::ask_cluster(const Value& request) {
     for (const auto& [name, effect] : kForwarded) {
         if (name != op) continue;
         Value::Map fields = forwarded_fields(request);
-        if (effect != Effect::reads && !writes_)
+        if (effect != blocking::Effect::reads && !writes_)
             throw Failure(Exit::refused, "the web UI is read-only", "run raftbus page --write");
         return client_.call(NativeRequest(std::move(fields)), effect).body;
     }
     throw Failure(Exit::refused, "the web UI is not allowed to send this request");
 }
 
-}  // namespace raftbus::cli::page
+}  // namespace raftbus::observe::page

@@ -6,16 +6,16 @@
 
 #include <mutex>
 
+#include "clients/cpp/blocking/client.hpp"
 #include "observe/page/faults.hpp"
-#include "toolkit/client/client.hpp"
 
-namespace raftbus::cli::page {
+namespace raftbus::observe::page {
 
 class Calls {
 public:
     // Connects with the endpoints and the credential of `like`. `faults` may be null, and must
     // outlive this object. Throws Failure if no node answers.
-    Calls(Client& like, bool writes, Faults* faults);
+    Calls(blocking::Client& like, bool writes, Faults* faults);
 
     // Returns the reply to a request of the web UI. Throws Failure.
     Value call(const Value& request);
@@ -26,7 +26,7 @@ private:
     const bool writes_;
     Faults* const faults_;
     std::mutex mutex_;  // Guards client_.
-    Client client_;
+    blocking::Client client_;
 };
 
-}  // namespace raftbus::cli::page
+}  // namespace raftbus::observe::page

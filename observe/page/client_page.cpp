@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "observe/page/client_page.hpp"
 
-namespace raftbus::cli::page {
+namespace raftbus::observe::page {
 
-ClientPage::ClientPage(Client& like, const Endpoint& at, bool writes, Faults* faults)
+ClientPage::ClientPage(blocking::Client& like, const Endpoint& at, bool writes, Faults* faults)
     : calls_(like, writes, faults),
       gatherer_(feed_, Gatherer::Keys::shown, like.endpoints(), like.key()),
       site_(feed_, {"client", writes, faults != nullptr, std::bind_front(&Calls::call, &calls_)}),
@@ -11,4 +11,4 @@ ClientPage::ClientPage(Client& like, const Endpoint& at, bool writes, Faults* fa
     feed_.after({});  // the first tab also sees what happened before it opened
 }
 
-}  // namespace raftbus::cli::page
+}  // namespace raftbus::observe::page

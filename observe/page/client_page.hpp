@@ -6,7 +6,7 @@
 #include "observe/page/gatherer.hpp"
 #include "observe/page/site.hpp"
 
-namespace raftbus::cli::page {
+namespace raftbus::observe::page {
 
 // Any free port.
 inline const Endpoint kAnyLocalPort{"127.0.0.1", 0};
@@ -14,7 +14,7 @@ inline const Endpoint kAnyLocalPort{"127.0.0.1", 0};
 class ClientPage {
 public:
     // `faults` may be null, and outlives it. Throws Failure if no node answers, or it cannot bind.
-    ClientPage(Client& like, const Endpoint& at, bool writes, Faults* faults);
+    ClientPage(blocking::Client& like, const Endpoint& at, bool writes, Faults* faults);
 
     // Works once.
     std::string link() const { return server_.url() + "#" + site_.ticket(); }
@@ -27,4 +27,4 @@ private:
     http::Server server_;
 };
 
-}  // namespace raftbus::cli::page
+}  // namespace raftbus::observe::page

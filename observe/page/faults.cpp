@@ -5,16 +5,16 @@
 
 #include <algorithm>
 
-#include "toolkit/options.hpp"
+#include "base/program/options.hpp"
 
-namespace raftbus::cli::page {
+namespace raftbus::observe::page {
 
 using namespace std::chrono_literals;
 
-Faults::Faults(const Client& like, Control control)
+Faults::Faults(const blocking::Client& like, Control control)
     : client_(like.endpoints(), like.timeout(), like.key()),
       control_(std::move(control)),
-      nodes_(survey(client_, like.timeout())) {}
+      nodes_(blocking::survey(client_, like.timeout())) {}
 
 bool Faults::knows(std::string_view command) {
     constexpr std::string_view kNames[] = {"kill", "start",     "pause", "resume",
@@ -36,7 +36,7 @@ void Faults::cause(std::string_view line) {
                "use kill 2, cut 1|2,3, slow-disk 3 300ms, or heal");
     if (command == "heal") return heal();
     if (command == "cut") return cut(words[1]);
-    for (const NodeView& node : nodes_named(nodes_, words[1], command)) {
+    for (const blocking::NodeView& node : nodes_named(nodes_, words[1], command)) {
         if (command == "slow-disk") {
             const auto delay = duration_from(words[2], 1ms);
             if (!delay || *delay > 10s)
@@ -54,34 +54,35 @@ void Faults::cause(std::string_view line) {
 void Faults::cut(std::string_view groups) {
     std::map<std::uint64_t, std::string> group_of;  // those that are not named form one more
     for (const std::string& group : split(groups, '|'))
-        for (const NodeView& node : nodes_named(nodes_, group, "cut")) group_of[node.node] = group;
-    for (const NodeView& node : nodes_)
-        for (const NodeView& peer : nodes_)
+        for (const blocking::NodeView& node : nodes_named(nodes_, group, "cut"))
+            group_of[node.node] = group;
+    for (const blocking::NodeView& node : nodes_)
+        for (const blocking::NodeView& peer : nodes_)
             if (peer.node < 64 && group_of[node.node] != group_of[peer.node])
                 deaf_to_[node.node] |= 1ULL << peer.node;
-    for (const NodeView& node : survey(client_, 2s))
+    for (const blocking::NodeView& node : blocking::survey(client_, 2s))
         if (node.status) tell(node, {{"deaf_to", deaf_to_[node.node]}});
 }
 
 void Faults::heal() {
     deaf_to_.clear();
-    for (const NodeView& node : nodes_) {
+    for (const blocking::NodeView& node : nodes_) {
         try {
             control_("resume", node.node);
         } catch (const Failure&) {  // it does not run
             control_("start", node.node);
         }
     }
-    for (const NodeView& node : nodes_) tell(node, {{"deaf_to", 0}, {"sync_us", 0}});
+    for (const blocking::NodeView& node : nodes_) tell(node, {{"deaf_to", 0}, {"sync_us", 0}});
 }
 
-void Faults::tell(const NodeView& node, Value::Map faults) {
+void Faults::tell(const blocking::NodeView& node, Value::Map faults) {
     faults.emplace_back("ask", "faults");
-    const std::vector<NodeView> one =
+    const std::vector<blocking::NodeView> one =
         node.status ? std::vector{node}
-                    : nodes_named(survey(client_, 2s), std::to_string(node.node), "node");
+                    : nodes_named(blocking::survey(client_, 2s), std::to_string(node.node), "node");
     const std::string error = ask_nodes(client_, one, faults, client_.timeout())[node.node].error;
     if (!error.empty()) throw Failure(Exit::refused, fmt::format("n{}: {}", node.node, error));
 }
 
-}  // namespace raftbus::cli::page
+}  // namespace raftbus::observe::page

@@ -9,7 +9,7 @@
 
 #include "observe/health/questions.hpp"
 
-namespace raftbus::cli::page {
+namespace raftbus::observe::page {
 
 inline constexpr std::string_view kFaultCommands =
     "kill 2               kill a node, as in a crash\n"
@@ -25,7 +25,7 @@ public:
     using Control = std::function<void(const std::string& action, std::uint64_t node)>;
 
     // Throws Failure if no node answers.
-    Faults(const Client& like, Control control);
+    Faults(const blocking::Client& like, Control control);
 
     static bool knows(std::string_view command);
     // One of kFaultCommands. Throws Failure.
@@ -34,13 +34,13 @@ public:
 private:
     void cut(std::string_view groups);
     void heal();
-    void tell(const NodeView& node, Value::Map faults);
+    void tell(const blocking::NodeView& node, Value::Map faults);
 
     std::mutex mutex_;
-    Client client_;
+    blocking::Client client_;
     const Control control_;
-    const std::vector<NodeView> nodes_;               // as at the start
+    const std::vector<blocking::NodeView> nodes_;     // as at the start
     std::map<std::uint64_t, std::uint64_t> deaf_to_;  // by node, a bit for each peer
 };
 
-}  // namespace raftbus::cli::page
+}  // namespace raftbus::observe::page

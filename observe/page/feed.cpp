@@ -5,18 +5,18 @@
 
 #include <algorithm>
 
+#include "base/os/clock.hpp"
+#include "base/program/display.hpp"
+#include "base/program/json.hpp"
+#include "base/program/options.hpp"
 #include "messages/protocol/field.hpp"
 #include "messages/text.hpp"
 #include "observe/health/busiest.hpp"
 #include "observe/health/diagnosis.hpp"
 #include "observe/trace/draw.hpp"
 #include "observe/trace/names.hpp"
-#include "os/clock.hpp"
-#include "toolkit/display.hpp"
-#include "toolkit/json.hpp"
-#include "toolkit/options.hpp"
 
-namespace raftbus::cli::page {
+namespace raftbus::observe::page {
 namespace {
 
 constexpr Duration kKept = std::chrono::seconds(60);
@@ -146,4 +146,4 @@ void Feed::pause(const std::stop_token& stop, Duration time) {
     asked_.wait_for(lock, stop, time, [] { return false; });
 }
 
-}  // namespace raftbus::cli::page
+}  // namespace raftbus::observe::page

@@ -13,7 +13,7 @@
 #include "messages/trace.hpp"
 #include "observe/page/trends.hpp"
 
-namespace raftbus::cli::page {
+namespace raftbus::observe::page {
 
 inline constexpr Duration kFrameEvery = std::chrono::milliseconds(500);
 
@@ -54,4 +54,4 @@ private:
     std::map<std::uint64_t, std::shared_ptr<const std::string>> frames_;  // by id
 };
 
-}  // namespace raftbus::cli::page
+}  // namespace raftbus::observe::page

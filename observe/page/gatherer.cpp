@@ -3,21 +3,21 @@
 
 #include <set>
 
+#include "base/os/clock.hpp"
+#include "base/os/thread.hpp"
 #include "messages/text.hpp"
 #include "observe/trace/draw.hpp"
 #include "observe/trace/housekeeping.hpp"
 #include "observe/trace/names.hpp"
 #include "observe/trace/source.hpp"
-#include "os/clock.hpp"
-#include "os/thread.hpp"
 
-namespace raftbus::cli::page {
+namespace raftbus::observe::page {
 namespace {
 
 // The events of elections, or all others: each has a rate of its own.
 class Tap {
 public:
-    Tap(const Client& like, bool elections) : like_(like), query_(query(elections)) {}
+    Tap(const blocking::Client& like, bool elections) : like_(like), query_(query(elections)) {}
 
     void drain(const Look& look, Happenings& into) {
         if (!source_ || std::exchange(refused_, false)) source_.emplace(like_, query_);
@@ -62,7 +62,7 @@ private:
         return query;
     }
 
-    const Client& like_;
+    const blocking::Client& like_;
     const TraceQuery query_;
     std::optional<TraceSource> source_;
     bool refused_ = false;
@@ -88,7 +88,7 @@ void drop_frames_of_polls(std::vector<TraceEvent>& events) {
 }  // namespace
 
 Gatherer::Gatherer(Feed& feed, Keys keys, std::vector<std::string> endpoints, auth::ClientKey key,
-                   SharedContext context)
+                   blocking::SharedContext context)
     : feed_(feed),
       keys_(keys),
       client_(std::move(endpoints), kFrameEvery, std::move(key), std::move(context)),
@@ -135,4 +135,4 @@ void Gatherer::gather(Looker& looker, const std::stop_token& stop) {
     }
 }
 
-}  // namespace raftbus::cli::page
+}  // namespace raftbus::observe::page

@@ -9,7 +9,7 @@
 
 #include "observe/page/feed.hpp"
 
-namespace raftbus::cli::page {
+namespace raftbus::observe::page {
 
 class Gatherer {
 public:
@@ -20,7 +20,7 @@ public:
     enum class Keys : std::uint8_t { hidden, shown };
 
     Gatherer(Feed& feed, Keys keys, std::vector<std::string> endpoints, auth::ClientKey key = {},
-             SharedContext context = started_context());
+             blocking::SharedContext context = blocking::started_context());
 
 private:
     void gather(Looker& looker, const std::stop_token& stop);
@@ -28,8 +28,8 @@ private:
 
     Feed& feed_;
     const Keys keys_;
-    const Client client_;
+    const blocking::Client client_;
     std::jthread thread_;
 };
 
-}  // namespace raftbus::cli::page
+}  // namespace raftbus::observe::page

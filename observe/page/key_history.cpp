@@ -3,12 +3,12 @@
 
 #include <deque>
 
+#include "clients/cpp/blocking/survey.hpp"
+#include "clients/cpp/blocking/watch_feed.hpp"
 #include "messages/protocol/field.hpp"
 #include "observe/page/listing.hpp"
-#include "toolkit/client/survey.hpp"
-#include "toolkit/client/watch_feed.hpp"
 
-namespace raftbus::cli::page {
+namespace raftbus::observe::page {
 namespace {
 
 constexpr std::uint64_t kChangesOfAPage = 20;
@@ -54,10 +54,10 @@ Value change_record(const Value& event, const HistoryRequest& wanted) {
 
 // Returns the revisions that the Raft logs may add to the page. `from_history` is false if the page
 // is empty because HISTORY was refused.
-RevisionSpan span_in_logs(Client& client, const HistoryRequest& wanted, const ChangesPage& page,
-                          bool from_history) {
+RevisionSpan span_in_logs(blocking::Client& client, const HistoryRequest& wanted,
+                          const ChangesPage& page, bool from_history) {
     RevisionSpan span;
-    for (const NodeView& view : survey(client, std::chrono::seconds(1))) {
+    for (const blocking::NodeView& view : blocking::survey(client, std::chrono::seconds(1))) {
         if (!view.status) continue;
         span.first = std::max(span.first, (*view.status)[Field::first].number());
         span.last = std::max(span.last, (*view.status)[Field::applied].number());
@@ -71,12 +71,12 @@ RevisionSpan span_in_logs(Client& client, const HistoryRequest& wanted, const Ch
 
 // Fills the page with the newest changes of the span. A watch replays the logs, for at most the
 // client's timeout. Throws ChangesGone if a watch cannot start at the span's first revision.
-ChangesPage with_changes_in_logs(Client& client, const HistoryRequest& wanted, ChangesPage page,
-                                 RevisionSpan span) {
-    using Clock = WatchFeed::Clock;
-    const WatchTarget target{
+ChangesPage with_changes_in_logs(blocking::Client& client, const HistoryRequest& wanted,
+                                 ChangesPage page, RevisionSpan span) {
+    using Clock = blocking::WatchFeed::Clock;
+    const blocking::WatchTarget target{
         .key = wanted.key, .from = span.first, .progress_ms = kReplayProgressEvery.count()};
-    WatchFeed watch(client, target, [](std::string_view) {});
+    blocking::WatchFeed watch(client, target, [](std::string_view) {});
     const Clock::time_point end = Clock::now() + client.timeout();
     std::deque<Value> older;
     while (watch.position().from <= span.last && Clock::now() < end) {
@@ -97,22 +97,24 @@ ChangesPage with_changes_in_logs(Client& client, const HistoryRequest& wanted, C
 
 // Returns the oldest revision from `from` on at which a watch can start. STATUS does not report it:
 // a COMPACT or a restore forbids revisions that the logs still contain.
-std::uint64_t first_watchable(const Client& like, const std::string& key, std::uint64_t from) {
+std::uint64_t first_watchable(const blocking::Client& like, const std::string& key,
+                              std::uint64_t from) {
     // If the node accepts the watch, the watch ends with this client's connection.
-    Client probe(like.endpoints(), like.timeout(), like.key(), like.context());
-    const Reply reply = probe.call(client::Watch{.key = key, .from = from}, Effect::reads);
+    blocking::Client probe(like.endpoints(), like.timeout(), like.key(), like.context());
+    const blocking::Reply reply =
+        probe.call(client::Watch{.key = key, .from = from}, blocking::Effect::reads);
     return std::max(from, reply.body[Field::first].number());
 }
 
 }  // namespace
 
-Value key_history(Client& client, const Value& call) {
+Value key_history(blocking::Client& client, const Value& call) {
     const HistoryRequest wanted{std::string(call[Field::key].text()), call[Field::at].number(),
                                 call["value_bytes"].number()};
     const client::History request{.get = {.key = wanted.key, .as_of = LogIndex(wanted.at)},
                                   .limit = kChangesOfAPage};
-    const Reply reply = client.call(request, Effect::reads);
-    if (!reply.ok() && exit_of(reply.body) != Exit::refused) succeeded(reply);
+    const blocking::Reply reply = client.call(request, blocking::Effect::reads);
+    if (!reply.ok() && blocking::exit_of(reply.body) != Exit::refused) blocking::succeeded(reply);
     ChangesPage page{.source = "history",
                      .from = reply.body[Field::first].number(),
                      .more = reply.body[Field::more].is_true()};
@@ -125,7 +127,7 @@ Value key_history(Client& client, const Value& call) {
     for (int attempt = 0; attempt < kReplayAttempts && span.first <= span.last; ++attempt) {
         try {
             return with_changes_in_logs(client, wanted, page, span).record();
-        } catch (const ChangesGone&) {
+        } catch (const blocking::ChangesGone&) {
             span.first = first_watchable(client, wanted.key, span.first);
         } catch (const Failure&) {
             if (!reply.ok()) throw;
@@ -137,4 +139,4 @@ Value key_history(Client& client, const Value& call) {
     return page.record();
 }
 
-}  // namespace raftbus::cli::page
+}  // namespace raftbus::observe::page

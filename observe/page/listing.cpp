@@ -4,10 +4,10 @@
 #include <algorithm>
 #include <optional>
 
+#include "base/os/clock.hpp"
 #include "messages/protocol/field.hpp"
-#include "os/clock.hpp"
 
-namespace raftbus::cli::page {
+namespace raftbus::observe::page {
 namespace {
 
 // Returns the least key above all keys with this prefix, or nothing if there is no such key.
@@ -151,4 +151,4 @@ Blob head_of(std::string_view value, std::size_t bytes) {
     return {std::string(value.substr(0, bytes))};
 }
 
-}  // namespace raftbus::cli::page
+}  // namespace raftbus::observe::page

@@ -9,10 +9,10 @@
 #include <chrono>
 #include <functional>
 
+#include "base/value.hpp"
 #include "messages/protocol/request_encoding.hpp"
-#include "messages/protocol/value.hpp"
 
-namespace raftbus::cli::page {
+namespace raftbus::observe::page {
 
 // Sends a read, and returns its successful reply. Throws Failure otherwise.
 using Read = std::function<Value(NativeRequest)>;
@@ -39,4 +39,4 @@ Value count_keys(const Read& read, const Value& request, const ListingLimits& li
 // Returns at most `bytes` bytes from the start of the value, without splitting a UTF-8 character.
 Blob head_of(std::string_view value, std::size_t bytes);
 
-}  // namespace raftbus::cli::page
+}  // namespace raftbus::observe::page

@@ -3,14 +3,14 @@
 
 #include <map>
 
+#include "base/os/clock.hpp"
+#include "base/program/json.hpp"
+#include "messages/auth/curve.hpp"
 #include "messages/protocol/field.hpp"
 #include "observe/page/calls.hpp"
 #include "observe/page/gatherer.hpp"
-#include "os/clock.hpp"
-#include "os/curve.hpp"
-#include "toolkit/json.hpp"
 
-namespace raftbus::cli::page {
+namespace raftbus::observe::page {
 namespace {
 
 using namespace std::chrono_literals;
@@ -47,8 +47,8 @@ Result<auth::ClientKey> key_in(std::string text, const std::string& server_key) 
 class Login::User {
 public:
     // Throws Failure if the node refuses the credential, or does not answer.
-    User(const std::string& endpoint, const auth::ClientKey& key, const SharedContext& context,
-         const Trends& of_node)
+    User(const std::string& endpoint, const auth::ClientKey& key,
+         const blocking::SharedContext& context, const Trends& of_node)
         : client_({endpoint}, kUserTimeout, key, context),
           name_(client_.ask(client::Status{})[Field::user].text()),
           calls_(client_, true, nullptr),
@@ -68,9 +68,10 @@ public:
     bool is_honoured() {
         const std::unique_lock lock(mutex_, std::try_to_lock);
         if (!lock || steady_now() < check_at_) return honoured_;
-        const Answer answer = client_.ask_each(client_.endpoints(), client::Status{}, 2s).at(0);
+        const blocking::Answer answer =
+            client_.ask_each(client_.endpoints(), client::Status{}, 2s).at(0);
         if (answer.unauthorized ||
-            (answer.reply && answer.reply->error() == ErrorCode::unauthorized))
+            (answer.reply && answer.reply->error() == client::ErrorCode::unauthorized))
             honoured_ = false;
         check_at_ = steady_now() + kCredentialCheckEvery;
         return honoured_;
@@ -83,7 +84,7 @@ public:
 
 private:
     std::mutex mutex_;  // It guards client_ and check_at_.
-    Client client_;
+    blocking::Client client_;
     Moment check_at_ = steady_now() + kCredentialCheckEvery;
     std::atomic<bool> honoured_{true};
     const std::string name_;
@@ -173,4 +174,4 @@ void Login::end_sessions(const std::function<bool(const Session&)>& ends) {
             ended.splice(ended.end(), sessions_, session);
 }
 
-}  // namespace raftbus::cli::page
+}  // namespace raftbus::observe::page

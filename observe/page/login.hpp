@@ -7,10 +7,10 @@
 
 #include <list>
 
+#include "clients/cpp/blocking/client.hpp"
 #include "observe/page/site.hpp"
-#include "toolkit/client/client.hpp"
 
-namespace raftbus::cli::page {
+namespace raftbus::observe::page {
 
 class Login {
 public:
@@ -41,7 +41,7 @@ private:
     const std::string endpoint_, server_key_;
     const std::size_t users_max_;
     const Trends& of_node_;
-    const SharedContext context_ = started_context();
+    const blocking::SharedContext context_ = blocking::started_context();
     Feed no_feed_;
     Site entrance_{no_feed_, {.mode = "login"}};  // It serves the HTML.
     std::timed_mutex logging_in_;  // Logins take turns, so they cannot occupy every worker.
@@ -49,4 +49,4 @@ private:
     std::list<Session> sessions_;  // The session that was used last comes first.
 };
 
-}  // namespace raftbus::cli::page
+}  // namespace raftbus::observe::page

@@ -3,10 +3,10 @@
 
 #include <condition_variable>
 
-#include "os/clock.hpp"
-#include "os/thread.hpp"
+#include "base/os/clock.hpp"
+#include "base/os/thread.hpp"
 
-namespace raftbus::cli::page {
+namespace raftbus::observe::page {
 
 Sampler::Sampler(std::function<NodeLook()> measure)
     : thread_([this, measure = std::move(measure)](const std::stop_token& stop) {
@@ -25,4 +25,4 @@ Sampler::Sampler(std::function<NodeLook()> measure)
           }
       }) {}
 
-}  // namespace raftbus::cli::page
+}  // namespace raftbus::observe::page

@@ -9,7 +9,7 @@
 
 #include "observe/page/trends.hpp"
 
-namespace raftbus::cli::page {
+namespace raftbus::observe::page {
 
 class Sampler {
 public:
@@ -22,4 +22,4 @@ private:
     std::jthread thread_;
 };
 
-}  // namespace raftbus::cli::page
+}  // namespace raftbus::observe::page

@@ -5,9 +5,9 @@
 
 #include <random>
 
-#include "toolkit/json.hpp"
+#include "base/program/json.hpp"
 
-namespace raftbus::cli::page {
+namespace raftbus::observe::page {
 
 std::string draw_secret() {
     std::random_device device("/dev/urandom");
@@ -85,4 +85,4 @@ std::string Site::ticket() const {
     return ticket_;
 }
 
-}  // namespace raftbus::cli::page
+}  // namespace raftbus::observe::page

@@ -4,10 +4,10 @@
 // Owns: the tokens. Must not know: what is in the frames, or what a call does.
 #pragma once
 
+#include "base/net/http_server.hpp"
 #include "observe/page/feed.hpp"
-#include "observe/page/server.hpp"
 
-namespace raftbus::cli::page {
+namespace raftbus::observe::page {
 
 // The files of web/ as one. The build makes it.
 extern const std::string_view kHtml;
@@ -47,4 +47,4 @@ private:
     std::string ticket_;
 };
 
-}  // namespace raftbus::cli::page
+}  // namespace raftbus::observe::page

@@ -5,10 +5,10 @@
 #include <cmath>
 #include <utility>
 
+#include "base/program/json.hpp"
 #include "messages/protocol/field.hpp"
-#include "toolkit/json.hpp"
 
-namespace raftbus::cli::page {
+namespace raftbus::observe::page {
 
 Value::Map measures_of(const NodeLook& node, const Look& now, const Look* before) {
     Value::Map measures;
@@ -72,4 +72,4 @@ std::string Trends::after(Duration time) const {
     return json + "]";
 }
 
-}  // namespace raftbus::cli::page
+}  // namespace raftbus::observe::page

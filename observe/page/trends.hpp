@@ -9,7 +9,7 @@
 
 #include "observe/health/look.hpp"
 
-namespace raftbus::cli::page {
+namespace raftbus::observe::page {
 
 inline constexpr Duration kSampleEvery = std::chrono::seconds(10);
 inline constexpr Duration kSamplesKept = std::chrono::hours(3);
@@ -38,4 +38,4 @@ private:
     std::map<Duration, std::string> samples_;  // JSON objects, by Look::at.
 };
 
-}  // namespace raftbus::cli::page
+}  // namespace raftbus::observe::page

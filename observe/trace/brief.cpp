@@ -6,13 +6,13 @@
 
 #include <algorithm>
 
+#include "base/program/display.hpp"
+#include "base/program/terminal/flow.hpp"
 #include "messages/text.hpp"
 #include "observe/trace/filter.hpp"
 #include "observe/trace/names.hpp"
-#include "toolkit/display.hpp"
-#include "toolkit/terminal/flow.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 namespace {
 
 enum class FieldForm {
@@ -275,4 +275,4 @@ bool SideSteps::includes(const TraceEvent& event) {
                          : fields_by_name(details_of(event))["batches"] == "[]";
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

@@ -9,11 +9,11 @@
 #include <string>
 #include <vector>
 
+#include "base/program/output.hpp"
 #include "messages/trace.hpp"
 #include "observe/trace/draw.hpp"
-#include "toolkit/output.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 
 // True on a terminal, unless the user has chosen a format with -o.
 bool prefers_brief(const Output& output);
@@ -71,4 +71,4 @@ private:
     std::set<RequestId> sessions_;
 };
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

@@ -7,7 +7,7 @@
 
 #include "observe/trace/draw.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 namespace {
 
 // The shortest time that a message seemed to take between the reference node and another, in each
@@ -59,4 +59,4 @@ std::int64_t TraceClock::largest_shift_us() const {
     return largest;
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

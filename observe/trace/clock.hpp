@@ -8,7 +8,7 @@
 
 #include "messages/trace.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 
 // Reads events' times on the reference node's wall clock. Another node's clock is corrected only if
 // a message seems to arrive before it was sent: it is shifted by half the difference between the
@@ -25,4 +25,4 @@ private:
     std::map<NodeId, std::int64_t> shifts_us_;  // to be subtracted
 };
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

@@ -9,14 +9,14 @@
 #include <ranges>
 #include <set>
 
+#include "base/program/display.hpp"
+#include "base/program/terminal/flow.hpp"
 #include "messages/text.hpp"
 #include "observe/trace/brief.hpp"
 #include "observe/trace/draw.hpp"
 #include "observe/trace/names.hpp"
-#include "toolkit/display.hpp"
-#include "toolkit/terminal/flow.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 namespace {
 
 struct Strokes {
@@ -188,4 +188,4 @@ std::string draw_brief_diagram(const Output& output, const std::vector<TraceEven
     return text + ladder_legend(rows);
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

@@ -7,10 +7,10 @@
 #include <string>
 #include <vector>
 
+#include "base/program/output.hpp"
 #include "messages/trace.hpp"
-#include "toolkit/output.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 
 // What a line of the diagram begins with.
 using TimeText = std::function<std::string(const TraceEvent&)>;
@@ -26,4 +26,4 @@ std::string draw_diagram(const Output& output, const std::vector<TraceEvent>& ev
 std::string draw_ladder(const Output& output, const std::vector<TraceEvent>& events);
 std::string draw_brief_diagram(const Output& output, const std::vector<TraceEvent>& events);
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

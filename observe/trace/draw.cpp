@@ -6,13 +6,14 @@
 #include <algorithm>
 #include <ctime>
 
+#include "base/program/display.hpp"
+#include "base/program/options.hpp"
 #include "messages/text.hpp"
+#include "node/trace_file.hpp"
 #include "observe/trace/brief.hpp"
 #include "observe/trace/names.hpp"
-#include "toolkit/display.hpp"
-#include "toolkit/options.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 namespace {
 
 constexpr std::size_t kActorColumns = 13;
@@ -131,15 +132,6 @@ std::string whole_text(const TraceEvent& event) {
     return text;
 }
 
-Value::Map fact_fields(const MarkFacts& facts) {
-    Value::Map fields{{"protocol", facts.sender.protocol}, {"client", facts.sender.address},
-                      {"user", facts.sender.user},         {"error", facts.error},
-                      {"explanation", facts.explanation},  {"subject", facts.subject}};
-    std::erase_if(fields, [](const auto& field) { return field.second.text().empty(); });
-    if (facts.revision != 0) fields.emplace_back("revision", facts.revision);
-    return fields;
-}
-
 Value event_record(const TraceEvent& event) {
     Value::Map record{
         {"node", std::uint64_t(event.node.value)},
@@ -157,8 +149,8 @@ Value event_record(const TraceEvent& event) {
         {"bytes", event.bytes},
         {"took_us", event.took_us == kTookUnknown ? Value() : Value(event.took_us)},
         {"text", event.text}};
-    std::ranges::move(fact_fields(event.facts), std::back_inserter(record));
+    std::ranges::move(node::fact_fields(event.facts), std::back_inserter(record));
     return record;
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

@@ -4,10 +4,10 @@
 
 #include <string>
 
+#include "base/program/output.hpp"
 #include "messages/trace.hpp"
-#include "toolkit/output.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 
 // Identifies a message in ordered containers.
 using MessageKey = std::pair<Address, std::uint64_t>;
@@ -31,8 +31,6 @@ std::vector<std::string> fact_words(const TraceEvent& event);
 // Returns the event's text, followed by those words.
 std::string whole_text(const TraceEvent& event);
 
-// Returns the facts that the event has, except its keys, under their names in JSON.
-Value::Map fact_fields(const MarkFacts& facts);
 Value event_record(const TraceEvent& event);
 
 // The colour of an actor, the same everywhere.
@@ -41,4 +39,4 @@ Colour colour_of(ActorName actor);
 // An event's text without the message's name at its front.
 std::string_view details_of(const TraceEvent& event);
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

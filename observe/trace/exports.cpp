@@ -8,15 +8,15 @@
 #include <ranges>
 #include <set>
 
-#include "messages/check.hpp"
+#include "base/check.hpp"
+#include "base/program/display.hpp"
+#include "base/program/json.hpp"
 #include "messages/text.hpp"
 #include "observe/trace/brief.hpp"
 #include "observe/trace/clock.hpp"
 #include "observe/trace/draw.hpp"
-#include "toolkit/display.hpp"
-#include "toolkit/json.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 namespace {
 
 Address place_of(const TraceEvent& event) {
@@ -254,4 +254,4 @@ std::string as_otlp(const std::vector<TraceEvent>& events, RequestId request) {
     return to_json(Value::Map{{"resourceSpans", nodes}}) + "\n";
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

@@ -8,10 +8,10 @@
 #include <string>
 #include <vector>
 
+#include "base/program/output.hpp"
 #include "messages/trace.hpp"
-#include "toolkit/output.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 
 // Each message below its cause. Only a cause with several effects indents them.
 std::string as_tree(const std::vector<TraceEvent>& events);
@@ -27,4 +27,4 @@ std::string as_perfetto(const std::vector<TraceEvent>& events);
 // at least one event (CHECKed).
 std::string as_otlp(const std::vector<TraceEvent>& events, RequestId request);
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

@@ -6,7 +6,7 @@
 
 #include "observe/trace/names.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 
 std::vector<TraceEvent> FailedRequests::add(const TraceEvent& event) {
     if (!event.request) return {};
@@ -25,4 +25,4 @@ std::vector<TraceEvent> FailedRequests::add(const TraceEvent& event) {
     return events;
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

@@ -7,7 +7,7 @@
 
 #include "messages/trace.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 
 // Holds the events of each request until its reply shows whether it has failed.
 //
@@ -25,4 +25,4 @@ private:
     std::size_t taken_ = 0;  // The number of events that newer_ has taken.
 };
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

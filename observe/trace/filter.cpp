@@ -8,15 +8,15 @@
 #include <algorithm>
 #include <functional>
 
+#include "base/program/display.hpp"
+#include "base/suggest.hpp"
 #include "messages/protocol/errors.hpp"
 #include "messages/protocol/protocol.hpp"
 #include "messages/protocol/traced_keys.hpp"
-#include "messages/suggest.hpp"
 #include "messages/text.hpp"
 #include "observe/health/questions.hpp"
-#include "toolkit/display.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 namespace {
 
 // What is sent all the time, even while nothing happens.
@@ -261,4 +261,4 @@ bool TraceFilter::of_wanted_request(const TraceEvent& event) {
     return request_.matches(event.request) || requests_.contains(event.request);
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

@@ -8,11 +8,11 @@
 #include <string_view>
 #include <vector>
 
+#include "base/program/options.hpp"
 #include "messages/trace.hpp"
 #include "observe/trace/names.hpp"
-#include "toolkit/options.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 
 // Matches as fnmatch(3) does. A backslash is an ordinary character, because traces print \xNN.
 bool matches_glob(std::string_view text, std::string_view pattern);
@@ -76,4 +76,4 @@ private:
     bool heartbeats_ = false;
 };
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

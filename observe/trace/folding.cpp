@@ -10,7 +10,7 @@
 #include "messages/text.hpp"
 #include "observe/trace/brief.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 namespace {
 
 constexpr Duration kFirstCountAfter = std::chrono::seconds(2);
@@ -92,4 +92,4 @@ std::vector<Folding::Count> Folding::take_all() {
     return std::exchange(due_, {});
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

@@ -10,7 +10,7 @@
 #include "messages/trace.hpp"
 #include "observe/trace/draw.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 
 // Recognizes the messages whose brief line would differ from a recent line only in its time. The
 // effect of a new message is new as well, and so is every change of a connection. A failure
@@ -55,4 +55,4 @@ private:
     std::vector<Count> due_;
 };
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

@@ -5,7 +5,7 @@
 
 #include "observe/trace/filter.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 namespace {
 
 constexpr std::string_view kHousekeepingTypes[] = {
@@ -78,4 +78,4 @@ bool Housekeeping::includes(const TraceEvent& event) {
     return true;
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

@@ -12,7 +12,7 @@
 #include "messages/trace.hpp"
 #include "observe/trace/draw.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 
 class Housekeeping {
 public:
@@ -28,4 +28,4 @@ private:
     std::set<RequestId> polls_;             // STATUS and KEEPALIVE requests that have no reply yet
 };
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

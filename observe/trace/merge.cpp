@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "observe/trace/merge.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 namespace {
 // A number far below the others comes from a new process, and is not a late event.
 constexpr std::uint64_t kLate = 1000;
@@ -63,4 +63,4 @@ OrderedEvent TraceMerge::take_from(Stream& stream) {
     return ordered;
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

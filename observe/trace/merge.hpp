@@ -17,7 +17,7 @@
 #include "messages/trace.hpp"
 #include "observe/trace/draw.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 
 struct OrderedEvent {
     TraceEvent event;
@@ -57,4 +57,4 @@ private:
     std::multiset<MessageKey> sent_held_;  // messages whose `sent` event is held
 };
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

@@ -6,12 +6,12 @@
 #include <algorithm>
 #include <cctype>
 
+#include "base/program/options.hpp"
+#include "base/suggest.hpp"
 #include "messages/protocol/protocol.hpp"
-#include "messages/suggest.hpp"
 #include "messages/text.hpp"
-#include "toolkit/options.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 namespace {
 
 // The low half of a request's number counts the requests of one run.
@@ -83,4 +83,4 @@ std::string RequestName::text() const {
     return is_short_ ? short_request_text(id_) : to_text(id_);
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

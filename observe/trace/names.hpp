@@ -9,7 +9,7 @@
 
 #include "messages/trace.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 
 inline constexpr std::string_view kMarkEventType = "Mark";
 
@@ -54,4 +54,4 @@ private:
     bool is_short_ = false;
 };
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

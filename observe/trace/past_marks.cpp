@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 namespace {
 
 // All events of one turn have the same time. A mark follows the message that began its turn, and
@@ -42,4 +42,4 @@ bool insert_past_marks(std::vector<TraceEvent>& events, const Value& answer, std
     return complete_since_us <= std::max<std::int64_t>(begin_us, 0);
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

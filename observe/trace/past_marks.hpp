@@ -4,10 +4,10 @@
 
 #include <vector>
 
-#include "messages/protocol/value.hpp"
+#include "base/value.hpp"
 #include "messages/trace.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 
 // `events` are one node's answer to a query for the last `past_us`, and end with its Progress
 // event. `answer` is that node's answer to the question `marks`. Inserts the marks of the same
@@ -16,4 +16,4 @@ namespace raftbus::cli {
 bool insert_past_marks(std::vector<TraceEvent>& events, const Value& answer, std::uint64_t past_us,
                        bool only_failures);
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

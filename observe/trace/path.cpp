@@ -8,6 +8,8 @@
 #include <map>
 #include <set>
 
+#include "base/program/display.hpp"
+#include "base/program/terminal/flow.hpp"
 #include "messages/protocol/errors.hpp"
 #include "messages/text.hpp"
 #include "observe/trace/brief.hpp"
@@ -15,10 +17,8 @@
 #include "observe/trace/draw.hpp"
 #include "observe/trace/names.hpp"
 #include "observe/trace/stall.hpp"
-#include "toolkit/display.hpp"
-#include "toolkit/terminal/flow.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 namespace {
 
 // The two records of one message.
@@ -481,4 +481,4 @@ std::string draw_brief_path(const Output& output, const TracePath& path) {
     return text;
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

@@ -10,10 +10,10 @@
 #include <string>
 #include <vector>
 
+#include "base/program/output.hpp"
 #include "messages/trace.hpp"
-#include "toolkit/output.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 
 // One message, or one mark of an actor.
 struct Hop {
@@ -53,4 +53,4 @@ std::string draw_path(const Output& output, const TracePath& path);
 // The form for terminals (brief.hpp). It omits minor steps and fields, but no part of a key.
 std::string draw_brief_path(const Output& output, const TracePath& path);
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

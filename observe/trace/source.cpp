@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "observe/trace/source.hpp"
 
+#include "base/endpoint.hpp"
+#include "base/os/monitor.hpp"
+#include "base/os/tcp_probe.hpp"
+#include "base/program/failure.hpp"
+#include "base/program/ids.hpp"
 #include "clients/cpp/core/endpoints.hpp"
-#include "messages/endpoint.hpp"
-#include "os/curve.hpp"
-#include "os/monitor.hpp"
-#include "os/tcp_probe.hpp"
-#include "toolkit/failure.hpp"
-#include "toolkit/ids.hpp"
+#include "messages/auth/curve.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 namespace {
 
 constexpr int kEventsWaitingMax = 100'000;  // more are dropped, and show as a gap
@@ -20,7 +20,7 @@ constexpr std::size_t kBurstMax = 10'000;  // returned by one call
 
 }  // namespace
 
-TraceSource::TraceSource(const Client& like, TraceQuery query)
+TraceSource::TraceSource(const blocking::Client& like, TraceQuery query)
     : context_(like.context()),
       subscriber_(*context_, zmq::socket_type::sub),
       refusals_(*context_, zmq::socket_type::pair) {
@@ -70,4 +70,4 @@ std::vector<TraceEvent> TraceSource::receive(std::chrono::milliseconds patience)
     return events;
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

@@ -8,15 +8,15 @@
 #include <vector>
 #include <zmq.hpp>
 
+#include "clients/cpp/blocking/client.hpp"
 #include "messages/trace.hpp"
-#include "toolkit/client/client.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 
 class TraceSource {
 public:
     // Uses the client's key and context.
-    explicit TraceSource(const Client& like, TraceQuery query = {});
+    explicit TraceSource(const blocking::Client& like, TraceQuery query = {});
     ~TraceSource() { zmq_socket_monitor(subscriber_.handle(), nullptr, 0); }
 
     // Sends the query to the endpoint, and again whenever the node comes back. Does nothing if it
@@ -29,10 +29,10 @@ public:
     std::vector<TraceEvent> receive(std::chrono::milliseconds patience);
 
 private:
-    SharedContext context_;
+    blocking::SharedContext context_;
     zmq::socket_t subscriber_;
     zmq::socket_t refusals_;  // its monitor
     std::set<std::string> endpoints_;
 };
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

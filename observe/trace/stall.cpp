@@ -8,7 +8,7 @@
 
 #include "messages/text.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 namespace {
 
 using NodeNames = std::set<std::string>;
@@ -73,4 +73,4 @@ std::string awaited_by(const TracePath& path) {
                        last->type);
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

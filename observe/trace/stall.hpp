@@ -6,9 +6,9 @@
 
 #include "observe/trace/path.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 
 // Returns a phrase such as "a quorum: only n1 has stored the entry". The path must have a hop.
 std::string awaited_by(const TracePath& path);
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

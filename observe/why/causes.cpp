@@ -4,13 +4,13 @@
 
 #include <cmath>
 
+#include "base/reminder.hpp"
 #include "messages/protocol/field.hpp"
 #include "messages/protocol/protocol.hpp"
-#include "messages/reminder.hpp"
 #include "messages/text.hpp"
 #include "observe/why/chain.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 namespace {
 
 using namespace std::chrono_literals;
@@ -263,4 +263,4 @@ Chain why_slow(const Evidence& evidence, NodeId node, const RequestName& request
     return chain;
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

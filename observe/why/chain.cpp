@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 
 void Chain::order_times() {
     // Causes that work together have no order of their own, so the timed ones are sorted.
@@ -26,4 +26,4 @@ void Chain::order_times() {
     }
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

@@ -8,7 +8,7 @@
 #include "observe/trace/names.hpp"
 #include "observe/why/evidence.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 
 // Journals of two nodes agree only this well, and a stall is noticed within it.
 inline constexpr Duration kJournalsApart = std::chrono::milliseconds(100);
@@ -58,4 +58,4 @@ void explain_campaign(const Evidence& evidence, const Clue& campaign, Chain& cha
 // Why a node has lost its leader, or its lead.
 void explain_loss(const Evidence& evidence, const Clue& loss, Chain& chain);
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

@@ -4,12 +4,12 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "base/program/display.hpp"
 #include "messages/protocol/errors.hpp"
 #include "messages/protocol/field.hpp"
 #include "messages/text.hpp"
-#include "toolkit/display.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 namespace {
 
 bool is_such(const Clue& clue, NodeId node, Evidence::Kinds kinds, const Evidence::Test& test) {
@@ -92,4 +92,4 @@ std::vector<NodeId> Evidence::voters() const {
     return voters;
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

@@ -11,7 +11,7 @@
 #include "messages/incident.hpp"
 #include "observe/health/look.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 
 // An incident, with where and when.
 struct Clue : Incident {
@@ -57,8 +57,8 @@ struct Evidence {
     std::vector<NodeId> voters() const;
 };
 
-inline NodeId id_of(const NodeView& view) {
+inline NodeId id_of(const blocking::NodeView& view) {
     return NodeId(static_cast<NodeId::rep>(view.node));
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

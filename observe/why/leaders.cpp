@@ -2,13 +2,13 @@
 // leaders: why a node leads, and why a term began.
 #include <fmt/format.h>
 
+#include "base/reminder.hpp"
 #include "messages/protocol/field.hpp"
-#include "messages/reminder.hpp"
 #include "messages/text.hpp"
-#include "observe/health/trouble.hpp"
+#include "node/http/trouble.hpp"
 #include "observe/why/chain.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 namespace {
 
 using namespace std::chrono_literals;
@@ -183,7 +183,8 @@ void explain_no_leader(const Evidence& evidence, NodeId node, Chain& chain) {
     const Clue* loss = evidence.last(node, kLeaderLosses, now, since);
     for (const NodeId voter : voters) {
         const std::optional<Value>& status = evidence.look_of(voter)->status;
-        const Duration wait = status ? NodeHealth(*status).lease_wait : std::chrono::milliseconds();
+        const Duration wait =
+            status ? node::NodeHealth(*status).lease_wait : std::chrono::milliseconds();
         if (wait.count() == 0) continue;
         const std::string text =
             fmt::format("{} does not vote for another {}: it has promised that for a leader lease",
@@ -360,4 +361,4 @@ Chain why_term(const Evidence& evidence, NodeId node) {
     return chain;
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "actors/replicator/replicator.hpp"
-#include "messages/random.hpp"
+#include "base/random.hpp"
 #include "messages/text.hpp"
 
 namespace raftbus::sim {

@@ -15,8 +15,8 @@
 #include <variant>
 #include <vector>
 
+#include "base/types.hpp"
 #include "messages/local/local.hpp"
-#include "messages/types.hpp"
 
 namespace raftbus::sim {
 

@@ -5,8 +5,8 @@
 // Pictures are frequent here, so that a member which they leave out soon makes a replay differ.
 #pragma once
 
-#include "recording/replay.hpp"
-#include "recording/tape.hpp"
+#include "node/recording/replay.hpp"
+#include "node/recording/tape.hpp"
 #include "sim/world.hpp"
 
 namespace raftbus::sim {

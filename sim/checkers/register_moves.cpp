@@ -4,7 +4,7 @@
 #include <string_view>
 #include <unordered_map>
 
-#include "messages/check.hpp"
+#include "base/check.hpp"
 
 namespace raftbus::sim {
 namespace {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "sim/checkers/role_model.hpp"
 
-#include "storage/kv/commands/command_body.hpp"
+#include "storage/commands/command_body.hpp"
 
 namespace raftbus::sim {
 

@@ -6,7 +6,7 @@
 #include <tuple>
 #include <utility>
 
-#include "messages/check.hpp"
+#include "base/check.hpp"
 #include "sim/checkers/register_moves.hpp"
 
 namespace raftbus::sim {

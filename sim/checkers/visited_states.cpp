@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "messages/random.hpp"
+#include "base/random.hpp"
 
 namespace raftbus::sim {
 

@@ -11,9 +11,9 @@
 #include <string_view>
 #include <variant>
 
+#include "base/value.hpp"
 #include "messages/protocol/errors.hpp"
 #include "messages/protocol/protocol.hpp"
-#include "messages/protocol/value.hpp"
 #include "sim/checkers/history.hpp"
 
 namespace raftbus::sim {

@@ -8,7 +8,7 @@
 
 #include <deque>
 
-#include "messages/random.hpp"
+#include "base/random.hpp"
 #include "sim/clients/etcd_model.hpp"
 #include "sim/clients/etcd_ports.hpp"
 

@@ -8,8 +8,8 @@
 
 #include <deque>
 
-#include "messages/protocol/value.hpp"
-#include "messages/random.hpp"
+#include "base/random.hpp"
+#include "base/value.hpp"
 #include "sim/checkers/role_model.hpp"
 #include "sim/cluster.hpp"
 

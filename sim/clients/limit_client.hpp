@@ -8,7 +8,7 @@
 
 #include <deque>
 
-#include "messages/protocol/value.hpp"
+#include "base/value.hpp"
 #include "sim/cluster.hpp"
 
 namespace raftbus::sim {

@@ -13,7 +13,7 @@
 
 #include <deque>
 
-#include "messages/random.hpp"
+#include "base/random.hpp"
 #include "sim/clients/store_model.hpp"
 #include "sim/cluster.hpp"
 

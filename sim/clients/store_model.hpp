@@ -8,8 +8,8 @@
 #include <map>
 #include <optional>
 
+#include "base/value.hpp"
 #include "messages/protocol/field.hpp"
-#include "messages/protocol/value.hpp"
 
 namespace raftbus::sim {
 

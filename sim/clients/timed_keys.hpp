@@ -13,8 +13,8 @@
 #include <string>
 #include <vector>
 
-#include "messages/random.hpp"
-#include "messages/types.hpp"
+#include "base/random.hpp"
+#include "base/types.hpp"
 
 namespace raftbus::sim {
 

@@ -6,7 +6,7 @@
 // vouched for only by a seal, which a power loss may remove.
 #pragma once
 
-#include "messages/random.hpp"
+#include "base/random.hpp"
 #include "sim/sim_disk.hpp"
 
 namespace raftbus::sim {

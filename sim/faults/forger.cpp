@@ -2,8 +2,8 @@
 #include "sim/faults/forger.hpp"
 
 #include "actors/replicator/replicator.hpp"
-#include "messages/crc32c.hpp"
-#include "storage/kv/commands/command.hpp"
+#include "base/crc32c.hpp"
+#include "storage/commands/command.hpp"
 
 namespace raftbus::sim {
 namespace {

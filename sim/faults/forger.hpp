@@ -8,7 +8,7 @@
 // stop a node nor reach a log.
 #pragma once
 
-#include "messages/random.hpp"
+#include "base/random.hpp"
 #include "sim/cluster.hpp"
 
 namespace raftbus::sim {

@@ -8,7 +8,7 @@
 #include <span>
 #include <utility>
 
-#include "messages/random.hpp"
+#include "base/random.hpp"
 
 namespace raftbus::sim {
 namespace {

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "messages/protocol/value.hpp"
+#include "base/value.hpp"
 #include "sim/cluster.hpp"
 #include "sim/machine/machine_reference.hpp"
 

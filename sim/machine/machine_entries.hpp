@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "messages/random.hpp"
+#include "base/random.hpp"
 #include "storage/machine/machine_image.hpp"
 
 namespace raftbus::sim {

@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <array>
 
+#include "base/random.hpp"
 #include "messages/protocol/protocol.hpp"
-#include "messages/random.hpp"
 #include "storage/machine/machine.hpp"
 
 namespace raftbus::sim {

@@ -3,7 +3,7 @@
 
 #include "sim/cluster.hpp"
 #include "sim/sim_base.hpp"
-#include "storage/kv/commands/command_body.hpp"
+#include "storage/commands/command_body.hpp"
 #include "storage/machine/machine.hpp"
 
 namespace raftbus::sim {

@@ -3,7 +3,7 @@
 
 #include <utility>
 
-#include "messages/check.hpp"
+#include "base/check.hpp"
 #include "sim/clients/client_frames.hpp"
 
 namespace raftbus::sim {

@@ -7,7 +7,7 @@
 #include "messages/protocol/field.hpp"
 #include "messages/protocol/value_codec.hpp"
 #include "sim/clients/client_frames.hpp"
-#include "storage/kv/commands/command.hpp"
+#include "storage/commands/command.hpp"
 
 namespace raftbus::sim {
 namespace {

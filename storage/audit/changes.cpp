@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <charconv>
 
-#include "messages/crc32c.hpp"
+#include "base/crc32c.hpp"
 #include "messages/protocol/protocol.hpp"
 
 namespace raftbus {

@@ -12,7 +12,7 @@
 
 #include "messages/raft/batch.hpp"
 #include "storage/audit/files.hpp"
-#include "storage/kv/commands/changes.hpp"
+#include "storage/commands/changes.hpp"
 
 namespace raftbus {
 

@@ -11,7 +11,7 @@
 #include <fstream>
 #include <map>
 
-#include "messages/crc32c.hpp"
+#include "base/crc32c.hpp"
 #include "messages/protocol/protocol.hpp"
 #include "storage/audit/page.hpp"
 

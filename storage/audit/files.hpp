@@ -13,9 +13,9 @@
 #include <filesystem>
 #include <functional>
 
+#include "base/os/posix_calls.hpp"
+#include "base/result.hpp"
 #include "messages/auth/messages.hpp"
-#include "messages/result.hpp"
-#include "storage/disk/posix_calls.hpp"
 
 namespace raftbus {
 

@@ -5,7 +5,7 @@
 
 #include "messages/auth/keyring.hpp"
 #include "messages/text.hpp"
-#include "storage/kv/commands/command_body.hpp"
+#include "storage/commands/command_body.hpp"
 
 namespace raftbus {
 namespace {

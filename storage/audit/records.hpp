@@ -11,8 +11,8 @@
 
 #include "messages/auth/messages.hpp"
 #include "messages/raft/batch.hpp"
-#include "storage/kv/commands/change_history.hpp"
-#include "storage/kv/commands/command.hpp"
+#include "storage/commands/command.hpp"
+#include "storage/kv/metadata/change_history.hpp"
 
 namespace raftbus {
 

@@ -9,8 +9,8 @@
 #include <cerrno>
 #include <cstring>
 
-#include "messages/check.hpp"
-#include "storage/disk/posix_calls.hpp"
+#include "base/check.hpp"
+#include "base/os/posix_calls.hpp"
 
 namespace raftbus {
 namespace {

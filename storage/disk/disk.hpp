@@ -16,12 +16,9 @@
 #include <string_view>
 #include <vector>
 
-namespace raftbus {
+#include "base/disk_failed.hpp"
 
-class DiskFailed : public std::runtime_error {
-public:
-    using std::runtime_error::runtime_error;
-};
+namespace raftbus {
 
 // Part of the state can no longer be read as it was written: its files exist, but what they hold is
 // wrong or incomplete. The process continues: the node answers with an error, and gets a new state

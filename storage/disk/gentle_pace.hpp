@@ -13,7 +13,7 @@
 #include <chrono>
 #include <thread>
 
-#include "storage/disk/posix_calls.hpp"
+#include "base/os/posix_calls.hpp"
 
 namespace raftbus {
 

@@ -15,10 +15,10 @@
 #include <optional>
 #include <utility>
 
-#include "messages/check.hpp"
+#include "base/check.hpp"
+#include "base/os/posix_calls.hpp"
 #include "storage/disk/direct_writes.hpp"
 #include "storage/disk/gentle_pace.hpp"
-#include "storage/disk/posix_calls.hpp"
 #include "storage/disk/posix_reserve.hpp"
 
 namespace raftbus {

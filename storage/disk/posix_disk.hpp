@@ -9,7 +9,7 @@
 #include <memory>
 #include <string>
 
-#include "messages/result.hpp"
+#include "base/result.hpp"
 #include "storage/disk/disk.hpp"
 
 namespace raftbus {

@@ -17,7 +17,7 @@
 #include <string>
 #include <tuple>
 
-#include "storage/disk/posix_calls.hpp"
+#include "base/os/posix_calls.hpp"
 #include "storage/disk/posix_disk.hpp"
 
 namespace raftbus::posix {

@@ -9,8 +9,8 @@
 #include <fstream>
 #include <system_error>
 
-#include "messages/check.hpp"
-#include "storage/disk/posix_calls.hpp"
+#include "base/check.hpp"
+#include "base/os/posix_calls.hpp"
 #include "storage/disk/posix_disk.hpp"
 
 namespace raftbus {

@@ -11,7 +11,7 @@
 #include <functional>
 #include <utility>
 
-#include "messages/check.hpp"
+#include "base/check.hpp"
 
 namespace raftbus {
 namespace {

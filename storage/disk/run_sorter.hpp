@@ -11,7 +11,7 @@
 #include <string_view>
 #include <vector>
 
-#include "storage/disk/posix_calls.hpp"
+#include "base/os/posix_calls.hpp"
 
 namespace raftbus {
 

@@ -8,7 +8,7 @@
 #include <optional>
 #include <string_view>
 
-#include "messages/result.hpp"
+#include "base/result.hpp"
 #include "storage/kv/history/segment_store.hpp"
 #include "storage/kv/lookups/key_set.hpp"
 #include "storage/kv/progress.hpp"

@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "storage/kv/commands/command.hpp"
+#include "storage/commands/command.hpp"
 #include "storage/kv/forwarding.hpp"
 
 namespace raftbus {

@@ -4,9 +4,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "messages/check.hpp"
+#include "base/check.hpp"
 #include "storage/disk/disk.hpp"
-#include "storage/kv/deletion/long_deletion.hpp"
+#include "storage/kv/apply/long_deletion.hpp"
 #include "storage/kv/history/node_segments.hpp"
 #include "storage/values/transfer.hpp"
 

@@ -12,9 +12,9 @@
 
 #include <memory>
 
-#include "messages/short_copies.hpp"
+#include "base/short_copies.hpp"
+#include "storage/kv/apply/execute.hpp"
 #include "storage/kv/base.hpp"
-#include "storage/kv/commands/execute.hpp"
 #include "storage/kv/key_count/key_counter.hpp"
 #include "storage/kv/layer_scanner.hpp"
 #include "storage/kv/layers_options.hpp"

@@ -6,11 +6,11 @@
 #include <cstdint>
 
 #include "messages/settings.hpp"
-#include "storage/kv/commands/outcome_notes.hpp"
-#include "storage/kv/deletion/limits.hpp"
 #include "storage/kv/history/segment_store.hpp"
 #include "storage/kv/key_count/key_sample.hpp"
 #include "storage/kv/metadata/command_limits.hpp"
+#include "storage/kv/metadata/deletion_limits.hpp"
+#include "storage/kv/metadata/outcome_notes.hpp"
 #include "storage/kv/metadata/sessions.hpp"
 #include "storage/machine/machine_type.hpp"
 #include "storage/values/options.hpp"

@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "messages/check.hpp"
+#include "base/check.hpp"
 #include "storage/kv/table_key.hpp"
 
 namespace raftbus {

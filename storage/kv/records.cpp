@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "storage/kv/records.hpp"
 
-#include "messages/check.hpp"
-#include "storage/kv/numbers.hpp"
+#include "base/check.hpp"
+#include "storage/commands/numbers.hpp"
 
 namespace raftbus::kv {
 namespace {

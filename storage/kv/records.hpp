@@ -10,7 +10,7 @@
 //                       records, so that older releases refuse the state)
 //   'm' + "configuration" -> index (8 bytes, little-endian), the body of its batch; absent until a
 //                       configuration is applied
-//   'n' + …          -> outcome notes (storage/kv/commands/outcome_notes.hpp); or a deletion
+//   'n' + …          -> outcome notes (storage/kv/metadata/outcome_notes.hpp); or a deletion
 //   'o'              -> the cluster's settings (storage/kv/metadata/parts.cpp)
 //   'p' + …          -> the history of cluster version 8, until it is converted; or a deletion
 //   'q'              -> the quotas (storage/kv/metadata/quotas.hpp)
@@ -24,7 +24,7 @@
 //   'w' + key        -> the lease that the key goes with; or a deletion
 //   'x' + time + key -> nothing: the key may expire then (storage/kv/metadata/expiries.hpp); or a
 //                       deletion
-//   'y' + number     -> a value that APPENDs have made (storage/kv/commands/appended_values.hpp);
+//   'y' + number     -> a value that APPENDs have made (storage/kv/metadata/appended_values.hpp);
 //   or a
 //                       deletion
 //   'z' + …          -> the sample that counts the keys (storage/kv/key_count/key_sample.hpp); or a
@@ -33,7 +33,7 @@
 //                       (storage/kv/metadata/last_change.hpp); absent without both
 //   '|' + …          -> the user's machine (storage/machine/machine_records.hpp); or a deletion
 //   '}'              -> the counts of recent range deletions
-//   (storage/kv/deletion/deleted_counts.hpp)
+//   (storage/kv/metadata/deleted_counts.hpp)
 //   '~'              -> which segments form the history (storage/kv/history/history.hpp); or a
 //                       deletion
 //   0x7f             -> the numbers of keys in ranges (storage/kv/key_count/key_runs.hpp)
@@ -46,7 +46,7 @@
 #include <string>
 #include <string_view>
 
-#include "storage/kv/commands/execute.hpp"
+#include "storage/kv/apply/execute.hpp"
 #include "storage/kv/scan.hpp"
 
 namespace raftbus::kv {

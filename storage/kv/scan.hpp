@@ -12,7 +12,7 @@
 #include <string_view>
 #include <vector>
 
-#include "messages/check.hpp"
+#include "base/check.hpp"
 #include "messages/local/local.hpp"
 #include "storage/kv/scan_gaps.hpp"
 #include "storage/kv/work.hpp"

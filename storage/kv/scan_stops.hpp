@@ -14,7 +14,7 @@
 #include <string>
 #include <utility>
 
-#include "messages/check.hpp"
+#include "base/check.hpp"
 
 namespace raftbus {
 

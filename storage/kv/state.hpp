@@ -17,10 +17,10 @@
 #include <string_view>
 #include <vector>
 
+#include "base/result.hpp"
 #include "messages/auth/keyring.hpp"
 #include "messages/local/local.hpp"
-#include "messages/result.hpp"
-#include "storage/kv/commands/changes.hpp"
+#include "storage/commands/changes.hpp"
 #include "storage/kv/progress.hpp"
 #include "storage/kv/snapshot.hpp"
 #include "storage/kv/work.hpp"

@@ -14,7 +14,7 @@
 #include <limits>
 #include <string_view>
 
-#include "messages/check.hpp"
+#include "base/check.hpp"
 
 namespace raftbus {
 

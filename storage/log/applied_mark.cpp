@@ -5,8 +5,8 @@
 #include <charconv>
 #include <string>
 
-#include "messages/check.hpp"
-#include "messages/crc32c.hpp"
+#include "base/check.hpp"
+#include "base/crc32c.hpp"
 
 namespace raftbus {
 namespace {

@@ -8,7 +8,7 @@
 
 #include <cstdint>
 
-#include "messages/types.hpp"
+#include "base/types.hpp"
 #include "storage/disk/disk.hpp"
 
 namespace raftbus {

@@ -6,7 +6,7 @@
 #include <charconv>
 #include <string>
 
-#include "messages/crc32c.hpp"
+#include "base/crc32c.hpp"
 
 namespace raftbus {
 namespace {

@@ -4,9 +4,9 @@
 #include <charconv>
 #include <concepts>
 
-#include "messages/check.hpp"
+#include "base/check.hpp"
+#include "base/crc32c.hpp"
 #include "messages/codec.hpp"
-#include "messages/crc32c.hpp"
 #include "storage/values/reference.hpp"
 
 namespace raftbus {

@@ -11,8 +11,8 @@
 #include <string>
 #include <string_view>
 
+#include "base/result.hpp"
 #include "messages/raft/batch.hpp"
-#include "messages/result.hpp"
 #include "storage/log/log.hpp"
 
 namespace raftbus {

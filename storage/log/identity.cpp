@@ -5,9 +5,9 @@
 #include <charconv>
 #include <string_view>
 
-#include "messages/check.hpp"
-#include "messages/crc32c.hpp"
-#include "messages/fnv.hpp"
+#include "base/check.hpp"
+#include "base/crc32c.hpp"
+#include "base/fnv.hpp"
 #include "messages/raft/membership.hpp"
 #include "storage/log/damage.hpp"
 #include "storage/log/format.hpp"

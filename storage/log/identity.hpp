@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
+#include "base/result.hpp"
 #include "messages/local/local.hpp"
-#include "messages/result.hpp"
 #include "storage/disk/disk.hpp"
 
 namespace raftbus {

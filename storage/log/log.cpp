@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "messages/check.hpp"
+#include "base/check.hpp"
 #include "storage/log/applied_mark.hpp"
 #include "storage/log/batch_index.hpp"
 #include "storage/log/divergence_mark.hpp"

@@ -11,11 +11,11 @@
 #include <optional>
 #include <vector>
 
+#include "base/result.hpp"
 #include "messages/local/log.hpp"
 #include "messages/local/state.hpp"
 #include "messages/raft/batch.hpp"
 #include "messages/raft/membership.hpp"
-#include "messages/result.hpp"
 #include "storage/disk/disk.hpp"
 
 namespace raftbus {

@@ -3,9 +3,9 @@
 
 #include <algorithm>
 
-#include "messages/check.hpp"
-#include "messages/crc32c.hpp"
-#include "messages/endpoint.hpp"
+#include "base/check.hpp"
+#include "base/crc32c.hpp"
+#include "base/endpoint.hpp"
 
 namespace raftbus {
 namespace {

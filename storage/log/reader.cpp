@@ -3,8 +3,8 @@
 
 #include <utility>
 
-#include "messages/check.hpp"
-#include "messages/crc32c.hpp"
+#include "base/check.hpp"
+#include "base/crc32c.hpp"
 #include "storage/log/damage.hpp"
 #include "storage/log/format.hpp"
 #include "storage/values/reference.hpp"

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "messages/check.hpp"
+#include "base/check.hpp"
 #include "storage/log/damage.hpp"
 #include "storage/log/format.hpp"
 #include "storage/log/reader.hpp"

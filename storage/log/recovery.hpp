@@ -6,7 +6,7 @@
 // first segment of a new log. Must not know: how records are written.
 #pragma once
 
-#include "messages/result.hpp"
+#include "base/result.hpp"
 #include "storage/disk/disk.hpp"
 #include "storage/log/batch_index.hpp"
 #include "storage/log/log.hpp"

@@ -5,7 +5,7 @@
 // damaged content can shorten a promise.
 #pragma once
 
-#include "messages/types.hpp"
+#include "base/types.hpp"
 #include "storage/disk/disk.hpp"
 
 namespace raftbus {

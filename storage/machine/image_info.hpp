@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "storage/kv/numbers.hpp"
+#include "storage/commands/numbers.hpp"
 
 namespace raftbus {
 

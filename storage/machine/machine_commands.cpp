@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "storage/machine/machine_commands.hpp"
 
-#include "messages/crc32c.hpp"
+#include "base/crc32c.hpp"
 #include "messages/protocol/replies.hpp"
-#include "storage/kv/commands/command.hpp"
-#include "storage/kv/commands/key_writer.hpp"
-#include "storage/kv/deletion/long_deletion.hpp"
+#include "storage/commands/command.hpp"
+#include "storage/kv/apply/key_writer.hpp"
+#include "storage/kv/apply/long_deletion.hpp"
 #include "storage/kv/metadata/parts.hpp"
 
 namespace raftbus {

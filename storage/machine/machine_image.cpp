@@ -4,9 +4,9 @@
 #include <algorithm>
 #include <locale>
 
-#include "messages/crc32c.hpp"
+#include "base/crc32c.hpp"
 #include "messages/protocol/protocol.hpp"
-#include "storage/kv/numbers.hpp"
+#include "storage/commands/numbers.hpp"
 #include "storage/machine/machine.hpp"
 #include "storage/machine/machine_host.hpp"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "storage/machine/machine_journal.hpp"
 
-#include "storage/kv/numbers.hpp"
+#include "storage/commands/numbers.hpp"
 
 namespace raftbus {
 namespace {

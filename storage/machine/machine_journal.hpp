@@ -13,7 +13,7 @@
 #include <string>
 #include <string_view>
 
-#include "messages/types.hpp"
+#include "base/types.hpp"
 
 namespace raftbus {
 

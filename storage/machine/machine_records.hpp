@@ -15,8 +15,8 @@
 #include <string>
 #include <string_view>
 
-#include "messages/types.hpp"
-#include "storage/kv/numbers.hpp"
+#include "base/types.hpp"
+#include "storage/commands/numbers.hpp"
 
 namespace raftbus {
 

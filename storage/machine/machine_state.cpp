@@ -3,7 +3,7 @@
 
 #include <bit>
 
-#include "messages/crc32c.hpp"
+#include "base/crc32c.hpp"
 #include "storage/disk/disk.hpp"
 #include "storage/kv/table.hpp"
 #include "storage/machine/machine.hpp"

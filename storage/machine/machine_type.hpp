@@ -8,7 +8,7 @@
 #include <stdexcept>
 #include <string>
 
-#include "messages/types.hpp"
+#include "base/types.hpp"
 
 namespace raftbus {
 

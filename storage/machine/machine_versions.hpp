@@ -8,7 +8,7 @@
 #include <string>
 
 #include "messages/raft/membership.hpp"
-#include "storage/kv/numbers.hpp"
+#include "storage/commands/numbers.hpp"
 #include "storage/machine/image_info.hpp"
 
 namespace raftbus {

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <deque>
 
-#include "messages/check.hpp"
+#include "base/check.hpp"
 #include "storage/kv/history/referenced_files.hpp"
 #include "storage/kv/layers.hpp"
 

@@ -12,7 +12,7 @@
 #include <deque>
 #include <optional>
 
-#include "messages/bytes.hpp"
+#include "base/bytes.hpp"
 #include "storage/values/reference.hpp"
 
 namespace raftbus {

@@ -50,7 +50,8 @@ public:
     // A record of the log names that file; or the last segment with such a record is gone, durably.
     void set_in_log(FileNumber sideloaded, bool in_log);
 
-    // ---- for the state: all that it may ask. A recording notes the answers (recording/data/).
+    // ---- for the state: all that it may ask. A recording notes the answers
+    // (node/recording/data/).
 
     // nullopt if the log does not hold that batch.
     virtual std::optional<ValuePlace> body_of(EntryId first) const;

@@ -6,7 +6,7 @@
 #include <new>
 #include <type_traits>
 
-#include "messages/check.hpp"
+#include "base/check.hpp"
 #include "storage/kv/key_interval.hpp"
 
 namespace raftbus {

@@ -22,7 +22,7 @@
 #include <utility>
 #include <vector>
 
-#include "messages/bytes.hpp"
+#include "base/bytes.hpp"
 #include "storage/values/reference.hpp"
 
 namespace raftbus {

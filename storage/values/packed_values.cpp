@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
+#include "storage/commands/numbers.hpp"
 #include "storage/disk/disk.hpp"
-#include "storage/kv/numbers.hpp"
 
 namespace raftbus {
 namespace {

@@ -10,9 +10,9 @@
 #include <mutex>
 #include <unordered_map>
 
-#include "messages/check.hpp"
+#include "base/check.hpp"
+#include "base/os/posix_calls.hpp"
 #include "storage/disk/gentle_pace.hpp"
-#include "storage/disk/posix_calls.hpp"
 #include "storage/log/format.hpp"
 #include "storage/values/value_disk.hpp"
 

@@ -3,11 +3,11 @@
 
 #include <endian.h>
 
-#include "messages/check.hpp"
-#include "messages/crc32c.hpp"
+#include "base/check.hpp"
+#include "base/crc32c.hpp"
+#include "storage/commands/numbers.hpp"
 #include "storage/disk/disk.hpp"
 #include "storage/kv/note_run.hpp"
-#include "storage/kv/numbers.hpp"
 #include "storage/log/format.hpp"
 
 namespace raftbus {

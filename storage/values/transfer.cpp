@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "messages/check.hpp"
+#include "base/check.hpp"
 #include "storage/kv/history/referenced_files.hpp"
 #include "storage/kv/layers.hpp"
 #include "storage/old/attached_values.hpp"

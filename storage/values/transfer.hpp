@@ -12,7 +12,7 @@
 #include <memory>
 #include <vector>
 
-#include "messages/result.hpp"
+#include "base/result.hpp"
 #include "storage/kv/snapshot.hpp"
 #include "storage/values/files.hpp"
 

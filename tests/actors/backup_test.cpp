@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "actors/state_machine/state_machine.hpp"
-#include "messages/crc32c.hpp"
+#include "base/crc32c.hpp"
 #include "sim/sim_base.hpp"
 #include "tests/testing/commands.hpp"
 #include "tests/testing/fake_context.hpp"

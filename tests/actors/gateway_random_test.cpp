@@ -11,7 +11,7 @@
 #include <set>
 
 #include "actors/gateway/gateway.hpp"
-#include "storage/kv/commands/command.hpp"
+#include "storage/commands/command.hpp"
 #include "tests/testing/gateway_scene.hpp"
 
 namespace raftbus {

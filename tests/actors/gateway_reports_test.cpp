@@ -2,7 +2,7 @@
 // Requests about the cluster: STATUS, MEMBERS, LOG, ELECT.
 #include <gtest/gtest.h>
 
-#include "storage/kv/commands/command.hpp"
+#include "storage/commands/command.hpp"
 #include "tests/testing/gateway_scene.hpp"
 
 namespace raftbus {

@@ -3,8 +3,8 @@
 #include <gtest/gtest.h>
 
 #include "messages/protocol/replies.hpp"
-#include "storage/kv/commands/command.hpp"
-#include "storage/kv/commands/transaction.hpp"
+#include "storage/commands/command.hpp"
+#include "storage/commands/transaction.hpp"
 #include "storage/kv/metadata/sessions.hpp"
 #include "tests/testing/gateway_scene.hpp"
 

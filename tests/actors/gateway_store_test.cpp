@@ -2,7 +2,7 @@
 // Renewals of leases and the cluster's settings in a gateway. The test plays all other actors.
 #include <gtest/gtest.h>
 
-#include "storage/kv/commands/command.hpp"
+#include "storage/commands/command.hpp"
 #include "tests/testing/gateway_scene.hpp"
 
 namespace raftbus {

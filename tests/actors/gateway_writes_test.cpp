@@ -2,8 +2,8 @@
 // Writes between client and leader. The test plays all other actors.
 #include <gtest/gtest.h>
 
-#include "messages/crc32c.hpp"
-#include "storage/kv/commands/command.hpp"
+#include "base/crc32c.hpp"
+#include "storage/commands/command.hpp"
 #include "tests/testing/gateway_scene.hpp"
 
 namespace raftbus {

@@ -6,8 +6,8 @@
 
 #include "actors/election/vote_tally.hpp"
 #include "actors/replicator/replicator.hpp"
-#include "messages/crc32c.hpp"
-#include "storage/kv/commands/command_body.hpp"
+#include "base/crc32c.hpp"
+#include "storage/commands/command_body.hpp"
 #include "tests/testing/commands.hpp"
 #include "tests/testing/fake_context.hpp"
 

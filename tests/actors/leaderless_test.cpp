@@ -5,8 +5,8 @@
 
 #include "actors/election/election.hpp"
 #include "actors/replicator/replicator.hpp"
-#include "messages/reminder.hpp"
-#include "storage/kv/commands/command_body.hpp"
+#include "base/reminder.hpp"
+#include "storage/commands/command_body.hpp"
 #include "tests/testing/fake_context.hpp"
 #include "tests/testing/makers.hpp"
 #include "tests/testing/stage.hpp"

@@ -9,7 +9,7 @@
 #include "actors/replicator/leader/quorum.hpp"
 #include "actors/replicator/replicator.hpp"
 #include "messages/text.hpp"
-#include "storage/kv/commands/command_body.hpp"
+#include "storage/commands/command_body.hpp"
 #include "tests/testing/fake_context.hpp"
 #include "tests/testing/makers.hpp"
 #include "tests/testing/old_versions.hpp"

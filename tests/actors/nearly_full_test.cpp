@@ -3,8 +3,8 @@
 #include <gtest/gtest.h>
 
 #include "actors/replicator/replicator.hpp"
-#include "storage/kv/commands/command_body.hpp"
-#include "storage/kv/commands/transaction.hpp"
+#include "storage/commands/command_body.hpp"
+#include "storage/commands/transaction.hpp"
 #include "tests/testing/commands.hpp"
 #include "tests/testing/fake_context.hpp"
 #include "tests/testing/makers.hpp"

@@ -5,7 +5,7 @@
 
 #include "actors/election/election.hpp"
 #include "actors/replicator/replicator.hpp"
-#include "storage/kv/commands/command_body.hpp"
+#include "storage/commands/command_body.hpp"
 #include "tests/testing/fake_context.hpp"
 #include "tests/testing/makers.hpp"
 #include "tests/testing/stage.hpp"

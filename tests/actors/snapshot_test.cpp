@@ -6,7 +6,7 @@
 #include "actors/replicator/log_tail.hpp"
 #include "actors/state_machine/snapshots/snapshot_receiver.hpp"
 #include "actors/state_machine/state_machine.hpp"
-#include "messages/crc32c.hpp"
+#include "base/crc32c.hpp"
 #include "sim/sim_base.hpp"
 #include "storage/kv/layers.hpp"
 #include "storage/kv/rocksdb/rocksdb_state.hpp"

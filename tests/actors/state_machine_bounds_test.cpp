@@ -9,7 +9,7 @@
 
 #include "actors/state_machine/state_machine.hpp"
 #include "sim/sim_base.hpp"
-#include "storage/kv/commands/transaction.hpp"
+#include "storage/commands/transaction.hpp"
 #include "tests/testing/commands.hpp"
 #include "tests/testing/fake_context.hpp"
 

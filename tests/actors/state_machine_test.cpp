@@ -5,7 +5,7 @@
 
 #include "messages/protocol/value_codec.hpp"
 #include "sim/sim_base.hpp"
-#include "storage/kv/commands/transaction.hpp"
+#include "storage/commands/transaction.hpp"
 #include "storage/kv/rocksdb/rocksdb_state.hpp"
 #include "tests/testing/commands.hpp"
 #include "tests/testing/fake_context.hpp"

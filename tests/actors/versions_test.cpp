@@ -7,7 +7,7 @@
 #include "actors/gateway/version_gate.hpp"
 #include "actors/replicator/replicator.hpp"
 #include "messages/text.hpp"
-#include "storage/kv/commands/command_body.hpp"
+#include "storage/commands/command_body.hpp"
 #include "tests/testing/fake_context.hpp"
 #include "tests/testing/gateway_scene.hpp"
 #include "tests/testing/old_versions.hpp"

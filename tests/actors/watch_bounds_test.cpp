@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "actors/state_machine/watches/watch_registry.hpp"
-#include "storage/kv/commands/change_history.hpp"
+#include "storage/kv/metadata/change_history.hpp"
 #include "tests/testing/replica.hpp"
 #include "tests/testing/watch_scene.hpp"
 

@@ -11,6 +11,7 @@ import sys
 
 MEMBERS_MAX = 30
 DEFINITION = re.compile(r"^(?:[^\s/#}].*?[\s&*])?((?:[A-Z]\w+::)+)(?:~?\w+|operator\W+)\(", re.MULTILINE)
+NAMESPACE = re.compile(r"^namespace (raftbus.*) \{", re.MULTILINE)
 CLASS = re.compile(r"^( *)(?:class|struct) ([\w:]+)[^;{(]*\{\n(.*?)^\1\};", re.MULTILINE | re.DOTALL)
 
 
@@ -29,10 +30,10 @@ for name in sys.argv[1:]:
     text = pathlib.Path(name).read_text(encoding="utf-8")
     if name.endswith(".cpp"):
         for owner in DEFINITION.findall(text):
-            homes[name.split("/")[0], owner.removesuffix("::")].add(name)
+            homes["".join(NAMESPACE.findall(text)[:1]), name.split("/")[0], owner.removesuffix("::")].add(name)
     for _, owner, body in CLASS.findall(text):
         if (count := len(data_members(body))) > MEMBERS_MAX:
             print(f"{name}: {owner} has {count} data members, and the limit is {MEMBERS_MAX}")
-for (_, owner), files in sorted(homes.items()):
+for (*_, owner), files in sorted(homes.items()):
     if len(files) > 1:
         print(f"{owner} is defined in several files: {', '.join(sorted(files))}")

@@ -60,7 +60,7 @@ EOF
 
 @test "the installed headers compile under the standards that users' commands name" {
     cd "$BATS_TEST_DIRNAME/../.."
-    local options=(-fsyntax-only -pedantic-errors -Wall -Wextra -Werror -Iclients/cpp/include -Inode/library/include)
+    local options=(-fsyntax-only -pedantic-errors -Wall -Wextra -Werror -Iclients/cpp/include -Ilibrary/include)
     cc -std=c99 "${options[@]}" -x c - <<<'#include <raftbus.h>'
     printf '#include <raftbus/%s.hpp>\n' machine node | c++ -std=c++17 "${options[@]}" -x c++ -
     printf '#include "%s"\n' clients/cpp/include/raftbus/*.hpp | c++ -std=c++20 "${options[@]}" -x c++ -

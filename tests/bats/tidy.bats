@@ -31,7 +31,8 @@ only() { diff <(printf '%s\n' "$@" | LC_ALL=C sort) <(LC_ALL=C sort); }
 
 # ---- layers
 
-layers=(messages os net storage actors bus etcd recording sim clients toolkit observe node cli)
+# The column of layers, from the bottom up. The simulator and observe/ are side by side.
+layers=(base messages storage actors bus clients node etcd sim observe library cli)
 
 # includes FOLDER...: prints each file of the project that the folders' sources include, also indirectly.
 includes() {
@@ -40,44 +41,34 @@ includes() {
 }
 
 @test "each layer includes only itself and layers below it" {
-    local layer
-    declare -A below=(
-        [messages]=messages
-        [os]=messages
-        [net]='messages|os'
-        [storage]=messages
-        [actors]='messages|storage'
-        [bus]='messages|os|actors'
-        [etcd]='messages|os|net|bus/client_port'
-        [recording]='messages|storage|actors'
-        [sim]='messages|storage|actors|etcd/api|etcd/translator|recording'
-        [clients]='messages|os|raftbus'
-        [toolkit]='messages|os|storage/disk|clients/cpp/core'
-        [observe]='messages|os|net|storage|actors|bus|recording|clients/cpp/core|toolkit'
-        [node]='messages|os|net|storage|actors|bus|etcd|recording|clients/cpp/core|toolkit|observe'
-        [cli]='messages|os|net|storage|actors|bus|recording|sim|clients/cpp/core|toolkit|observe|node'
-    )
+    local layer below=raftbus # The installed headers have this prefix.
     for layer in "${layers[@]}"; do
-        files "$layer/*.?pp" | xargs grep -nE '^ *#include "[^"]*/' |
-            grep -vE "#include \"($layer|${below[$layer]})/" || true
+        below+="|$layer"
+        [[ $layer != observe ]] || below=${below/|sim/}
+        files "$layer/*.?pp" | xargs grep -nE '^ *#include "[^"]*/' | grep -vE "#include \"($below)/" || true
+        [[ $layer != observe ]] || below+='|sim'
     done | none
+}
+
+@test "the client libraries include nothing of the server" {
+    grep -rnE '#include "(storage|actors|bus)/' clients | none
+}
+
+@test "only the commands live in the namespace cli" {
+    grep -lE '^namespace raftbus::cli\b' "${sources[@]}" | grep -vE '^(tests/)?cli/' | none
 }
 
 @test "Raft knows nothing of keys and values" {
     includes actors/{election,replicator,storage}/ storage/{log,disk}/ >"$BATS_TEST_TMPDIR/included"
-    grep -qx messages/check.hpp "$BATS_TEST_TMPDIR/included"
+    grep -qx base/check.hpp "$BATS_TEST_TMPDIR/included"
     grep -E '^(storage/kv|actors/gateway|actors/state_machine)/' "$BATS_TEST_TMPDIR/included" | none
 }
 
 @test "the commands, the server and the recorder use the store through its interfaces" {
     # The commands in cli/sim/ belong to the simulator, which assembles its own store.
-    includes cli/{auth,bench,cluster,data,help,maintenance,migrate,observe,running,shell}/ node/ observe/ recording/ >"$BATS_TEST_TMPDIR/included"
+    includes cli/{auth,bench,cluster,data,help,maintenance,migrate,observe,running,shell}/ node/ observe/ etcd/{member,switch}/ library/embedded/ >"$BATS_TEST_TMPDIR/included"
     grep -qx storage/kv/state.hpp "$BATS_TEST_TMPDIR/included"
-    grep -E '^storage/kv/(layers|metadata/parts|commands/(execute|key_writer))\.hpp' "$BATS_TEST_TMPDIR/included" | none
-}
-
-@test "raftbus etcd uses a node, and the node does not include it" {
-    grep -rn '#include "node/drop_in/' node --exclude-dir=drop_in | none
+    grep -E '^storage/kv/(layers|metadata/parts|apply/(execute|key_writer))\.hpp' "$BATS_TEST_TMPDIR/included" | none
 }
 
 @test "no actor includes another actor" {
@@ -92,8 +83,8 @@ includes() {
 }
 
 @test "the command has no connection to a node's port for clients besides the core's and the load's" {
-    grep -rlE 'socket_type::dealer|ZMQ_DEALER' cli toolkit observe node clients/cpp |
-        only clients/cpp/core/link.cpp cli/bench/load/load.cpp node/drop_in/peer_survey.cpp # That one asks peer ports.
+    grep -rlE 'socket_type::dealer|ZMQ_DEALER' cli library observe etcd node clients/cpp |
+        only clients/cpp/core/link.cpp cli/bench/load/load.cpp etcd/member/peer_survey.cpp # That one asks peer ports.
 }
 
 @test "the bus includes no single actor, only their common interface" {
@@ -102,7 +93,7 @@ includes() {
 }
 
 @test "the simulator knows nothing of real processes, nor do its tests" {
-    grep -rnE '#include "(bus|os|net|toolkit|observe|node|cli)/' sim tests/sim tests/planted | none
+    grep -rnP '#include "(base/(os|net|program)|bus|clients|node(?!/recording)|etcd(?!/(api|translator)))/' sim tests/sim tests/planted | none
 }
 
 @test "the program can be built without the simulator" {
@@ -115,14 +106,15 @@ includes() {
 
 @test "what the simulator runs has no clock, no randomness, no thread and no socket" {
     grep -rnE '_clock::now|clock_gettime|random_device|sleep_for|thread_local|std::(mutex|thread|async|atomic)|#include <zmq' \
-        messages storage actors recording sim --include='*.?pp' |
+        base/*.?pp messages storage actors node/recording sim --include='*.?pp' |
+        grep -v '^messages/auth/curve\.' | # Only real processes load keys.
         grep -vE '^storage/(disk/(posix_disk.cpp|posix_reserve.hpp|gentle_pace.hpp):|(values/(files|cache|live_cache|cache_meter).hpp|values/posix_value_disk.cpp|kv/rocksdb/(read_ahead.hpp|room_merge.cpp|state_memory.hpp)):.*std::(atomic|mutex)|kv/rocksdb/table_file.cpp:.*thread_local)' | none
 }
 
 @test "the translation of etcd's API has no clock, no thread and no socket" {
-    grep -rnE '#include ("(os|net)/|"bus/client_port/local_clients|<(sys|openssl)/|<(thread|mutex|unistd.h)>)' \
-        etcd/{api,services,translator} etcd/transport/*session* net/*session* |
-        grep -vE '"net/(byte_queue|http_parser|http_session|session).hpp' | none
+    grep -rnE '#include ("base/(os|net)/|"bus/client_port/local_clients|<(sys|openssl)/|<(thread|mutex|unistd.h)>)' \
+        etcd/{api,services,translator} etcd/transport/*session* base/net/*session* |
+        grep -vE '"base/net/(byte_queue|http_parser|http_session|session).hpp' | none
 }
 
 @test "only the old rules know the cluster versions below the oldest supported one" {
@@ -134,18 +126,18 @@ includes() {
     grep -oP '= of_version < \K\d+' storage/old/old_rules.hpp | awk -v oldest="$oldest" '$1 > oldest' | none
     # The other files compare the versions of a format, a key, or a user's machine.
     grep -rlP "($version) *([<>]=?|[=!]=) *([1-9]|k(?!Knows|Versions\b))|\bof_version\b" "${layers[@]}" --include='*.?pp' |
-        only storage/old/old_rules.hpp cli/migrate/redis_dump.cpp messages/codec.cpp net/http_parser.cpp \
-            node/{backup/backup_file,takeover/converted_state}.cpp sim/machine/machine_check.cpp \
+        only storage/old/old_rules.hpp cli/migrate/redis_dump.cpp messages/codec.cpp base/net/http_parser.cpp \
+            node/backup/backup_file.cpp etcd/switch/converted_state.cpp sim/machine/machine_check.cpp \
             storage/{kv/rocksdb/file_format,log/format}.cpp
 }
 
 @test "only these places start threads or lock" {
     grep -rlE 'std::(jthread|thread\b[^:]|async|mutex|shared_mutex|condition_variable|counting_semaphore)' "${layers[@]}" --exclude-dir=cpp |
-        only bus/workers/{job_runner.cpp,job_runner.hpp,worker.cpp,worker.hpp} os/resolver.cpp bus/client_port/receive_hook.cpp \
-            bus/client_port/local_clients.hpp net/{relay,server}.?pp etcd/transport/scrapes.?pp node/etcd_port.?pp node/drop_in/{tls_tunnels.hpp,peer_survey.?pp} etcd/auth/password_hasher.?pp \
+        only bus/workers/{job_runner.cpp,job_runner.hpp,worker.cpp,worker.hpp} base/os/resolver.cpp bus/client_port/receive_hook.cpp \
+            bus/client_port/local_clients.hpp base/net/{http_server.hpp,server.?pp} etcd/member/relay.?pp etcd/transport/scrapes.?pp etcd/etcd_port.cpp etcd/member/{tls_tunnels.hpp,peer_survey.?pp} etcd/auth/password_hasher.?pp \
             storage/values/{files.hpp,posix_value_disk.cpp} bus/recent_marks.hpp bus/metrics/{client_sockets,journal,vitals}.hpp node/http/metrics.cpp observe/page/{login,sampler}.?pp node/backup/scheduler.?pp \
             storage/disk/posix_{disk.cpp,reserve.hpp} cli/sim/seeds.cpp node/{black_box.hpp,host/{data_watch,log_writer}.?pp,inspector.?pp,instance.cpp,logger.cpp,value_recording.?pp} \
-            bus/metrics/load_meter.hpp observe/page/{calls,faults,feed,gatherer,server,site,trends}.hpp cli/running/demo.cpp node/library/{private_logging.cpp,embedded/{call_thread.hpp,callback_thread.hpp,exit_hook.cpp,late_callbacks.hpp,running_node.?pp}} node/machine/call_watch.?pp
+            bus/metrics/load_meter.hpp observe/page/{calls,faults,feed,gatherer,site,trends}.hpp cli/running/demo.cpp library/{private_logging.cpp,embedded/{call_thread.hpp,callback_thread.hpp,exit_hook.cpp,late_callbacks.hpp,running_node.?pp}} node/machine/call_watch.?pp
 }
 
 # ---- types
@@ -164,11 +156,11 @@ includes() {
     local names
     names=$(grep -oP '^ +\{"\K[A-Z_]+' messages/protocol/errors.hpp | paste -sd '|')
     files "${layers[@]/%//*.?pp}" ':!clients/cpp/tests' | xargs grep -lP "^((?!//).)*\"($names)\"" |
-        only messages/protocol/errors.hpp clients/cpp/core/body.cpp node/drop_in/flag_values.cpp # That one has RAFTBUS_TIMEOUT.
+        only messages/protocol/errors.hpp clients/cpp/core/body.cpp etcd/member/flag_values.cpp # That one has RAFTBUS_TIMEOUT.
 }
 
 @test "a message with more than five values names its fields" {
-    files {messages,storage,actors,bus,etcd,recording,node}/'*.?pp' | xargs python3 tests/bats/positional.py 2>&1 | none
+    files {messages,storage,actors,bus,etcd,node,library}/'*.?pp' | xargs python3 tests/bats/positional.py 2>&1 | none
 }
 
 # ---- sizes

@@ -7,10 +7,10 @@
 
 #include <fstream>
 
+#include "base/os/memory_limit.hpp"
 #include "bus/client_port/connection_count.hpp"
 #include "bus/open_files.hpp"
 #include "bus/peers/endpoint.hpp"
-#include "os/memory_limit.hpp"
 #include "tests/bus/toy_node.hpp"
 #include "tests/bus/wire.hpp"
 #include "tests/testing/temp_directory.hpp"

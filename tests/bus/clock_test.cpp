@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 // Leases and promises are measured by a clock that advances while a machine is suspended. The test
 // simulates that with a time namespace in which this clock alone is ahead.
-#include "os/clock.hpp"
+#include "base/os/clock.hpp"
 
 #include <gtest/gtest.h>
 #include <sched.h>

@@ -5,6 +5,9 @@
 #include <set>
 #include <thread>
 
+#include "base/os/clock.hpp"
+#include "base/os/scheduling.hpp"
+#include "base/random.hpp"
 #include "bus/flight_recorder.hpp"
 #include "bus/peers/endpoint.hpp"
 #include "bus/peers/reachability.hpp"
@@ -15,9 +18,6 @@
 #include "bus/workers/turn_gauge.hpp"
 #include "messages/catalog.hpp"
 #include "messages/peers/admission.hpp"
-#include "messages/random.hpp"
-#include "os/clock.hpp"
-#include "os/scheduling.hpp"
 #include "tests/bus/toy_node.hpp"
 
 namespace raftbus {

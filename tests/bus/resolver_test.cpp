@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 // Host names that take long to look up.
-#include "os/resolver.hpp"
+#include "base/os/resolver.hpp"
 
 #include <gtest/gtest.h>
 #include <poll.h>

@@ -7,7 +7,7 @@
 #include <sstream>
 
 #include "cli/shell/shell.hpp"
-#include "tests/toolkit/test_server.hpp"
+#include "tests/clients/test_server.hpp"
 
 namespace raftbus::cli {
 namespace runner_test {
@@ -19,55 +19,55 @@ using testing::StartsWith;
 const std::string kBinary("\xff\0", 2);
 
 // A store with the keys k, binary, and nothing else.
-Reaction store(const Value& request) {
+blocking::Reaction store(const Value& request) {
     const std::string_view op = request["op"].text();
-    if (op == "SESSION") return reply({{"ok", true}, {"session", std::uint64_t(1)}});
+    if (op == "SESSION") return blocking::reply({{"ok", true}, {"session", std::uint64_t(1)}});
     if (op == "GET") {
         const bool known = request["key"].text() != "missing";
         const Blob value{request["key"].text() == "binary" ? kBinary : "v"};
         if (!known)
-            return reply({{"ok", true},
-                          {"found", false},
-                          {"value", Value()},
-                          {"revision", std::uint64_t(0)}});
-        return reply(
+            return blocking::reply({{"ok", true},
+                                    {"found", false},
+                                    {"value", Value()},
+                                    {"revision", std::uint64_t(0)}});
+        return blocking::reply(
             {{"ok", true}, {"found", true}, {"value", value}, {"revision", std::uint64_t(7)}});
     }
     if (op == "SET" && !request["if_revision"].empty()) {
-        return reply({{"ok", false},
-                      {"error", "CONDITION_FAILED"},
-                      {"message", "if_revision did not hold"},
-                      {"executed", "no"},
-                      {"found", true},
-                      {"revision", std::uint64_t(7)}});
+        return blocking::reply({{"ok", false},
+                                {"error", "CONDITION_FAILED"},
+                                {"message", "if_revision did not hold"},
+                                {"executed", "no"},
+                                {"found", true},
+                                {"revision", std::uint64_t(7)}});
     }
     if (op == "DELETE")
-        return reply({{"ok", true},
-                      {"revision", std::uint64_t(9)},
-                      {"found", request["key"].text() == "k"}});
+        return blocking::reply({{"ok", true},
+                                {"revision", std::uint64_t(9)},
+                                {"found", request["key"].text() == "k"}});
     if (op == "SCAN") {
         // Two pages, of which a client must ask for the second.
         const bool first = request["start"].empty();
         const Value::List item{Blob{first ? "a" : "b"}, Blob{"1"}, std::uint64_t(3)};
-        return reply({{"ok", true}, {"items", Value::List{item}}, {"more", first}});
+        return blocking::reply({{"ok", true}, {"items", Value::List{item}}, {"more", first}});
     }
-    return reply({{"ok", true}, {"revision", std::uint64_t(8)}});
+    return blocking::reply({{"ok", true}, {"revision", std::uint64_t(8)}});
 }
 
 // Three voters and a learner.
-Reaction membership(const Value& request) {
+blocking::Reaction membership(const Value& request) {
     if (request["op"].text() != "MEMBERS")
-        return reply({{"ok", false},
-                      {"error", "BAD_REQUEST"},
-                      {"message", "node 9 is not a member of this cluster"},
-                      {"executed", "no"}});
+        return blocking::reply({{"ok", false},
+                                {"error", "BAD_REQUEST"},
+                                {"message", "node 9 is not a member of this cluster"},
+                                {"executed", "no"}});
     Value::List members;
     for (const std::uint64_t node : {1, 2, 3, 4})
         members.push_back(Value::Map{{"node", node},
                                      {"kind", node == 4 ? "learner" : "voter"},
                                      {"peer", "tcp://127.0.0.1:1"},
                                      {"client", ""}});
-    return reply({{"ok", true}, {"members", members}});
+    return blocking::reply({{"ok", true}, {"members", members}});
 }
 
 class Commands : public testing::Test {
@@ -84,7 +84,7 @@ protected:
         return runner.run(words);
     }
 
-    TestServer server{store};
+    blocking::TestServer server{store};
     std::ostringstream out, err;
     Runner runner{out, err, [](const std::string&) { return std::nullopt; }, Terminal{}};
 };
@@ -162,7 +162,7 @@ protected:
         words.insert(words.end(), {"-e", cluster.endpoint()});
         return runner.run(words);
     }
-    TestServer cluster{membership};
+    blocking::TestServer cluster{membership};
 };
 
 TEST_F(MembersCommand, APlanShowsVotersAndQuorumAndChangesNothing) {
@@ -209,7 +209,7 @@ TEST_F(Commands, AShellOnAPipeFailsWithItsFirstFailure) {
     const Verb& verb = *find_verb("shell");
     const Options options = parse_arguments(options_of(verb), {"-e", server.endpoint()});
     Output output{out, err};
-    Client client({server.endpoint()}, std::chrono::seconds(5));
+    blocking::Client client({server.endpoint()}, std::chrono::seconds(5));
     Session session{options, output, &client, runner};
     std::size_t next = 0;
     const LineSource source = [&](const std::string&) -> LineInput {

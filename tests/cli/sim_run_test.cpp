@@ -6,10 +6,10 @@
 #include <algorithm>
 #include <sstream>
 
+#include "base/check.hpp"
 #include "cli/runner.hpp"
 #include "cli/sim/run.hpp"
 #include "cli/sim/seeds.hpp"
-#include "messages/check.hpp"
 
 namespace raftbus::cli {
 namespace sim_run_test {

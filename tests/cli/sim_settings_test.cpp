@@ -2,9 +2,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "base/program/failure.hpp"
 #include "cli/sim/replay.hpp"
 #include "cli/sim/settings.hpp"
-#include "toolkit/failure.hpp"
 
 namespace raftbus::cli {
 namespace sim_settings_test {

@@ -4,10 +4,10 @@
 
 #include <sstream>
 
+#include "base/program/json.hpp"
 #include "cli/sim/progress.hpp"
 #include "cli/sim/screen.hpp"
 #include "cli/sim/summary.hpp"
-#include "toolkit/json.hpp"
 
 namespace raftbus::cli {
 namespace sim_summary_test {

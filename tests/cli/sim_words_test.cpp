@@ -2,8 +2,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "base/program/failure.hpp"
 #include "cli/sim/words.hpp"
-#include "toolkit/failure.hpp"
 
 namespace raftbus::cli {
 namespace sim_words_test {

@@ -1,15 +1,17 @@
 // SPDX-License-Identifier: MPL-2.0
 #include <gtest/gtest.h>
 
+#include "base/program/failure.hpp"
 #include "cli/verb.hpp"
 #include "observe/trace/filter.hpp"
-#include "tests/cli/trace_events.hpp"
-#include "toolkit/failure.hpp"
+#include "tests/observe/trace_events.hpp"
 
 namespace raftbus::cli {
 namespace trace_filter_test {
 
-TraceFilter filter_of(const std::vector<std::string>& arguments) {
+using namespace observe;
+
+observe::TraceFilter filter_of(const std::vector<std::string>& arguments) {
     return TraceFilter::from(parse_arguments(options_of(*find_verb("trace")), arguments));
 }
 

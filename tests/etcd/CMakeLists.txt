@@ -1,1 +1,1 @@
-raftbus_test(etcd_test LIBRARIES raftbus_etcd GTest::gmock)
+raftbus_test(etcd_test LIBRARIES raftbus_member GTest::gmock)

@@ -17,11 +17,11 @@ if(RAFTBUS_FUZZ)
     )
     target_compile_definitions(raftbus_fuzz PUBLIC RAFTBUS_LIBFUZZER)
     target_link_libraries(raftbus_fuzz PUBLIC raftbus_storage raftbus_etcd)
-    # Everything links raftbus_messages, and so is instrumented, too.
+    # Everything links raftbus_base, and so is instrumented, too.
     set(sanitizers address,undefined)
-    target_compile_options(raftbus_messages PUBLIC
+    target_compile_options(raftbus_base PUBLIC
         -fsanitize=fuzzer-no-link,${sanitizers} -fno-sanitize-recover=all -fno-omit-frame-pointer)
-    target_link_options(raftbus_messages PUBLIC -fsanitize=${sanitizers})
+    target_link_options(raftbus_base PUBLIC -fsanitize=${sanitizers})
     add_executable(fuzz_seeds fuzz_seeds.cpp)
     target_link_libraries(fuzz_seeds PRIVATE raftbus_fuzz)
     add_custom_target(fuzz_all DEPENDS fuzz_seeds)

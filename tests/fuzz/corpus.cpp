@@ -9,7 +9,7 @@
 #include "etcd/translator/methods.hpp"
 #include "messages/codec.hpp"
 #include "messages/protocol/value_codec.hpp"
-#include "storage/kv/commands/transaction.hpp"
+#include "storage/commands/transaction.hpp"
 #include "storage/kv/rocksdb/snapshot_files.hpp"
 #include "tests/testing/commands.hpp"
 #include "tests/testing/etcd_files.hpp"

@@ -4,10 +4,10 @@
 #include <memory>
 #include <utility>
 
-#include "messages/check.hpp"
+#include "base/check.hpp"
 #include "sim/sim_base.hpp"
-#include "storage/kv/commands/command_body.hpp"
-#include "storage/kv/commands/transaction.hpp"
+#include "storage/commands/command_body.hpp"
+#include "storage/commands/transaction.hpp"
 #include "storage/kv/layers.hpp"
 #include "tests/fuzz/fuzz.hpp"
 #include "tests/testing/commands.hpp"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <functional>
 
-#include "messages/check.hpp"
+#include "base/check.hpp"
 #include "messages/msgpack/reader.hpp"
 #include "messages/protocol/codec.hpp"
 #include "messages/protocol/parcel.hpp"

@@ -3,10 +3,10 @@
 // number of a method and one request, in protobuf or in JSON.
 #include <deque>
 
+#include "base/check.hpp"
 #include "etcd/translator/exchange.hpp"
 #include "etcd/translator/methods.hpp"
 #include "etcd/transport/session.hpp"
-#include "messages/check.hpp"
 #include "messages/protocol/codec.hpp"
 #include "messages/protocol/value_codec.hpp"
 #include "tests/fuzz/fuzz.hpp"

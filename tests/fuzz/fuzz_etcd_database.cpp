@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MPL-2.0
 // etcd's database. Most of a page is zeros, so the input has only the start of each page: two bytes
 // for its length, and then the bytes. The target corrects the checksums of the meta pages.
+#include "base/fnv.hpp"
 #include "etcd/api/decoding.hpp"
 #include "etcd/database/database_reader.hpp"
-#include "messages/fnv.hpp"
 #include "tests/fuzz/fuzz.hpp"
 #include "tests/testing/etcd_files.hpp"
 

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <map>
 
-#include "messages/check.hpp"
+#include "base/check.hpp"
 #include "storage/log/recovery.hpp"
 #include "tests/fuzz/fuzz.hpp"
 #include "tests/testing/log_scene.hpp"

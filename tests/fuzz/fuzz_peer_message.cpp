@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 // The head frame of a message from a peer, which may refer to two more frames.
-#include "messages/check.hpp"
+#include "base/check.hpp"
 #include "messages/codec.hpp"
 #include "messages/text.hpp"
 #include "tests/fuzz/fuzz.hpp"

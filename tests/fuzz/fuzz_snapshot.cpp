@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <optional>
 
-#include "messages/check.hpp"
+#include "base/check.hpp"
 #include "storage/kv/rocksdb/snapshot_files.hpp"
 #include "tests/fuzz/fuzz.hpp"
 #include "tests/testing/temp_directory.hpp"

@@ -9,7 +9,7 @@
 #include <cstdlib>
 #include <memory>
 
-#include "messages/random.hpp"
+#include "base/random.hpp"
 #include "tests/fuzz/corpus.hpp"
 
 extern "C" {

@@ -3,8 +3,8 @@
 
 #include <gtest/gtest.h>
 
-#include "messages/crc32c.hpp"
-#include "messages/random.hpp"
+#include "base/crc32c.hpp"
+#include "base/random.hpp"
 #include "messages/text.hpp"
 #include "messages/trace.hpp"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 // The one parser of addresses: nothing passes that libzmq refuses, or that others cannot reach.
 
-#include "messages/endpoint.hpp"
+#include "base/endpoint.hpp"
 
 #include <gtest/gtest.h>
 

@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-#include "messages/crc32c.hpp"
+#include "base/crc32c.hpp"
 #include "messages/raft/batch.hpp"
 #include "messages/raft/versions.hpp"
 #include "messages/text.hpp"

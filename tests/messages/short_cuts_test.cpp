@@ -2,10 +2,10 @@
 // short_cuts_test: the fast ways to write, read and copy give what the general ones do.
 #include <gtest/gtest.h>
 
+#include "base/short_copies.hpp"
 #include "messages/msgpack/reader.hpp"
 #include "messages/msgpack/sink.hpp"
 #include "messages/protocol/fields.hpp"
-#include "messages/short_copies.hpp"
 
 namespace raftbus {
 namespace short_cuts_test {

@@ -7,7 +7,7 @@
 
 #include "node/backup/retention.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 namespace backup_retention_test {
 
 // A directory is described by one letter for each file, the oldest first: i is intact, d damaged,
@@ -83,4 +83,4 @@ TEST_F(Retention, OnlyPrunesIfDeletingCannotMakeEnoughRoom) {
 }
 
 }  // namespace backup_retention_test
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

@@ -4,7 +4,7 @@
 
 #include "node/backup/backup_file.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 namespace backup_timeout_test {
 
 std::chrono::microseconds timeout_for(std::uint64_t keys) {
@@ -17,4 +17,4 @@ TEST(BackupTimeout, GrowsWithTheKeys) {
 }
 
 }  // namespace backup_timeout_test
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

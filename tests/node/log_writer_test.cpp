@@ -9,7 +9,7 @@
 #include <array>
 #include <utility>
 
-namespace raftbus::cli {
+namespace raftbus::node {
 namespace log_writer_test {
 
 class LogPipe : public ::testing::Test {
@@ -68,4 +68,4 @@ TEST_F(LogPipe, CountsLinesAfterTheReaderHasClosed) {
 }
 
 }  // namespace log_writer_test
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

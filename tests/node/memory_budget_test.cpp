@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: MPL-2.0
 // The memory budget: its default, the shares in docs/operations/sizing.md, and its errors.
-#include "node/memory_budget.hpp"
+#include "node/config/memory_budget.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "base/program/failure.hpp"
 #include "node/config/table.hpp"
 #include "node/startup/file_budget.hpp"
-#include "toolkit/failure.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 namespace memory_budget_test {
 
 constexpr std::uint64_t kMiB = 1 << 20, kGiB = 1 << 30;
@@ -104,4 +104,4 @@ TEST(MemoryBudgetTest, AFailedAllocationIsReportedWithTheNextStep) {
 }
 
 }  // namespace memory_budget_test
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

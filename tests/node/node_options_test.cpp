@@ -3,13 +3,13 @@
 #include <gtest/gtest.h>
 #include <sched.h>
 
+#include "base/program/failure.hpp"
+#include "node/config/options.hpp"
 #include "node/config/printing.hpp"
 #include "node/config/table.hpp"
 #include "node/logger.hpp"
-#include "node/options.hpp"
-#include "toolkit/failure.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 namespace node_options_test {
 
 using testing::AllOf;
@@ -294,4 +294,4 @@ TEST(NodeLogger, TakesALineApart) {
 }
 
 }  // namespace node_options_test
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

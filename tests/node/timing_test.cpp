@@ -6,11 +6,11 @@
 #include <map>
 #include <regex>
 
+#include "base/program/failure.hpp"
+#include "node/config/options.hpp"
 #include "node/config/printing.hpp"
-#include "node/options.hpp"
-#include "toolkit/failure.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::node {
 namespace timing_test {
 
 using Flags = std::map<std::string, std::string>;
@@ -98,4 +98,4 @@ TEST(Timing, FollowingTheAdviceLeadsToAValidConfiguration) {
 }
 
 }  // namespace timing_test
-}  // namespace raftbus::cli
+}  // namespace raftbus::node

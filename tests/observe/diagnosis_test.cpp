@@ -3,9 +3,9 @@
 
 #include <gtest/gtest.h>
 
-#include "toolkit/json.hpp"
+#include "base/program/json.hpp"
 
-namespace raftbus::cli::diagnosis_test {
+namespace raftbus::observe::diagnosis_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -68,4 +68,4 @@ TEST(Json, DepthAndNumbersHaveLimits) {
 }
 
 }  // namespace
-}  // namespace raftbus::cli::diagnosis_test
+}  // namespace raftbus::observe::diagnosis_test

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 namespace mismatch_test {
 
 Value status_of(int node, const char* lease, Value::Map more = {}) {
@@ -48,4 +48,4 @@ TEST(Mismatch, PeersAreComparedOnlyUntilTheClusterIsFormed) {
 }
 
 }  // namespace mismatch_test
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

@@ -6,7 +6,7 @@
 
 #include "observe/page/listing.hpp"
 
-namespace raftbus::cli::page {
+namespace raftbus::observe::page {
 namespace page_listing_test {
 
 using namespace std::chrono_literals;
@@ -95,4 +95,4 @@ TEST(PageListing, DetailsEndAtTheLimitOfBytes) {
 }
 
 }  // namespace page_listing_test
-}  // namespace raftbus::cli::page
+}  // namespace raftbus::observe::page

@@ -2,10 +2,10 @@
 // The samples behind the web UI's charts.
 #include <gtest/gtest.h>
 
+#include "base/program/json.hpp"
 #include "observe/page/trends.hpp"
-#include "toolkit/json.hpp"
 
-namespace raftbus::cli::page {
+namespace raftbus::observe::page {
 namespace page_trends_test {
 
 using namespace std::chrono_literals;
@@ -50,4 +50,4 @@ TEST(PageTrends, OnlyAUserWhoMayReadMetricsGetsTheNodesEarlierSamples) {
 }
 
 }  // namespace page_trends_test
-}  // namespace raftbus::cli::page
+}  // namespace raftbus::observe::page

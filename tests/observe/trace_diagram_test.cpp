@@ -5,7 +5,7 @@
 
 #include "observe/trace/diagram.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 namespace trace_diagram_test {
 
 TraceEvent arrival(std::uint32_t from, std::uint32_t to, const std::string& type) {
@@ -54,4 +54,4 @@ TEST(TraceDiagram, WhatStaysInANodeHasNoArrow) {
 }
 
 }  // namespace trace_diagram_test
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

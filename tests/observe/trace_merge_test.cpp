@@ -3,9 +3,9 @@
 #include <gtest/gtest.h>
 
 #include "observe/trace/merge.hpp"
-#include "tests/cli/trace_events.hpp"
+#include "tests/observe/trace_events.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 namespace trace_merge_test {
 
 using namespace std::chrono_literals;
@@ -91,4 +91,4 @@ TEST(TraceMerge, ASendingThatNeverCameHoldsNothingUp) {
 }
 
 }  // namespace trace_merge_test
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

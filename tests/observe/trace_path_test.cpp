@@ -4,9 +4,9 @@
 #include <sstream>
 
 #include "observe/trace/path.hpp"
-#include "tests/cli/trace_events.hpp"
+#include "tests/observe/trace_events.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 namespace trace_path_test {
 
 const RequestId kRequest{NodeId(1), (std::uint64_t(0x7f3a) << 32) | 42};
@@ -163,4 +163,4 @@ TEST(TracePath, WithoutEventsThereIsNothingToDraw) {
 }
 
 }  // namespace trace_path_test
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

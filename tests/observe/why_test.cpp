@@ -5,7 +5,7 @@
 
 #include "observe/why/chain.hpp"
 
-namespace raftbus::cli {
+namespace raftbus::observe {
 namespace why_test {
 
 // The cause of a refusal that follows a state that differs, and a jump of the clock.
@@ -139,4 +139,4 @@ TEST(Why, NoCauseIsLaterThanItsEffect) {
 }
 
 }  // namespace why_test
-}  // namespace raftbus::cli
+}  // namespace raftbus::observe

@@ -4,7 +4,7 @@
 #include <cctype>
 #include <cstdio>
 
-#include "messages/check.hpp"
+#include "base/check.hpp"
 #include "sim/checkers/refinement.hpp"
 #include "tests/planted/planted.hpp"
 

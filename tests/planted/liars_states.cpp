@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "sim/sim_base.hpp"
-#include "storage/kv/commands/command.hpp"
+#include "storage/commands/command.hpp"
 #include "storage/kv/forwarding.hpp"
 #include "storage/kv/layers.hpp"
 #include "tests/planted/bug.hpp"

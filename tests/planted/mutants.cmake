@@ -131,7 +131,7 @@ mutate(sessions_not_flushed storage/kv/layers.cpp
     REPLACE [[parts_.sessions.freeze();]])
 mutate(expiries_not_flushed storage/kv/layers.cpp
     REPLACE [[Expiries::note(std::exchange(frozen->expiries, {}), frozen->table);]])
-mutate(outcome_not_remembered storage/kv/commands/execute.cpp
+mutate(outcome_not_remembered storage/kv/apply/execute.cpp
     REPLACE [[sessions.remember(command.session, command.seq, *outcome)]] BY [[Sessions::Ended()]])
 mutate(expiry_by_local_time actors/replicator/leader/leader.cpp
     AFTER [[header.time =]] REPLACE [[time_.at(context_.now())]] BY [[context_.wall_time()]])
@@ -139,12 +139,12 @@ mutate(no_ticks actors/replicator/leader/leader.cpp
     REPLACE [[append({.kind = BatchKind::tick, .count = 1, .origin = self_});]])
 mutate(idle_time_not_logged actors/replicator/leader/leader.cpp
     REPLACE [[TickSchedule::clock_needs_one(log_, time, options_.heartbeat)]] BY false)
-mutate(old_time_kept storage/kv/commands/execute.cpp
+mutate(old_time_kept storage/kv/apply/execute.cpp
     AFTER [[set_if_allowed(command, index);
         keys_.set(command.key, command.value, value_crc_, {]] REPLACE [[keys_.expiry_after(command.ttl_ms)]]
     BY [[!command.ttl_ms && target_.find(command.key) ? target_.find(command.key)->expires_at
                                                        : keys_.expiry_after(command.ttl_ms)]])
-mutate(transaction_in_part storage/kv/commands/transaction_execution.cpp
+mutate(transaction_in_part storage/kv/apply/transaction_execution.cpp
     REPLACE [[carry_out((*steps_)[at_], work)]]
     BY [[at_ == 0 && steps_->size() >= 3 ? (reply_->set(revision_), true)
                                          : carry_out((*steps_)[at_], work)]])
@@ -217,7 +217,7 @@ mutate(proposal_not_read actors/replicator/leader/leader.cpp
     BY [[propose.count != 0]])
 mutate(rival_leader_believed actors/replicator/replicator.cpp
     REPLACE [[!known || known == envelope.from.node]] BY true)
-mutate(sessions_outlive_restore storage/kv/commands/execute.cpp
+mutate(sessions_outlive_restore storage/kv/apply/execute.cpp
     REPLACE [[end_all_sessions(parts_);]])
 mutate(restored_too_low actors/replicator/leader/leader.cpp
     REPLACE [[gap_origin(log_.last().index, incarnation.since, gap)]] BY [[LogIndex(log_.last().index)]])
@@ -277,11 +277,11 @@ mutate(lagging_node_reads actors/gateway/auth/access.cpp
     REPLACE [[return keys.recent();]] BY [[return true;]])
 mutate(lagging_node_refuses actors/gateway/auth/access.cpp
     REPLACE [[arrival.released || revoked || crowded]] BY true)
-mutate(lagging_node_writes storage/kv/commands/permission.cpp
+mutate(lagging_node_writes storage/kv/apply/permission.cpp
     REPLACE [[!needs.met()]] BY false)
-mutate(revoked_session_goes_on storage/kv/commands/permission.cpp
+mutate(revoked_session_goes_on storage/kv/apply/permission.cpp
     REPLACE [[!command.author.name.empty()]] BY [[caller && !command.seq]])
-mutate(session_of_another storage/kv/commands/permission.cpp
+mutate(session_of_another storage/kv/apply/permission.cpp
     REPLACE [[sessions.owner(command.session).value_or(caller.holder) != caller.holder]] BY false)
 mutate(snapshot_without_roles storage/kv/layers.cpp
     REPLACE [[table_.note(std::string(1, auth::Keyring::kSpace), parts_.keyring.encode());]])
@@ -298,11 +298,11 @@ mutate(quotas_not_flushed storage/kv/layers.cpp
     REPLACE [[parts_.note_whole(table_);]])
 mutate(renewal_covers_too_long actors/gateway/renewals.cpp
     REPLACE [[renewal_slack(answer.leases.back().ttl_ms) / 2]] BY [[Duration(1s)]])
-mutate(deleted_range_unnoticed storage/kv/deletion/range_erasure.cpp
+mutate(deleted_range_unnoticed storage/kv/apply/range_erasure.cpp
     REPLACE [[keys.parts.deletions.add(notes_.first(), notes_.last(), keys.revision());]])
-mutate(deleted_range_not_noted storage/kv/deletion/range_erasure.cpp
+mutate(deleted_range_not_noted storage/kv/apply/range_erasure.cpp
     AFTER [[notes_.last(), keys.revision()); } }]] REPLACE [[notes_.finish();]])
-mutate(obstacle_ignored storage/kv/commands/execute.cpp
+mutate(obstacle_ignored storage/kv/apply/execute.cpp
     REPLACE [[quota_in_the_way(command, found)]] BY [[std::optional<Obstructed>()]])
 mutate(past_claims_too_much storage/kv/history/history.cpp
     REPLACE [[begin_at(revision);]])
@@ -317,7 +317,7 @@ mutate(search_misses_new_changes storage/kv/past_reads.cpp
     BY [[std::max(search.needs_from(history.first(applied, keys)), ChangePosition{applied})]])
 mutate(watch_skips_snapshot actors/state_machine/watches/watch_registry.cpp
     REPLACE [[told->next()]] BY [[applied]])
-mutate(deletion_overtaken_in_its_range storage/kv/deletion/conflicts.cpp
+mutate(deletion_overtaken_in_its_range storage/kv/apply/conflicts.cpp
     REPLACE [[range_.contains(key)]] BY false)
 mutate(watch_misses_long_deletion actors/state_machine/watches/watch_registry.cpp
     REPLACE [[!interval_of(state.key).overlaps(keys)]] BY true)
@@ -332,22 +332,22 @@ mutate(retried_lock_withdrawn etcd/services/locks.cpp
 
 # ---- limits
 
-mutate(renewed_in_request_order storage/kv/commands/store_commands.cpp
+mutate(renewed_in_request_order storage/kv/apply/store_commands.cpp
     AFTER [[std::size_t{0}); if (]] REPLACE [[!parts_.old.renews_in_request_order]] BY false)
-mutate(append_keeps_copies storage/kv/commands/outcome_notes.cpp
+mutate(append_keeps_copies storage/kv/metadata/outcome_notes.cpp
     REPLACE [[value.size() > limits_.inline_bytes_max]] BY false)
-mutate(step_pays_first storage/kv/commands/transaction_execution.cpp
+mutate(step_pays_first storage/kv/apply/transaction_execution.cpp
     REPLACE [[step.on_key()]] BY [[work.spend(Work::kCommand), step.on_key()]])
 mutate(table_forgets_origin storage/kv/layers.cpp
     REPLACE [[table_.set(key, value, revision, expires_at, origin)]]
     BY [[table_.set(key, value, revision, expires_at)]])
 mutate(past_forgets_origin storage/kv/past_reads.cpp
     AFTER [[.origin =]] REPLACE image.origin BY [[KeyOrigin()]])
-mutate(nested_fails_outer storage/kv/commands/transaction_execution.cpp
+mutate(nested_fails_outer storage/kv/apply/transaction_execution.cpp
     REPLACE [[verdicts_[condition.group] = '0';]] BY [[verdicts_[0] = '0';]])
 mutate(sort_keeps_first_keys storage/kv/past_reads.cpp
     REPLACE [[sorted.cut && place == first.end()]] BY sorted.cut)
 mutate(floor_ignored storage/kv/past_reads.cpp
     AFTER [[pinned ? LogIndex() :]] REPLACE [[state.parts().floor]] BY [[LogIndex()]])
-mutate(lease_id_reused storage/kv/commands/store_commands.cpp
+mutate(lease_id_reused storage/kv/apply/store_commands.cpp
     AFTER [[grant_chosen(std::uint64_t id) { if (]] REPLACE [[parts_.leases.find(id)]] BY nullptr)

@@ -3,7 +3,7 @@
 #include <cstdio>
 #include <string>
 
-#include "messages/crc32c.hpp"
+#include "base/crc32c.hpp"
 
 int main() {
     std::string bytes(6'000, '\0');

@@ -108,7 +108,7 @@ step_arm64() { inside 'tests/platforms/build.sh arm64'; }
 # qemu's log lists the instructions that were executed.
 step_crc() {
     inside 'aarch64-linux-gnu-g++ -std=c++23 -O2 -static -I. -o build/crc32c_check \
-            tests/platforms/crc32c_check.cpp messages/crc32c.cpp
+            tests/platforms/crc32c_check.cpp base/crc32c.cpp
         qemu-aarch64 -d in_asm -D build/crc32c_check.log build/crc32c_check
         grep -m 1 crc32cx build/crc32c_check.log'
 }

@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include "messages/check.hpp"
+#include "base/check.hpp"
 #include "tests/sim/history_maker.hpp"
 
 namespace raftbus::sim {

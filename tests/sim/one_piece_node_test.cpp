@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 // Each rule of the one-piece node, against a node that breaks it.
-#include "recording/one_piece_node.hpp"
+#include "node/recording/one_piece_node.hpp"
 
 #include <gtest/gtest.h>
 

@@ -6,7 +6,7 @@
 #include <map>
 #include <vector>
 
-#include "messages/random.hpp"
+#include "base/random.hpp"
 #include "sim/checkers/history.hpp"
 #include "tests/sim/history_maker.hpp"
 

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MPL-2.0
 // Recordings of a simulated node: what replays, and what a replay notices.
-#include "recording/replay.hpp"
+#include "node/recording/replay.hpp"
 
 #include <gtest/gtest.h>
 
-#include "recording/chapters.hpp"
+#include "node/recording/chapters.hpp"
 #include "sim/simulation.hpp"
 
 namespace raftbus::recording {

@@ -10,8 +10,8 @@
 #include <utility>
 #include <vector>
 
+#include "storage/commands/command.hpp"
 #include "storage/disk/disk.hpp"
-#include "storage/kv/commands/command.hpp"
 #include "storage/kv/forwarding.hpp"
 
 namespace raftbus {

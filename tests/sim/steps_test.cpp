@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 // The short ways by which frequent steps are written lose nothing.
-#include "recording/steps.hpp"
+#include "node/recording/steps.hpp"
 
 #include <gtest/gtest.h>
 

@@ -4,8 +4,8 @@
 
 #include "actors/gateway/gateway.hpp"
 #include "messages/protocol/value_codec.hpp"
-#include "recording/data/recorder.hpp"
-#include "recording/replay.hpp"
+#include "node/recording/data/recorder.hpp"
+#include "node/recording/replay.hpp"
 #include "tests/testing/fake_context.hpp"
 
 namespace raftbus::recording {

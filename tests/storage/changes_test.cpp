@@ -4,8 +4,8 @@
 #include <gtest/gtest.h>
 
 #include "messages/raft/batch.hpp"
-#include "storage/kv/commands/change_history.hpp"
-#include "storage/kv/commands/transaction.hpp"
+#include "storage/commands/transaction.hpp"
+#include "storage/kv/metadata/change_history.hpp"
 #include "tests/storage/kv_subject.hpp"
 
 namespace raftbus {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-#include "storage/kv/commands/command.hpp"
+#include "storage/commands/command.hpp"
 
 #include <gtest/gtest.h>
 

@@ -11,9 +11,9 @@
 #include <filesystem>
 #include <fstream>
 
-#include "messages/random.hpp"
+#include "base/random.hpp"
+#include "storage/commands/command_body.hpp"
 #include "storage/disk/posix_disk.hpp"
-#include "storage/kv/commands/command_body.hpp"
 #include "storage/log/log.hpp"
 #include "tests/testing/log_scene.hpp"
 #include "tests/testing/temp_directory.hpp"

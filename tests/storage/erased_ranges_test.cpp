@@ -4,8 +4,8 @@
 
 #include <map>
 
-#include "messages/random.hpp"
-#include "storage/kv/commands/transaction.hpp"
+#include "base/random.hpp"
+#include "storage/commands/transaction.hpp"
 #include "storage/kv/rocksdb/rocksdb_state.hpp"
 #include "tests/testing/commands.hpp"
 #include "tests/testing/temp_directory.hpp"

@@ -5,7 +5,7 @@
 
 #include <filesystem>
 
-#include "messages/random.hpp"
+#include "base/random.hpp"
 #include "storage/kv/rocksdb/compressibility.hpp"
 #include "tests/storage/kv_subject.hpp"
 #include "tests/testing/past_reads.hpp"

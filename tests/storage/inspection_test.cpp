@@ -8,7 +8,7 @@
 #include <fstream>
 #include <map>
 
-#include "messages/crc32c.hpp"
+#include "base/crc32c.hpp"
 #include "storage/disk/posix_disk.hpp"
 #include "storage/kv/rocksdb/rocksdb_state.hpp"
 #include "storage/log/format.hpp"

@@ -7,7 +7,7 @@
 #include <deque>
 #include <set>
 
-#include "messages/random.hpp"
+#include "base/random.hpp"
 #include "sim/sim_base.hpp"
 #include "storage/kv/rocksdb/rocksdb_state.hpp"
 #include "tests/testing/commands.hpp"

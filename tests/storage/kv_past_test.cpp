@@ -2,7 +2,7 @@
 // Reads of the past and in reverse, against a copy of the keys at every revision.
 #include <gtest/gtest.h>
 
-#include "messages/random.hpp"
+#include "base/random.hpp"
 #include "tests/storage/kv_subject.hpp"
 #include "tests/testing/old_versions.hpp"
 #include "tests/testing/past_reads.hpp"

@@ -5,9 +5,9 @@
 
 #include <deque>
 
-#include "messages/random.hpp"
-#include "storage/kv/commands/change_history.hpp"
-#include "storage/kv/deletion/long_deletion.hpp"
+#include "base/random.hpp"
+#include "storage/kv/apply/long_deletion.hpp"
+#include "storage/kv/metadata/change_history.hpp"
 #include "tests/testing/old_versions.hpp"
 #include "tests/testing/past_reads.hpp"
 #include "tests/testing/replica.hpp"

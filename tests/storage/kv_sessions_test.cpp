@@ -3,7 +3,7 @@
 // on their own with small limits.
 #include <gtest/gtest.h>
 
-#include "messages/random.hpp"
+#include "base/random.hpp"
 #include "storage/kv/metadata/sessions.hpp"
 #include "storage/kv/table.hpp"
 #include "tests/storage/kv_subject.hpp"

@@ -11,7 +11,7 @@
 
 #include "messages/raft/versions.hpp"
 #include "sim/sim_base.hpp"
-#include "storage/kv/commands/transaction.hpp"
+#include "storage/commands/transaction.hpp"
 #include "storage/kv/rocksdb/rocksdb_state.hpp"
 #include "tests/testing/commands.hpp"
 #include "tests/testing/temp_directory.hpp"

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "messages/msgpack/reader.hpp"
-#include "storage/kv/commands/transaction.hpp"
+#include "storage/commands/transaction.hpp"
 #include "tests/storage/kv_subject.hpp"
 
 namespace raftbus {

@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "messages/raft/membership.hpp"
-#include "storage/kv/commands/transaction.hpp"
+#include "storage/commands/transaction.hpp"
 #include "tests/storage/kv_subject.hpp"
 #include "tests/testing/old_versions.hpp"
 

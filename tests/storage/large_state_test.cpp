@@ -4,7 +4,7 @@
 
 #include <random>
 
-#include "storage/kv/deletion/long_deletion.hpp"
+#include "storage/kv/apply/long_deletion.hpp"
 #include "storage/kv/rocksdb/file_format.hpp"
 #include "storage/kv/rocksdb/merged_files.hpp"
 #include "tests/testing/old_versions.hpp"

@@ -3,10 +3,10 @@
 #include <fcntl.h>
 #include <gtest/gtest.h>
 
-#include "messages/random.hpp"
+#include "base/os/posix_calls.hpp"
+#include "base/random.hpp"
+#include "storage/commands/transaction.hpp"
 #include "storage/disk/direct_writes.hpp"
-#include "storage/disk/posix_calls.hpp"
-#include "storage/kv/commands/transaction.hpp"
 #include "storage/kv/records.hpp"
 #include "storage/kv/rocksdb/archive.hpp"
 #include "storage/log/recovery.hpp"

@@ -3,7 +3,7 @@
 // the log always opens again.
 #include <gtest/gtest.h>
 
-#include "storage/kv/commands/command.hpp"
+#include "storage/commands/command.hpp"
 #include "storage/log/writer.hpp"
 #include "tests/testing/log_scene.hpp"
 

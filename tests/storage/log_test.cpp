@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include "storage/kv/commands/command_body.hpp"
+#include "storage/commands/command_body.hpp"
 #include "tests/testing/log_scene.hpp"
 
 namespace raftbus::testing {

@@ -5,7 +5,7 @@
 
 #include <set>
 
-#include "messages/random.hpp"
+#include "base/random.hpp"
 #include "tests/testing/past_reads.hpp"
 #include "tests/testing/replica.hpp"
 

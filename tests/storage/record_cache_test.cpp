@@ -6,7 +6,7 @@
 
 #include <map>
 
-#include "messages/random.hpp"
+#include "base/random.hpp"
 #include "tests/testing/replica.hpp"
 
 namespace raftbus {

@@ -7,7 +7,7 @@
 #include <filesystem>
 #include <map>
 
-#include "messages/random.hpp"
+#include "base/random.hpp"
 #include "tests/testing/temp_directory.hpp"
 
 namespace raftbus {

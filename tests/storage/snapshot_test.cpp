@@ -10,7 +10,7 @@
 
 #include "sim/sim_base.hpp"
 #include "sim/sim_disk.hpp"
-#include "storage/kv/commands/command_body.hpp"
+#include "storage/commands/command_body.hpp"
 #include "storage/kv/rocksdb/rocksdb_state.hpp"
 #include "storage/kv/rocksdb/snapshot_files.hpp"
 #include "storage/log/log.hpp"

@@ -6,9 +6,9 @@
 #include <string_view>
 #include <vector>
 
-#include "messages/crc32c.hpp"
+#include "base/crc32c.hpp"
 #include "messages/raft/batch.hpp"
-#include "storage/kv/commands/command.hpp"
+#include "storage/commands/command.hpp"
 
 namespace raftbus::testing {
 

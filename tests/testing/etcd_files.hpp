@@ -6,10 +6,10 @@
 #include <string>
 #include <vector>
 
+#include "base/crc32c.hpp"
 #include "etcd/database/bolt_format.hpp"
 #include "etcd/database/database_writer.hpp"
 #include "etcd/database/file.hpp"
-#include "messages/crc32c.hpp"
 
 namespace raftbus::etcd_samples {
 

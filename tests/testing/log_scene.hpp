@@ -7,9 +7,9 @@
 #include <utility>
 #include <vector>
 
-#include "messages/crc32c.hpp"
+#include "base/crc32c.hpp"
 #include "sim/sim_disk.hpp"
-#include "storage/kv/commands/command_body.hpp"
+#include "storage/commands/command_body.hpp"
 #include "storage/log/format.hpp"
 #include "storage/log/log.hpp"
 

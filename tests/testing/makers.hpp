@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "messages/crc32c.hpp"
+#include "base/crc32c.hpp"
 #include "messages/envelope.hpp"
 #include "messages/raft/batch.hpp"
 

@@ -9,7 +9,7 @@
 #include "messages/protocol/value_codec.hpp"
 #include "messages/raft/versions.hpp"
 #include "sim/sim_base.hpp"
-#include "storage/kv/commands/transaction.hpp"
+#include "storage/commands/transaction.hpp"
 #include "tests/testing/commands.hpp"
 
 namespace raftbus::testing {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "tests/testing/stage.hpp"
 
-#include "messages/crc32c.hpp"
+#include "base/crc32c.hpp"
 #include "messages/text.hpp"
 #include "tests/testing/commands.hpp"
 #include "tests/testing/old_versions.hpp"

@@ -7,8 +7,8 @@
 #include <fstream>
 
 #include "messages/raft/versions.hpp"
+#include "storage/commands/command_body.hpp"
 #include "storage/disk/posix_disk.hpp"
-#include "storage/kv/commands/command_body.hpp"
 #include "storage/kv/rocksdb/rocksdb_state.hpp"
 #include "storage/startup.hpp"
 #include "tests/testing/commands.hpp"

@@ -258,8 +258,8 @@ GatewayAccess::Account& GatewayAccess::account(auth::Caller caller) {
 void GatewayAccess::hold(const Arrival& arrival, auth::Caller caller, Moment deadline) {
     ClientFrame frame = arrival.frame;
     const std::uint64_t bytes = frame.body->size() + frame.route.size() + arrival.decoded.id.size();
-    if (!auth::within_fair_share(account(caller).held, held_.size(), kHeldMax) ||
-        !auth::within_fair_share(account(caller).held_bytes, held_bytes_, kHeldBytesMax) ||
+    if (!within_fair_share(account(caller).held, held_.size(), kHeldMax) ||
+        !within_fair_share(account(caller).held_bytes, held_bytes_, kHeldBytesMax) ||
         in_flight_.full(frame.route.view(), bytes))
         return refuse(arrival, {ErrorCode::busy,
                                 "too many requests are waiting for a quorum to confirm their "

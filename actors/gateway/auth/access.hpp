@@ -13,9 +13,9 @@
 #include "actors/gateway/options.hpp"
 #include "actors/gateway/requests/replies.hpp"
 #include "actors/timer.hpp"
-#include "messages/auth/budget.hpp"
+#include "base/budget.hpp"
 #include "messages/auth/gate.hpp"
-#include "storage/kv/commands/command.hpp"
+#include "storage/commands/command.hpp"
 
 namespace raftbus {
 
@@ -79,7 +79,7 @@ public:
 
 private:
     struct Account {
-        auth::Budget requests, bytes, lines;
+        Budget requests, bytes, lines;
         LogIndex granted;  // the budgets belong to the grant of that entry
         std::uint64_t held = 0, held_bytes = 0;
         std::uint64_t unlogged = 0;  // refusals

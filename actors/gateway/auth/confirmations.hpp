@@ -10,7 +10,7 @@
 #include <deque>
 #include <optional>
 
-#include "messages/types.hpp"
+#include "base/types.hpp"
 
 namespace raftbus {
 

@@ -18,7 +18,7 @@
 #include <utility>
 
 #include "actors/gateway/requests/in_flight.hpp"
-#include "messages/check.hpp"
+#include "base/check.hpp"
 #include "messages/protocol/route.hpp"
 
 namespace raftbus {

@@ -3,9 +3,9 @@
 
 #include <limits>
 
-#include "messages/auth/budget.hpp"
-#include "messages/check.hpp"
-#include "messages/crc32c.hpp"
+#include "base/budget.hpp"
+#include "base/check.hpp"
+#include "base/crc32c.hpp"
 #include "messages/protocol/route.hpp"
 
 namespace raftbus {
@@ -56,8 +56,8 @@ bool InFlight::fits_reserve(std::string_view route, std::uint64_t bytes) const {
 
 bool InFlight::within_share(auth::Caller caller) const {
     const Share own = caller.holder < shares_.size() ? shares_[caller.holder] : Share();
-    return auth::within_fair_share(own.requests, size(), limits_.requests_max) &&
-           auth::within_fair_share(own.bytes, bytes_, limits_.bytes_max);
+    return within_fair_share(own.requests, size(), limits_.requests_max) &&
+           within_fair_share(own.bytes, bytes_, limits_.bytes_max);
 }
 
 RequestKey InFlight::add(InFlightRequest request) {

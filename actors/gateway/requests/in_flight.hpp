@@ -20,10 +20,10 @@
 
 #include "actors/gateway/requests/deadlines.hpp"
 #include "actors/gateway/requests/request_keys.hpp"
-#include "messages/bytes.hpp"
+#include "base/bytes.hpp"
+#include "base/types.hpp"
 #include "messages/local/reports.hpp"
 #include "messages/protocol/protocol.hpp"
-#include "messages/types.hpp"
 
 namespace raftbus {
 

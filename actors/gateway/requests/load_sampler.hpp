@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
-#include "messages/random.hpp"
-#include "messages/types.hpp"
+#include "base/random.hpp"
+#include "base/types.hpp"
 
 namespace raftbus {
 

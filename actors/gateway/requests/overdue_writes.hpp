@@ -16,7 +16,7 @@
 
 #include "actors/gateway/requests/write_pacer.hpp"
 #include "messages/raft/raft.hpp"
-#include "storage/kv/commands/command.hpp"
+#include "storage/commands/command.hpp"
 
 namespace raftbus {
 

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "messages/check.hpp"
+#include "base/check.hpp"
 #include "messages/trace.hpp"
 
 namespace raftbus {

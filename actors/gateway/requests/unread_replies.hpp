@@ -17,7 +17,7 @@
 #include <string>
 #include <string_view>
 
-#include "messages/check.hpp"
+#include "base/check.hpp"
 #include "messages/codec.hpp"
 #include "messages/protocol/route.hpp"
 

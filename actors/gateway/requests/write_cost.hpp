@@ -4,7 +4,7 @@
 
 #include <cstdint>
 
-#include "messages/fields.hpp"
+#include "base/fields.hpp"
 
 namespace raftbus {
 

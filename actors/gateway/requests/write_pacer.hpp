@@ -18,8 +18,8 @@
 #include "actors/gateway/requests/connection_queue.hpp"
 #include "actors/gateway/requests/pace_window.hpp"
 #include "actors/gateway/requests/write_cost.hpp"
+#include "base/service_time.hpp"
 #include "messages/incident.hpp"
-#include "messages/service_time.hpp"
 
 namespace raftbus {
 

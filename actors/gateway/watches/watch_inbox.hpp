@@ -12,7 +12,7 @@
 
 #include "actors/gateway/ids.hpp"
 #include "actors/timer.hpp"
-#include "messages/check.hpp"
+#include "base/check.hpp"
 
 namespace raftbus {
 

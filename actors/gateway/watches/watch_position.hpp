@@ -11,8 +11,8 @@
 #include <cstdint>
 #include <utility>
 
-#include "messages/fields.hpp"
-#include "messages/types.hpp"
+#include "base/fields.hpp"
+#include "base/types.hpp"
 
 namespace raftbus {
 

@@ -4,8 +4,8 @@
 #include <algorithm>
 
 #include "actors/gateway/watches/watch_failures.hpp"
-#include "messages/auth/budget.hpp"
-#include "messages/check.hpp"
+#include "base/budget.hpp"
+#include "base/check.hpp"
 #include "messages/protocol/route.hpp"
 
 namespace raftbus {
@@ -161,8 +161,8 @@ std::optional<Failure> GatewayWatches::refusal(const InFlightRequest& request,
             "this node has " + std::to_string(watches_.size()) +
             " watches, its limit (node option watches-max): watch a prefix instead of its "
             "keys, or at another node");
-    if (request.caller && !auth::within_fair_share(by_name_[request.caller.holder], watches_.size(),
-                                                   options_.watches_max))
+    if (request.caller &&
+        !within_fair_share(by_name_[request.caller.holder], watches_.size(), options_.watches_max))
         return at_limit(
             "this user has reached the per-user limit of watches on this node (node option "
             "watches-max): watch a prefix instead of its keys");

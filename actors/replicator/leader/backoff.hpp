@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
-#include "messages/fields.hpp"
-#include "messages/types.hpp"
+#include "base/fields.hpp"
+#include "base/types.hpp"
 
 namespace raftbus {
 

@@ -7,9 +7,9 @@
 
 #include <algorithm>
 
-#include "messages/check.hpp"
-#include "messages/fields.hpp"
-#include "messages/types.hpp"
+#include "base/check.hpp"
+#include "base/fields.hpp"
+#include "base/types.hpp"
 
 namespace raftbus {
 

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "messages/check.hpp"
+#include "base/check.hpp"
 
 namespace raftbus {
 namespace {

@@ -14,9 +14,9 @@
 #include <optional>
 #include <vector>
 
+#include "base/fields.hpp"
+#include "base/types.hpp"
 #include "messages/envelope.hpp"
-#include "messages/fields.hpp"
-#include "messages/types.hpp"
 
 namespace raftbus {
 

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "messages/crc32c.hpp"
+#include "base/crc32c.hpp"
 #include "messages/peers/member_advice.hpp"
 #include "messages/text.hpp"
 

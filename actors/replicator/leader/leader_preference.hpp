@@ -9,8 +9,8 @@
 #include <optional>
 #include <vector>
 
-#include "messages/fields.hpp"
-#include "messages/types.hpp"
+#include "base/fields.hpp"
+#include "base/types.hpp"
 
 namespace raftbus {
 

@@ -12,10 +12,10 @@
 
 #include "actors/body_transfer.hpp"
 #include "actors/replicator/byte_window.hpp"
-#include "messages/check.hpp"
+#include "base/check.hpp"
+#include "base/types.hpp"
 #include "messages/local/log.hpp"
 #include "messages/raft/membership.hpp"
-#include "messages/types.hpp"
 
 namespace raftbus {
 

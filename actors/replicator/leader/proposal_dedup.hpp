@@ -11,8 +11,8 @@
 #include <map>
 #include <optional>
 
+#include "base/types.hpp"
 #include "messages/raft/raft.hpp"
-#include "messages/types.hpp"
 
 namespace raftbus {
 

@@ -10,8 +10,8 @@
 #include <optional>
 #include <vector>
 
-#include "messages/check.hpp"
-#include "messages/types.hpp"
+#include "base/check.hpp"
+#include "base/types.hpp"
 
 namespace raftbus {
 

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "messages/check.hpp"
+#include "base/check.hpp"
 #include "messages/text.hpp"
 
 namespace raftbus {

@@ -5,7 +5,7 @@
 #include <span>
 #include <utility>
 
-#include "messages/check.hpp"
+#include "base/check.hpp"
 #include "storage/disk/disk.hpp"
 
 namespace raftbus {

@@ -5,7 +5,7 @@
 #include <span>
 #include <utility>
 
-#include "storage/kv/commands/execute.hpp"
+#include "storage/kv/apply/execute.hpp"
 #include "storage/kv/lookups/batch_keys.hpp"
 
 namespace raftbus {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "actors/state_machine/snapshots/open_snapshot.hpp"
 
-#include "messages/check.hpp"
-#include "messages/crc32c.hpp"
+#include "base/check.hpp"
+#include "base/crc32c.hpp"
 #include "storage/disk/disk.hpp"
 #include "storage/kv/history/history.hpp"
 

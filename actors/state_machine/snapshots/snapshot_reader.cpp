@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "actors/state_machine/snapshots/snapshot_reader.hpp"
 
-#include "messages/check.hpp"
+#include "base/check.hpp"
 #include "storage/kv/metadata/parts.hpp"
 
 namespace raftbus {

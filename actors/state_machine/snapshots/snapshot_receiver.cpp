@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "actors/state_machine/snapshots/snapshot_receiver.hpp"
 
-#include "messages/check.hpp"
-#include "messages/crc32c.hpp"
+#include "base/check.hpp"
+#include "base/crc32c.hpp"
 
 namespace raftbus {
 

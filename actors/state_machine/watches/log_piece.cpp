@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <ranges>
 
-#include "messages/check.hpp"
-#include "storage/kv/commands/change_history.hpp"
+#include "base/check.hpp"
+#include "storage/kv/metadata/change_history.hpp"
 
 namespace raftbus {
 namespace {

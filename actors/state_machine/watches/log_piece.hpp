@@ -5,8 +5,8 @@
 #pragma once
 
 #include "messages/local/local.hpp"
-#include "storage/kv/commands/outcome_notes.hpp"
 #include "storage/kv/history/history_view.hpp"
+#include "storage/kv/metadata/outcome_notes.hpp"
 
 namespace raftbus {
 

@@ -13,8 +13,8 @@
 #include <cstdint>
 #include <utility>
 
-#include "messages/check.hpp"
-#include "storage/kv/commands/changes.hpp"
+#include "base/check.hpp"
+#include "storage/commands/changes.hpp"
 
 namespace raftbus {
 

@@ -12,7 +12,7 @@
 #include <string>
 #include <string_view>
 
-#include "messages/types.hpp"
+#include "base/types.hpp"
 #include "storage/kv/key_interval.hpp"
 
 namespace raftbus {

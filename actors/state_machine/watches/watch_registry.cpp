@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "actors/state_machine/watches/log_piece.hpp"
-#include "messages/check.hpp"
+#include "base/check.hpp"
 
 namespace raftbus {
 namespace {

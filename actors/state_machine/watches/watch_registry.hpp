@@ -24,8 +24,8 @@
 #include "actors/state_machine/watches/watch_index.hpp"
 #include "messages/local/local.hpp"
 #include "messages/local/watches.hpp"
-#include "storage/kv/commands/outcome_notes.hpp"
 #include "storage/kv/history/history.hpp"
+#include "storage/kv/metadata/outcome_notes.hpp"
 #include "storage/kv/work.hpp"
 
 namespace raftbus {

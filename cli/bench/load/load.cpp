@@ -12,9 +12,9 @@
 #include <utility>
 #include <zmq.hpp>
 
-#include "messages/random.hpp"
-#include "os/curve.hpp"
-#include "os/tcp_probe.hpp"
+#include "base/os/tcp_probe.hpp"
+#include "base/random.hpp"
+#include "messages/auth/curve.hpp"
 
 namespace raftbus::bench {
 namespace {

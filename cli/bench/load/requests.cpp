@@ -6,10 +6,10 @@
 #include <cmath>
 #include <cstring>
 
+#include "base/random.hpp"
 #include "messages/msgpack/reader.hpp"
 #include "messages/protocol/request_encoding.hpp"
 #include "messages/protocol/value_view.hpp"
-#include "messages/random.hpp"
 
 namespace raftbus::bench {
 namespace {

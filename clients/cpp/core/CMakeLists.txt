@@ -1,5 +1,5 @@
 # The core of every client in C++: connections, retries, sessions, watches and locks.
-# libraftbus gives it a thread and types; the command (toolkit/client/) turns its loop itself.
+# libraftbus gives it a thread and types; the command (clients/cpp/blocking/) turns its loop itself.
 add_library(raftbus_core OBJECT
  body.cpp calls.cpp cluster_identity.cpp endpoints.cpp link.cpp lock_holder.cpp loop.cpp nodes.cpp
  renewal.cpp user_files.cpp watch.cpp)

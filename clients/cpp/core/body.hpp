@@ -4,9 +4,9 @@
 // Owns: how a failure is read. Must not know: sockets, retries, what an op means.
 #pragma once
 
+#include "base/types.hpp"
 #include "messages/protocol/request_encoding.hpp"
 #include "messages/protocol/value_view.hpp"
-#include "messages/types.hpp"
 #include "raftbus/outcome.hpp"
 
 namespace raftbus::v1::detail {

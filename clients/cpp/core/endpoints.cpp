@@ -7,7 +7,7 @@
 #include <filesystem>
 #include <sstream>
 
-namespace raftbus::cli {
+namespace raftbus {
 namespace {
 
 constexpr std::string_view kScheme = "tcp://";
@@ -163,4 +163,4 @@ bool is_ipc(std::string_view endpoint) {
            endpoint.find_first_not_of("@*", kIpc.size()) == kIpc.size();
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// endpoints: addresses of nodes, as people write them and as ZeroMQ needs them. messages/endpoint
+// endpoints: addresses of nodes, as people write them and as ZeroMQ needs them. base/endpoint
 // says which ones are valid.
 #pragma once
 
@@ -8,10 +8,10 @@
 #include <string_view>
 #include <vector>
 
-#include "messages/endpoint.hpp"
-#include "messages/result.hpp"
+#include "base/endpoint.hpp"
+#include "base/result.hpp"
 
-namespace raftbus::cli {
+namespace raftbus {
 
 inline constexpr std::uint16_t kClientPort = 7238;
 inline constexpr std::string_view kDefaultEndpoints = "127.0.0.1:7238,7248,7258";
@@ -49,4 +49,4 @@ inline constexpr const char* kAdviceAboutKeys =
     "pass this cluster's key file with --key-file or RAFTBUS_KEY (`none` for a cluster without "
     "authentication); an admin can create one with raftbus keys add";
 
-}  // namespace raftbus::cli
+}  // namespace raftbus

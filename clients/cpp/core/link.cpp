@@ -6,9 +6,9 @@
 #include <span>
 #include <utility>
 
-#include "messages/endpoint.hpp"
-#include "os/curve.hpp"
-#include "os/monitor.hpp"
+#include "base/endpoint.hpp"
+#include "base/os/monitor.hpp"
+#include "messages/auth/curve.hpp"
 
 namespace raftbus::v1::detail {
 namespace {

@@ -9,11 +9,11 @@
 #include <optional>
 #include <zmq.hpp>
 
+#include "base/os/resolver.hpp"
 #include "clients/cpp/core/body.hpp"
 #include "clients/cpp/core/loop.hpp"
 #include "messages/auth/key_files.hpp"
 #include "messages/protocol/parcel.hpp"
-#include "os/resolver.hpp"
 
 namespace raftbus::v1::detail {
 

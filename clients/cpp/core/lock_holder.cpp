@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <random>
 
-#include "os/this_process.hpp"
+#include "base/os/this_process.hpp"
 
 namespace raftbus::v1::detail {
 namespace {

@@ -12,7 +12,7 @@
 #include <optional>
 #include <vector>
 
-#include "os/clock.hpp"
+#include "base/os/clock.hpp"
 
 namespace raftbus::v1::detail {
 

@@ -2,7 +2,7 @@
 // time_limit: how long a call may take, with all its attempts.
 #pragma once
 
-#include "os/clock.hpp"
+#include "base/os/clock.hpp"
 
 namespace raftbus::v1::detail {
 

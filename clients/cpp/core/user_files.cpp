@@ -4,9 +4,9 @@
 #include <unistd.h>
 
 #include "clients/cpp/core/endpoints.hpp"
-#include "os/curve.hpp"
+#include "messages/auth/curve.hpp"
 
-namespace raftbus::cli {
+namespace raftbus {
 
 std::string config_path(const Environment& environment, const std::string& name) {
     if (const auto config = environment("XDG_CONFIG_HOME")) return *config + "/raftbus/" + name;
@@ -35,4 +35,4 @@ Result<auth::ClientKey> client_key_for(const std::string& given, const Environme
                                                              : expand_home(path, environment));
 }
 
-}  // namespace raftbus::cli
+}  // namespace raftbus

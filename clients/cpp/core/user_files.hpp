@@ -4,16 +4,12 @@
 // Owns: these paths, and their order. Must not know: what a key may do.
 #pragma once
 
-#include <functional>
-#include <optional>
 #include <string>
 
+#include "base/os/this_process.hpp"
 #include "messages/auth/key_files.hpp"
 
-namespace raftbus::cli {
-
-// Returns the value of an environment variable, or nothing if the variable is not set.
-using Environment = std::function<std::optional<std::string>(const std::string&)>;
+namespace raftbus {
 
 // ~/.config/raftbus/NAME; empty if there is no home.
 std::string config_path(const Environment& environment, const std::string& name);
@@ -27,4 +23,4 @@ std::string expand_home(const std::string& path, const Environment& environment)
 Result<auth::ClientKey> client_key_for(const std::string& given, const Environment& environment,
                                        const std::string& endpoint);
 
-}  // namespace raftbus::cli
+}  // namespace raftbus

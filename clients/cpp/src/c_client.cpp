@@ -7,10 +7,10 @@
 #include <deque>
 #include <mutex>
 
+#include "base/os/wakeup.hpp"
 #include "clients/cpp/src/c_ranges.hpp"
 #include "clients/cpp/src/c_values.hpp"
 #include "messages/protocol/field.hpp"
-#include "os/wakeup.hpp"
 #include "raftbus/client.hpp"
 
 namespace raftbus::v1::detail {

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "raftbus/client.hpp"
 
+#include "base/os/this_process.hpp"
 #include "clients/cpp/core/endpoints.hpp"
 #include "clients/cpp/core/user_files.hpp"
 #include "clients/cpp/src/activities.hpp"
-#include "os/this_process.hpp"
 
 namespace raftbus::v1 {
 namespace detail {
@@ -14,10 +14,10 @@ Outcome<Cluster> cluster_of(const Settings& settings) {
     std::string endpoints = settings.endpoints;
     if (endpoints.empty())
         endpoints =
-            environment_variable("RAFTBUS_ENDPOINTS").value_or(std::string(cli::kDefaultEndpoints));
-    const auto seeds = cli::parse_endpoints(endpoints);
+            environment_variable("RAFTBUS_ENDPOINTS").value_or(std::string(kDefaultEndpoints));
+    const auto seeds = parse_endpoints(endpoints);
     if (!seeds) return Failure{Code::bad_call, seeds.error().message};
-    const auto key = cli::client_key_for(settings.key_file, environment_variable, seeds->front());
+    const auto key = client_key_for(settings.key_file, environment_variable, seeds->front());
     if (!key) return Failure{Code::bad_call, key.error().message};
     return Cluster{*seeds, {.key = *key}, settings.discover};
 }
@@ -470,7 +470,7 @@ Call<Value> Client::request(Value::Map fields, const RequestOptions& options) co
             return detail::refused(engine_, "WATCH has many replies: use a watch");
     std::string at;
     if (!options.at.empty()) {
-        const auto endpoints = cli::parse_endpoints(options.at);
+        const auto endpoints = parse_endpoints(options.at);
         if (!endpoints) return detail::refused(engine_, endpoints.error().message);
         at = endpoints->front();
     }

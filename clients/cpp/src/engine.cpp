@@ -5,8 +5,8 @@
 
 #include <atomic>
 
+#include "base/os/thread.hpp"
 #include "clients/cpp/src/threads.hpp"
-#include "os/thread.hpp"
 
 namespace raftbus::v1 {
 namespace {

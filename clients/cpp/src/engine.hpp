@@ -9,9 +9,9 @@
 #include <thread>
 #include <variant>
 
+#include "base/os/wakeup.hpp"
 #include "clients/cpp/core/calls.hpp"
 #include "clients/cpp/src/wire.hpp"
-#include "os/wakeup.hpp"
 
 namespace raftbus::v1::detail {
 

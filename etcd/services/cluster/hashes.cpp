@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "etcd/services/cluster/hashes.hpp"
 
+#include "base/crc32c.hpp"
 #include "etcd/services/cluster/guarded_status.hpp"
 #include "etcd/services/keys.hpp"
 #include "etcd/services/ranges.hpp"
-#include "messages/crc32c.hpp"
 
 namespace raftbus::etcd {
 namespace {

@@ -12,7 +12,7 @@ file(READ ${CMAKE_CURRENT_LIST_DIR}/index.html html)
 string(REPLACE "/* style */" "${style}" html "${html}")
 string(REPLACE "/* script */" "${script}" html "${html}")
 file(WRITE html.cpp "#include <string_view>
-namespace raftbus::cli::page {
+namespace raftbus::observe::page {
 extern const std::string_view kHtml = R\"html(${html})html\";
 }
 ")

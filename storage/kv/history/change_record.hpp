@@ -4,7 +4,7 @@
 // Must not know: how records are encoded (history_page.hpp), and where they are kept.
 #pragma once
 
-#include "storage/kv/commands/changes.hpp"
+#include "storage/commands/changes.hpp"
 #include "storage/values/files.hpp"
 
 namespace raftbus {

@@ -9,8 +9,8 @@
 #include <algorithm>
 #include <deque>
 
-#include "messages/types.hpp"
-#include "storage/kv/numbers.hpp"
+#include "base/types.hpp"
+#include "storage/commands/numbers.hpp"
 
 namespace raftbus {
 

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "storage/kv/numbers.hpp"
+#include "storage/commands/numbers.hpp"
 
 namespace raftbus {
 namespace {

@@ -8,7 +8,7 @@
 
 #include <deque>
 
-#include "messages/types.hpp"
+#include "base/types.hpp"
 #include "storage/kv/key_interval.hpp"
 #include "storage/kv/work.hpp"
 

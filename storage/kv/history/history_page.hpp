@@ -13,8 +13,8 @@
 #include <memory>
 #include <vector>
 
+#include "storage/commands/numbers.hpp"
 #include "storage/kv/history/change_record.hpp"
-#include "storage/kv/numbers.hpp"
 
 namespace raftbus {
 

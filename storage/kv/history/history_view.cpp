@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <bitset>
 
-#include "messages/crc32c.hpp"
+#include "base/crc32c.hpp"
 
 namespace raftbus {
 namespace {

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "messages/crc32c.hpp"
+#include "base/crc32c.hpp"
 
 namespace raftbus {
 

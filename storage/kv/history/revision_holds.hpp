@@ -6,7 +6,7 @@
 #include <chrono>
 #include <map>
 
-#include "messages/types.hpp"
+#include "base/types.hpp"
 
 namespace raftbus {
 

@@ -8,8 +8,8 @@
 #include <algorithm>
 #include <vector>
 
-#include "messages/types.hpp"
-#include "storage/kv/numbers.hpp"
+#include "base/types.hpp"
+#include "storage/commands/numbers.hpp"
 
 namespace raftbus {
 

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "storage/kv/numbers.hpp"
+#include "storage/commands/numbers.hpp"
 #include "storage/kv/scan.hpp"
 
 namespace raftbus {

@@ -7,7 +7,7 @@
 #include <string>
 #include <utility>
 
-#include "storage/kv/numbers.hpp"
+#include "storage/commands/numbers.hpp"
 #include "storage/kv/table.hpp"
 
 namespace raftbus {

@@ -16,7 +16,7 @@
 #include <string_view>
 #include <vector>
 
-#include "messages/types.hpp"
+#include "base/types.hpp"
 
 namespace raftbus {
 

@@ -3,8 +3,8 @@
 
 #include <string>
 
-#include "storage/kv/commands/command.hpp"
-#include "storage/kv/commands/transaction.hpp"
+#include "storage/commands/command.hpp"
+#include "storage/commands/transaction.hpp"
 
 namespace raftbus {
 namespace {

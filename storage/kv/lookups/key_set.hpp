@@ -15,8 +15,8 @@
 #include <string_view>
 #include <vector>
 
-#include "messages/fields.hpp"
-#include "storage/kv/commands/changes.hpp"
+#include "base/fields.hpp"
+#include "storage/commands/changes.hpp"
 
 namespace raftbus {
 

@@ -15,7 +15,7 @@
 #include <string>
 #include <string_view>
 
-#include "storage/kv/commands/changes.hpp"
+#include "storage/commands/changes.hpp"
 #include "storage/kv/key_hash.hpp"
 #include "storage/values/cache_meter.hpp"
 

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "storage/kv/numbers.hpp"
+#include "storage/commands/numbers.hpp"
 
 namespace raftbus {
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "storage/kv/metadata/expiries.hpp"
 
-#include "storage/kv/numbers.hpp"
+#include "storage/commands/numbers.hpp"
 #include "storage/kv/table.hpp"
 
 namespace raftbus {

@@ -17,7 +17,7 @@
 #include <utility>
 #include <vector>
 
-#include "messages/types.hpp"
+#include "base/types.hpp"
 #include "storage/kv/key_hash.hpp"
 
 namespace raftbus {

@@ -5,7 +5,7 @@
 // state. Must not know: where the key is stored, which clock gives the time.
 #pragma once
 
-#include "storage/kv/commands/changes.hpp"
+#include "storage/commands/changes.hpp"
 #include "storage/kv/metadata/leases.hpp"
 
 namespace raftbus {

@@ -12,9 +12,9 @@
 #include <string>
 #include <vector>
 
-#include "messages/check.hpp"
-#include "messages/types.hpp"
-#include "storage/kv/numbers.hpp"
+#include "base/check.hpp"
+#include "base/types.hpp"
+#include "storage/commands/numbers.hpp"
 
 namespace raftbus {
 

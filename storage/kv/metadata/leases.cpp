@@ -3,7 +3,7 @@
 
 #include <utility>
 
-#include "storage/kv/numbers.hpp"
+#include "storage/commands/numbers.hpp"
 #include "storage/kv/table.hpp"
 
 namespace raftbus {

@@ -16,7 +16,7 @@
 #include <memory>
 #include <optional>
 
-#include "messages/types.hpp"
+#include "base/types.hpp"
 #include "storage/kv/key_hash.hpp"
 #include "storage/kv/metadata/lease_keys.hpp"
 

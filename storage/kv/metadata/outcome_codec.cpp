@@ -4,10 +4,10 @@
 #include <array>
 #include <cstring>
 
-#include "messages/check.hpp"
+#include "base/check.hpp"
 #include "messages/msgpack/reader.hpp"
 #include "messages/protocol/protocol.hpp"
-#include "storage/kv/commands/packer.hpp"
+#include "storage/commands/packer.hpp"
 
 namespace raftbus {
 namespace {

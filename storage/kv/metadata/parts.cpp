@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "storage/kv/metadata/parts.hpp"
 
+#include "storage/commands/numbers.hpp"
 #include "storage/disk/disk.hpp"
-#include "storage/kv/numbers.hpp"
 #include "storage/kv/table.hpp"
 
 namespace raftbus {

@@ -2,7 +2,7 @@
 #include "storage/kv/metadata/quotas.hpp"
 
 #include "messages/protocol/flag_quota.hpp"
-#include "storage/kv/numbers.hpp"
+#include "storage/commands/numbers.hpp"
 
 namespace raftbus {
 namespace {

@@ -6,9 +6,9 @@
 #include <functional>
 
 #include "messages/msgpack/reader.hpp"
-#include "storage/kv/commands/packer.hpp"
+#include "storage/commands/numbers.hpp"
+#include "storage/commands/packer.hpp"
 #include "storage/kv/metadata/outcome_codec.hpp"
-#include "storage/kv/numbers.hpp"
 #include "storage/kv/table.hpp"
 
 namespace raftbus {

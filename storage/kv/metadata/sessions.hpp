@@ -20,7 +20,7 @@
 #include <variant>
 #include <vector>
 
-#include "messages/check.hpp"
+#include "base/check.hpp"
 #include "messages/local/local.hpp"
 #include "storage/kv/metadata/session_outcomes.hpp"
 #include "storage/kv/work.hpp"

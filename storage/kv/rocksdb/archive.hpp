@@ -12,9 +12,9 @@
 #include <string_view>
 #include <vector>
 
+#include "base/result.hpp"
 #include "messages/auth/keyring.hpp"
-#include "messages/result.hpp"
-#include "storage/kv/commands/changes.hpp"
+#include "storage/commands/changes.hpp"
 #include "storage/kv/history/segment_store.hpp"
 #include "storage/kv/progress.hpp"
 #include "storage/log/damage.hpp"

@@ -6,7 +6,7 @@
 #include <memory>
 #include <string>
 
-#include "messages/result.hpp"
+#include "base/result.hpp"
 #include "storage/kv/layers_options.hpp"
 #include "storage/kv/rocksdb/state_memory.hpp"
 #include "storage/kv/state.hpp"

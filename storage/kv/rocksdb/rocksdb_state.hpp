@@ -8,7 +8,7 @@
 #include <memory>
 #include <string>
 
-#include "messages/result.hpp"
+#include "base/result.hpp"
 #include "storage/kv/layers.hpp"
 #include "storage/kv/rocksdb/open_state.hpp"
 #include "storage/kv/rocksdb/state_memory.hpp"

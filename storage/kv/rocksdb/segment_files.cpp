@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <filesystem>
 
-#include "storage/kv/numbers.hpp"
+#include "storage/commands/numbers.hpp"
 #include "storage/kv/records.hpp"
 #include "storage/kv/rocksdb/failures.hpp"
 #include "storage/kv/rocksdb/file_format.hpp"

@@ -12,9 +12,9 @@
 #include <set>
 #include <system_error>
 
-#include "messages/check.hpp"
+#include "base/check.hpp"
+#include "storage/commands/numbers.hpp"
 #include "storage/disk/disk.hpp"
-#include "storage/kv/numbers.hpp"
 #include "storage/values/reference.hpp"
 
 namespace raftbus {

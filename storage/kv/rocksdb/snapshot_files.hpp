@@ -14,8 +14,8 @@
 #include <string>
 #include <vector>
 
-#include "messages/result.hpp"
-#include "storage/disk/posix_calls.hpp"
+#include "base/os/posix_calls.hpp"
+#include "base/result.hpp"
 #include "storage/kv/snapshot.hpp"
 
 namespace raftbus {

@@ -7,7 +7,7 @@
 #include <filesystem>
 #include <optional>
 
-#include "storage/kv/numbers.hpp"
+#include "storage/commands/numbers.hpp"
 #include "storage/kv/records.hpp"
 #include "storage/kv/rocksdb/failures.hpp"
 #include "storage/kv/rocksdb/file_format.hpp"

@@ -14,7 +14,7 @@
 
 #include "messages/auth/keyring.hpp"
 #include "messages/settings.hpp"
-#include "storage/kv/commands/changes.hpp"
+#include "storage/commands/changes.hpp"
 #include "storage/kv/history/history.hpp"
 #include "storage/kv/key_count/key_sample.hpp"
 #include "storage/kv/metadata/leases.hpp"

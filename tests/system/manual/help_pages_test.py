@@ -54,7 +54,7 @@ class HelpPages(unittest.TestCase):
                 self.assertRegex(row[0] + option_rows, f"{flag}[ `]", name)
 
     def test_the_exit_codes_are_those_of_the_program(self) -> None:
-        source = (ROOT / "toolkit/failure.hpp").read_text("utf-8")
+        source = (ROOT / "base/program/failure.hpp").read_text("utf-8")
         self.assertCountEqual(re.findall(r"^\| (\d+) \|", CLI.read_text("utf-8"), re.MULTILINE),
                               re.findall(r"^    \w+ = (\d+),", source, re.MULTILINE))
 

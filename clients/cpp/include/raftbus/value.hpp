@@ -1,1 +1,1 @@
-../../../../messages/protocol/value.hpp
+../../../../base/value.hpp

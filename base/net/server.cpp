@@ -1,0 +1,239 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "base/net/server.hpp"
+
+#include <sys/epoll.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <system_error>
+#include <utility>
+
+#include "base/net/sockets.hpp"
+#include "base/os/clock.hpp"
+#include "base/os/thread.hpp"
+
+namespace raftbus::net {
+namespace {
+
+using namespace std::chrono_literals;
+
+// These tags of epoll are not numbers of clients.
+constexpr std::uint64_t kListenerTag = UINT64_MAX, kServiceTag = UINT64_MAX - 1,
+                        kStopTag = UINT64_MAX - 2, kNamesTag = UINT64_MAX - 3;
+constexpr Duration kCheckEvery = 1s, kComplainEvery = 10s;
+
+}  // namespace
+
+Server::Server(Service& service, ServerOptions options)
+    : service_(service), options_(std::move(options)), epoll_(::epoll_create1(EPOLL_CLOEXEC)) {}
+
+Server::~Server() {
+    if (thread_.joinable()) {
+        thread_.request_stop();
+        stop_.wake();
+        thread_.join();
+    }
+    clients_.clear();
+    if (epoll_ >= 0) ::close(epoll_);
+}
+
+Status Server::listen(const SocketAddress& address, TlsUse tls, bool checks_source) {
+    addresses_.emplace_back().tls = tls;
+    addresses_.back().checks_source = checks_source;
+    if (checks_source && !sources_) sources_.emplace();
+    return addresses_.back().listener.listen(address);
+}
+
+void Server::start() {
+    for (const Address& address : addresses_)
+        for (const int socket : address.listener.sockets())
+            poll(EPOLL_CTL_ADD, socket, kListenerTag, EPOLLIN);
+    poll(EPOLL_CTL_ADD, service_.wake_descriptor(), kServiceTag, EPOLLIN);
+    poll(EPOLL_CTL_ADD, stop_.fd(), kStopTag, EPOLLIN);
+    if (sources_) poll(EPOLL_CTL_ADD, sources_->descriptor(), kNamesTag, EPOLLIN);
+    thread_ = std::jthread([this](const std::stop_token& stop) { run(stop); });
+}
+
+void Server::poll(int operation, int descriptor, std::uint64_t tag, std::uint32_t events) const {
+    epoll_event event{events, {.u64 = tag}};
+    if (::epoll_ctl(epoll_, operation, descriptor, &event) != 0)
+        throw std::system_error(errno, std::generic_category(), "epoll_ctl");
+}
+
+// A listener stays readable while its connections cannot be accepted.
+void Server::set_accepting(bool accepting) {
+    if (std::exchange(accepting_, accepting) == accepting) return;
+    for (const Address& address : addresses_)
+        for (const int socket : address.listener.sockets())
+            poll(EPOLL_CTL_MOD, socket, kListenerTag, accepting ? std::uint32_t{EPOLLIN} : 0);
+}
+
+void Server::run(const std::stop_token& stop) {
+    enter_thread(options_.thread_name);
+    while (!stop.stop_requested()) serve_once(timeout_ms());
+    serve_once(0);
+}
+
+// An idle port without TLS never wakes up.
+int Server::timeout_ms() const {
+    if (!with_output_.empty() || !with_input_.empty()) return 0;
+    std::optional<Moment> next = service_.next_due();
+    if (options_.tls != nullptr || !clients_.empty() || !accepting_)
+        next = std::min(check_at_, next.value_or(check_at_));
+    if (!next) return -1;
+    return milliseconds_of(std::clamp<Duration>(*next - steady_now(), 0s, kCheckEvery) + 999us);
+}
+
+void Server::serve_once(int timeout_ms) {
+    std::array<epoll_event, 256> events;
+    const int count = ::epoll_wait(epoll_, events.data(), events.size(), timeout_ms);
+    now_ = steady_now();
+    service_.begin_turn(now_);
+    for (const std::uint64_t number : std::exchange(with_input_, {})) on_event(number, EPOLLIN);
+    for (const epoll_event& event :
+         std::span(events).first(static_cast<std::size_t>(std::max(count, 0))))
+        on_event(event.data.u64, event.events);
+    if (now_ >= check_at_) check_all();
+    service_.end_turn(now_);
+    flush();
+    service_.on_flushed();
+}
+
+void Server::on_event(std::uint64_t tag, std::uint32_t events) {
+    if (tag == kListenerTag) {
+        for (std::size_t address = 0; address < addresses_.size(); ++address)
+            for (const int socket : addresses_[address].listener.sockets())
+                accept_all(socket, address);
+    } else if (tag == kServiceTag) {
+        service_.on_woken();
+    } else if (tag == kNamesTag) {
+        check_waiting_sources();
+    } else if (const auto client = clients_.find(tag); client != clients_.end()) {
+        with_output_.insert(tag);
+        Connection& connection = *client->second.connection;
+        const bool lives = connection.wants_input() ? events == EPOLLOUT || connection.read()
+                                                    : (events & (EPOLLERR | EPOLLHUP)) == 0;
+        if (!lives || (connection.awaits_admission() && !check_source(connection))) close(client);
+    }
+}
+
+void Server::accept_all(int listener, std::size_t address) {
+    // A connection must get a turn to send its request before newer ones can evict it.
+    const bool evicts = options_.at_limit == ServerOptions::AtLimit::evict_oldest;
+    const int at_once = evicts ? 1 : 64;
+    for (int i = 0; i < at_once; ++i) {
+        const bool replaces = evicts && clients_.size() >= options_.connections_max;
+        const auto evicted = replaces ? oldest_uncommitted() : clients_.end();
+        if (replaces && evicted == clients_.end()) return set_accepting(false);
+        const int socket = ::accept4(listener, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
+        if (socket < 0 && (errno == EMFILE || errno == ENFILE)) {
+            complain("no file descriptor is free for a connection; raise the limit with ulimit -n");
+            return set_accepting(false);
+        }
+        if (socket < 0) return;
+        if (replaces) close(evicted);
+        if (clients_.size() < options_.connections_max) {
+            admit(socket, address);
+        } else {
+            ::close(socket);
+            complain("refused a connection, because " + std::to_string(clients_.size()) +
+                     " are open (" + options_.limit_name + ")");
+        }
+    }
+}
+
+Server::Clients::iterator Server::oldest_uncommitted() {
+    return std::ranges::find_if(
+        clients_, [](const auto& client) { return !client.second.connection->committed(); });
+}
+
+void Server::admit(int socket, std::size_t address) {
+    tune_connection(socket, 30s, 10s);
+    const std::uint64_t number = ++last_client_;
+    const auto open = [this, number](const Stream& stream, std::string_view greeting) {
+        return service_.open_session(stream, greeting,
+                                     [this, number] { with_output_.insert(number); });
+    };
+    const TlsUse use = addresses_[address].tls;
+    SSL_CTX* const tls =
+        options_.tls != nullptr && use != TlsUse::never ? options_.tls->get() : nullptr;
+    clients_[number] = {std::make_unique<Connection>(socket, tls, open, now_, address), EPOLLIN};
+    if (use == TlsUse::optional) clients_[number].connection->make_tls_optional();
+    if (addresses_[address].checks_source) clients_[number].connection->require_admission();
+    poll(EPOLL_CTL_ADD, socket, number, EPOLLIN);
+}
+
+// Returns false if the connection is to be closed.
+bool Server::check_source(Connection& connection) {
+    switch (sources_.value().judge(connection.stream(), now_)) {
+        case SourceCheck::Verdict::pending:
+            return true;
+        case SourceCheck::Verdict::passed:
+            return connection.admit();
+        case SourceCheck::Verdict::failed:
+            break;
+    }
+    complain("refused a connection from " + connection.stream().peer() +
+             ": its certificate does not name that address; use a certificate that names it, or "
+             "one that names no host");
+    return false;
+}
+
+void Server::check_waiting_sources() {
+    sources_.value().take_answers(now_);
+    for (auto next = clients_.begin(); next != clients_.end();) {
+        const auto client = next++;
+        if (!client->second.connection->awaits_admission()) continue;
+        with_output_.insert(client->first);
+        if (!check_source(*client->second.connection)) close(client);
+    }
+}
+
+void Server::flush() {
+    for (const std::uint64_t number : std::exchange(with_output_, {})) {
+        const auto client = clients_.find(number);
+        if (client == clients_.end()) continue;
+        Connection& connection = *client->second.connection;
+        if (!connection.write(now_, output_buffer_)) {
+            close(client);
+            continue;
+        }
+        if (connection.has_input()) with_input_.push_back(number);
+        const std::uint32_t events = (connection.wants_input() ? std::uint32_t{EPOLLIN} : 0) |
+                                     (connection.wants_write() ? std::uint32_t{EPOLLOUT} : 0);
+        if (std::exchange(client->second.events, events) != events)
+            poll(EPOLL_CTL_MOD, connection.stream().socket(), number, events);
+    }
+}
+
+void Server::close(Clients::iterator client) {
+    const Stream& stream = client->second.connection->stream();
+    if (!stream.handshake_error().empty())
+        complain("refused a TLS handshake from " + stream.peer() + ": " + stream.handshake_error());
+    // A child process may hold a copy of the socket, which would keep it in the epoll set.
+    ::epoll_ctl(epoll_, EPOLL_CTL_DEL, stream.socket(), nullptr);
+    clients_.erase(client);
+    set_accepting(true);
+}
+
+void Server::check_all() {
+    check_at_ = now_ + kCheckEvery;
+    set_accepting(true);
+    for (auto next = clients_.begin(); next != clients_.end();) {
+        const auto client = next++;
+        if (!client->second.connection->check_progress(now_, options_.stall_max)) close(client);
+    }
+    if (options_.tls == nullptr) return;
+    const Result<bool> reloaded = options_.tls->reload();
+    if (!reloaded || *reloaded) service_.on_reload(reloaded);
+}
+
+void Server::complain(const std::string& text) {
+    if (now_ < complain_at_) return;
+    complain_at_ = now_ + kComplainEvery;
+    service_.on_complaint(text);
+}
+
+}  // namespace raftbus::net

@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: MPL-2.0
+// relay: carries connections between Unix sockets of different machines over TLS, for programs
+// that have no TLS of their own.
+//
+// Owns: one thread, the listeners, the Unix sockets that lead to other machines, and the
+// reloading of certificates. Must not know: the protocol that it carries.
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <map>
+#include <mutex>
+#include <set>
+#include <thread>
+
+#include "base/net/listener.hpp"
+#include "base/net/source_check.hpp"
+#include "base/net/tls_context.hpp"
+#include "base/os/wakeup.hpp"
+#include "base/types.hpp"
+#include "etcd/member/splice.hpp"
+
+namespace raftbus::etcd::member {
+
+struct RelayOptions {
+    net::TlsFiles server, client;
+    // An incoming connection must pass the SourceCheck.
+    bool checks_hosts = false;
+    std::string advice_on_hosts = {};  // The next step for an operator after such a failure.
+    // An incoming connection leads to this Unix socket, unless it asks for a service.
+    std::string target;
+    // The Unix sockets of the services, by their names in ALPN. A service admits only a certificate
+    // that is valid for the host of an entrance, because the authority may also sign other ones.
+    // Services require that `server` has an authority.
+    std::map<std::string, std::string, std::less<>> services;
+    // This limit applies to the established connections, and separately to the incoming handshakes.
+    // A further connection is refused, whereas a further handshake replaces the oldest one.
+    std::size_t connections_max = 0;
+    // An outgoing connection must be accepted within the first time. The TLS handshake of any
+    // connection must be complete within the second time. Both times count from its beginning.
+    Duration connect_timeout{}, handshake_timeout{};
+    // The relay's thread calls these functions; the second one at most once in ten seconds.
+    std::function<void(const Result<bool>& reloaded)> on_reload;
+    std::function<void(const std::string& text)> on_complaint;
+};
+
+class Relay {
+public:
+    // Where the connections of an entrance lead.
+    struct Route {
+        net::SocketAddress address;  // A TCP address is numeric.
+        std::string host;            // The other side's certificate must be valid for this host.
+        std::string service = {};
+    };
+    using EntranceId = std::uint64_t;
+
+    explicit Relay(RelayOptions options);
+    Relay(Relay&&) = delete;
+    ~Relay();
+
+    // Call listen() for each address, and then start(). The first error gives only the reason.
+    Status listen(const net::SocketAddress& address) {
+        return listeners_.emplace_back().listen(address);
+    }
+    Status start();
+    const net::TlsContext& tls() const { return server_tls_; }
+
+    // ---- entrances: Unix sockets that lead to another machine. Any thread may call these methods.
+
+    Result<EntranceId> open_entrance(const std::string& path, Route route);
+    // These two methods do not affect the connections that are open.
+    void redirect(EntranceId id, Route route);
+    void close_entrance(EntranceId id);
+    // Returns why the last connection of the entrance has failed; empty if it has not.
+    std::string trouble_at(EntranceId id);
+
+private:
+    struct Entrance {
+        int socket = -1;
+        std::string path;
+        Route route;
+        std::string trouble = {};
+    };
+    struct Carried {
+        std::unique_ptr<Splice> splice;
+        EntranceId entrance = 0;  // It is 0 for an incoming connection.
+        Moment begun;
+        bool confirmed = false;  // The entrance knows that the connection works.
+        std::optional<std::uint32_t> events[2] = {};  // What epoll reports, for each side.
+
+        // True between the handshake of an incoming connection and the verdict on its source.
+        bool awaits_admission() const {
+            return splice->established() && splice->socket(Splice::Side::local) < 0;
+        }
+    };
+    using Connections = std::map<std::uint64_t, Carried>;  // The keys grow with each connection.
+    // A tag of epoll has a source in its lowest bits, and a number in the others.
+    enum class Source : std::uint8_t { secure, local, listener, entrance, names, stop };
+
+    void run(const std::stop_token& stop);
+    void on_event(std::uint64_t tag, std::uint32_t events);
+    int accept_from(int listener);
+    void take_incoming(int listener);
+    void take_outgoing(EntranceId id);
+    void advance(std::uint64_t number, Splice::Side side, std::uint32_t events);
+    void admit(Connections::iterator connection);
+    void admit_waiting();
+    bool attach_target(Splice& splice, bool is_from_its_host);
+    bool is_of_known_host(const net::Stream& stream);
+    std::set<std::string> hosts();
+    void watch(Connections::iterator connection);
+    void close(Connections::iterator connection);
+    void note_trouble(EntranceId id, std::string trouble);
+    void check_all();
+    void complain(const std::string& text);
+    bool poll(int operation, int socket, Source source, std::uint64_t number,
+              std::uint32_t events) const;
+
+    const RelayOptions options_;
+    net::TlsContext server_tls_, client_tls_;
+    const int epoll_;
+    Wakeup stop_{[] {}};
+    std::deque<net::Listener> listeners_;
+
+    // Only the relay's thread uses these members.
+    Connections connections_;
+    net::SourceCheck sources_;
+    std::set<std::uint64_t> handshakes_;  // The incoming connections that have no target yet.
+    std::set<std::uint64_t> backlog_;     // These connections continue without an event.
+    std::uint64_t last_connection_ = 0;
+    Moment now_, check_at_, complain_at_;
+
+    std::mutex mutex_;  // It guards the next three members.
+    std::map<EntranceId, Entrance> entrances_;
+    EntranceId last_entrance_ = 0;
+    std::set<std::string> hosts_;  // The hosts of all entrances, including the closed ones.
+
+    std::jthread thread_;
+};
+
+}  // namespace raftbus::etcd::member

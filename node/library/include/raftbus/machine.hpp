@@ -1,1 +1,0 @@
-../../../../storage/machine/machine.hpp

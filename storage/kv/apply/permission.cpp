@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "storage/kv/apply/permission.hpp"
+
+#include <algorithm>
+#include <set>
+
+#include "messages/auth/gate.hpp"
+#include "storage/commands/transaction.hpp"
+#include "storage/kv/apply/leased_sessions.hpp"
+
+namespace raftbus {
+namespace {
+
+auth::Needs& add_needs(const TransactionStep& step, auth::Needs& needs) {
+    if (step.kind == StepKind::nested) return needs;
+    if (step.previous) needs.write(step.key).read(step.key);
+    if (!step.on_range()) return step.reads() ? needs.read(step.key) : needs.write(step.key);
+    return step.reads() ? needs.read_range(step.key, step.end)
+                        : needs.write_range(step.key, step.end);
+}
+
+auth::Needs& add_needs(const Transaction& transaction, auth::Needs& needs) {
+    for (const TransactionCondition& condition : transaction.conditions)
+        auth::add_needs(condition, needs);
+    for (const auto* steps : {&transaction.then, &transaction.otherwise})
+        for (const TransactionStep& step : *steps) add_needs(step, needs);
+    return needs;
+}
+
+auth::Needs& add_needs(const Command& command, const Transaction& transaction, auth::Needs& needs) {
+    switch (command.kind) {
+        case CommandKind::set:
+        case CommandKind::erase:
+            return needs.write(command.key);
+        case CommandKind::no_op:
+        case CommandKind::session:
+        case CommandKind::lease:
+        case CommandKind::renew:
+        case CommandKind::revoke:
+            return needs.role(restores_lease(command) ? auth::Role::admin : auth::Role::app);
+        case CommandKind::quota:
+            return needs.inspect();
+        case CommandKind::setting:
+        case CommandKind::compact:
+            return needs.role(auth::Role::operator_);
+        case CommandKind::transaction:
+            return add_needs(transaction, needs.role(auth::Role::app));
+        case CommandKind::apply:
+            return needs.role(auth::Role::app).write(client::kMachineKey);
+        case CommandKind::load:
+            return needs.role(auth::Role::operator_).write(client::kMachineKey);
+        case CommandKind::announce:
+        case CommandKind::keys:
+            break;
+    }
+    return needs.role(auth::Role::admin);
+}
+
+// True if it ends a lease of another name, or gives one a key. A renewal passes those over.
+bool uses_foreign_lease(const Command& command, const Transaction& transaction, std::uint32_t user,
+                        const Leases& leases) {
+    const auto foreign = [&](std::uint64_t id) {
+        const Leases::Lease* lease = leases.find(id);
+        return lease && !lease->usable_by(user);
+    };
+    if (command.kind == CommandKind::revoke) return foreign(unpack_numbers(command.value)->at(0));
+    if (command.kind != CommandKind::transaction || leases.ids().empty()) return false;
+    return std::ranges::any_of(transaction.then, foreign, &TransactionStep::lease) ||
+           std::ranges::any_of(transaction.otherwise, foreign, &TransactionStep::lease);
+}
+
+// Skips the keys that a permission covers, so the work does not grow with the size of the lease.
+// Returns the number of keys for which a permission was looked up.
+std::uint64_t add_needs(const LeaseKeys& keys, auth::Access access, auth::Needs& needs) {
+    std::uint64_t lookups = 0;
+    for (auto key = keys.begin(); key != keys.end(); ++lookups) {
+        const std::optional<std::string> uncovered = needs.access_from(access, *key);
+        key = uncovered ? keys.lower_bound(*uncovered) : keys.end();
+    }
+    return lookups;
+}
+
+// Like etcd's users, an account may attach a key to a lease only if it may write all its keys.
+void add_needs_of_leases(const Transaction& transaction, const Leases& leases, auth::Needs& needs) {
+    std::set<std::uint64_t> ids;
+    for (const auto* steps : {&transaction.then, &transaction.otherwise})
+        for (const TransactionStep& step : *steps)
+            if (leases.find(step.lease) != nullptr) ids.insert(step.lease);
+    for (const std::uint64_t id : ids) add_needs(leases.find(id)->keys, auth::Access::write, needs);
+}
+
+}  // namespace
+
+std::uint32_t lease_user(auth::Caller caller, const auth::Keyring& keyring) {
+    if (!caller || keyring.holder(caller).grant.role == auth::Role::admin) return 0;
+    return keyring.holder(caller).account ? Leases::kAnyAccount : caller.holder;
+}
+
+std::uint32_t lease_owner(auth::Caller caller, const auth::Keyring& keyring) {
+    return caller && !keyring.holder(caller).account ? caller.holder : 0;
+}
+
+bool permits_keys(const Leases::Lease& lease, auth::Access access, auth::Caller caller,
+                  const auth::Keyring& keyring, Work& work) {
+    auth::Needs needs = keyring.needs(caller);
+    work.spend(add_needs(lease.keys, access, needs) * Work::kItem);
+    return needs.met();
+}
+
+std::optional<Denied> denial(const Command& command, const Transaction& transaction,
+                             auth::Caller caller, const KvParts& parts) {
+    const auth::Keyring& keyring = parts.keyring;
+    const Sessions& sessions = parts.sessions;
+    if (command.author.is_guest() && keyring.accounts().required) return Denied{};
+    if (!command.author.name.empty()) {
+        if (!keyring.refusal(caller, command.author.time()).empty()) return Denied{};
+        const std::uint32_t user = lease_user(caller, keyring);
+        auth::Needs needs = keyring.needs(caller);
+        if (user != 0) add_needs(command, transaction, needs);
+        // Any other user may read what it may write.
+        if (user == Leases::kAnyAccount && command.if_revision && !parts.old.unchecked_guards)
+            needs.read(command.key);
+        if (user == Leases::kAnyAccount && command.kind == CommandKind::transaction)
+            add_needs_of_leases(transaction, parts.leases, needs);
+        if (!needs.met()) return Denied{SharedBytes::copy(needs.missing())};
+        if (user != 0 && uses_foreign_lease(command, transaction, user, parts.leases))
+            return Denied{SharedBytes::copy("own lease")};
+    }
+    if (command.seq && sessions.owner(command.session).value_or(caller.holder) != caller.holder)
+        return Denied{SharedBytes::copy("own session")};
+    if (const Leases::Lease* lease =
+            command.seq ? lease_of_evicted(command.session, parts) : nullptr;
+        lease && lease->owner != caller.holder)
+        return Denied{SharedBytes::copy("own session")};
+    return std::nullopt;
+}
+
+}  // namespace raftbus

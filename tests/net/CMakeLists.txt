@@ -1,1 +1,0 @@
-raftbus_test(net_test LIBRARIES raftbus_net GTest::gmock)
