@@ -60,8 +60,6 @@ source "$top/launch/preflight.sh"
 source "$top/launch/paths.sh"
 # shellcheck source=launch/timing.sh
 source "$top/launch/timing.sh"
-# shellcheck source=launch/memory.sh
-source "$top/launch/memory.sh"
 # shellcheck source=launch/nodes.sh
 source "$top/launch/nodes.sh"
 # shellcheck source=launch/members.sh

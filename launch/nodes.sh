@@ -37,6 +37,15 @@ exec_node() {
         "${@:2}" "${options[@]}"
 }
 
+# Prepares a subshell for running a node, which gets its share of the default memory budget of one
+# node. The user's own budget takes precedence. Needs check_options.
+apply_memory_share() {
+    local share least=256
+    [[ -z $(configured memory) ]] || return 0
+    share=$(($(in_effect memory) / ${#members[@]}))
+    export RAFTBUS_MEMORY=$((share > least ? share : least))MiB
+}
+
 # add_cluster_options I: appends to the caller's array `cluster`. A node that was added joins through
 # the leader in its first start, and ignores --join afterwards.
 add_cluster_options() {

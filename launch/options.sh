@@ -196,6 +196,7 @@ apply_options() {
     cd -- "$(working_directory)" || return
 }
 
+# Needs check_options.
 note_ignored_settings() {
     local name names overridden=$launcher_options
     ! is_secure || overridden+='|keys'
@@ -205,8 +206,7 @@ note_ignored_settings() {
         [[ -z ${node_variables[RAFTBUS_$name]:-} ]] || note "the launcher overrides RAFTBUS_$name"
     done
     [[ -n $config_copy ]] || return 0
-    names=$(LC_ALL=C tr -d '\0\200-\377' <"$config_copy" | LC_ALL=C tr 'A-Z_\r' 'a-z\-\n' |
-        sed -nE "s/^\s*(export )?(--)?(raftbus-)?($overridden)\s*=.*/\4/p" | paste -sd ' ')
+    names=$(overridden_in_file | sed -nE "/^($overridden)\$/p" | paste -sd ' ')
     [[ -z $names ]] || note "the launcher overrides these settings of the file: ${names// /, }"
 }
 

@@ -12,9 +12,16 @@ configured() {
     LC_ALL=C sed -nE "/^$1 = (.*)  # .*/{s//\1/; s/^([\"'])(.*)\1\$/\2/; p}" <<<"$effective_config"
 }
 
+# in_effect NAME: prints the resulting value of election-timeout, lease-duration, fast-failover or
+# memory, without its unit. Times are in milliseconds, and the memory budget is in MiB.
+in_effect() { sed -nE "/^# in effect: $1 = /{s///; s/ms|MiB//g; p}" <<<"$effective_config"; }
+
+# Prints the options of the configuration file that a flag or a variable overrides, one per line.
+overridden_in_file() { sed -n 's/^# overridden in the file: //p' <<<"$effective_config"; }
+
 # check_options I: fails unless node I accepts its options. Messages refer to the user's file.
 check_options() {
-    local output code=0 copy=${config_copy:-/no/file} original=${config_source:-$config_copy}
+    local output range code=0 copy=${config_copy:-/no/file} original=${config_source:-$config_copy}
     refuse_options_as_etcd
     output=$(exec_node "$1" --print-config 2>&1 </dev/null) || code=$?
     output=${output//"$copy"/"$original"}
@@ -23,7 +30,9 @@ check_options() {
         refuse_options "node $1 refuses its options (above)"
     fi
     effective_config=$output
-    scale_waits
+    range=$(in_effect election-timeout)
+    [[ -n $range ]] || fail "$bin is older than this launcher" "build it again, and repeat this command"
+    allow_for_election "${range#*-}"
     grep '^raftbus: warning: ' <<<"$output" | show_screen >&2 || true
 }
 

@@ -3,7 +3,7 @@
 # timing: the failover time and the launcher's waits, which follow from the election timeout and
 # from the nodes' stored promises not to vote. Sourced by cluster.sh.
 #
-# Owns: the length of the waits. Must not know: the defaults; they come from --print-config.
+# Owns: the length of the waits. Must not know: the defaults, and the notation of times.
 
 election_ms=0     # the longest election timeout that a node may use
 promise_ms=0      # the longest time for which a node does not vote after its start
@@ -45,25 +45,6 @@ explain_wait() {
     fi
 }
 
-# milliseconds TIME: converts a time that a node has accepted, such as 250, "1.5 s" or 1m30s.
-milliseconds() {
-    LC_ALL=C awk '{
-        text = tolower($0)
-        gsub(/\302\265|\316\274|micro/, "u", text)
-        gsub(/milli/, "m", text)
-        gsub(/[^0-9.a-z]/, "", text)
-        while (match(text, /^[0-9.]+/)) {
-            number = substr(text, 1, RLENGTH)
-            text = substr(text, RLENGTH + 1)
-            total += number * (text ~ /^u/ ? 0.001 : text ~ /^ms/ ? 1 : text ~ /^s/ ? 1e3 : \
-                text ~ /^m/ ? 60e3 : text ~ /^h/ ? 3600e3 : text ~ /^d/ ? 86400e3 : \
-                text ~ /^w/ ? 604800e3 : 1)
-            sub(/^[a-z]+/, "", text)
-        }
-        printf "%.0f\n", total
-    }' <<<"$1"
-}
-
 # with_unit MILLISECONDS: prints "300 ms" or "5.25 s".
 with_unit() {
     if (($1 < 1000)); then
@@ -73,33 +54,16 @@ with_unit() {
     fi
 }
 
-# Prints the effective election timeout as MIN-MAX.
-election_timeout() {
-    local range
-    range=$(configured election-timeout)
-    [[ -n $range ]] ||
-        range=$(sed -nE 's/^# election-timeout = .*\(default ([^);,]*).*/\1/p' <<<"$effective_config")
-    echo "$range"
-}
-
-scale_waits() {
-    local range
-    range=$(election_timeout)
-    allow_for_election "$(milliseconds "${range#*-}")"
-}
-
 describe_failover() {
-    local range timeout lease fast
-    range=$(election_timeout) lease=$(configured lease-duration) fast=$(configured fast-failover)
-    timeout="$(with_unit "$(milliseconds "${range%-*}")") to $(with_unit "$(milliseconds "${range#*-}")")"
-    printf 'Failover time: %s (the election timeout)' "$timeout"
+    local range lease
+    range=$(in_effect election-timeout) lease=$(in_effect lease-duration)
+    printf 'Failover time: %s to %s (the election timeout)' "$(with_unit "${range%-*}")" "$(with_unit "${range#*-}")"
     if [[ -n $lease ]]; then
-        lease=$(with_unit "$(milliseconds "$lease")")
         if $on_terminal; then echo ,; else printf ', '; fi
-        echo "because a leader's lease lasts $lease."
+        echo "because a leader's lease lasts $(with_unit "$lease")."
         ! grep -q '^lease-duration = .* (read as seconds)$' <<<"$effective_config" ||
             optional 2 "The file's LEASE_DURATION has no unit, so it counts seconds."
-    elif [[ ${fast,,} =~ ^(off|false|no|0)$ ]]; then
+    elif [[ $(in_effect fast-failover) == off ]]; then
         echo ", because fast-failover is off."
     else
         echo " if the leader hangs; a crashed leader is replaced at once."

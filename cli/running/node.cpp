@@ -25,11 +25,14 @@ Exit run_node(Session& session) {
     const auto read_options = [&] {
         return node::read_node_options(session.options, session.runner.environment());
     };
-    const Options options = read_options();
+    std::vector<std::string> overridden;
+    const Options options =
+        node::read_node_options(session.options, session.runner.environment(), &overridden);
     if (options.on("print-config")) {
         for (const std::string& warning : node::check_node_options(options))
             session.output.note("raftbus: warning: " + warning);
-        session.output.out << node::printed_config(options);
+        session.output.out << node::printed_config(options)
+                           << node::printed_summary(options, overridden);
         return Exit::done;
     }
     node::NodeSettings settings = node::node_settings(options);

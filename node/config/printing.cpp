@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <cctype>
+#include <chrono>
 #include <utility>
 
 #include "base/program/parsing/config_file.hpp"
@@ -54,6 +55,22 @@ std::string printed_config(const Options& options) {
         else
             text += fmt::format("# {} =  # {}\n", row.name, help_text(row));
     }
+    return text;
+}
+
+std::string printed_summary(const Options& options, const std::vector<std::string>& overridden) {
+    const NodeSettings settings = partial_node_settings(options);
+    const RaftOptions& raft = settings.raft;
+    const auto ms = [](Duration time) {
+        return std::chrono::ceil<std::chrono::milliseconds>(time).count();
+    };
+    std::string text = fmt::format("\n# in effect: election-timeout = {}ms-{}ms\n",
+                                   ms(raft.election_timeout_min), ms(raft.election_timeout_max));
+    if (raft.lease) text += fmt::format("# in effect: lease-duration = {}ms\n", ms(*raft.lease));
+    text += fmt::format("# in effect: fast-failover = {}\n", raft.fast_failover ? "on" : "off");
+    text += fmt::format("# in effect: memory = {}MiB\n", settings.memory >> 20);
+    for (const std::string& name : overridden)
+        text += fmt::format("# overridden in the file: {}\n", name);
     return text;
 }
 

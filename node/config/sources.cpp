@@ -4,6 +4,7 @@
 #include <absl/strings/ascii.h>
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <filesystem>
 
 #include "base/os/text_file.hpp"
@@ -21,7 +22,9 @@ bool path_exists(const std::string& path) {
     return std::filesystem::exists(path, error);
 }
 
-void add_config_file(Options& options, const Setting& config, const Environment& environment) {
+// Returns the names of the file's options that `options` had already, in the order of the file.
+std::vector<std::string> add_config_file(Options& options, const Setting& config,
+                                         const Environment& environment) {
     const std::string path =
         path_exists(config.value) ? config.value : expand_home(config.value, environment);
     const std::string bytes =
@@ -31,7 +34,13 @@ void add_config_file(Options& options, const Setting& config, const Environment&
         throw Failure(Exit::refused,
                       fmt::format("cannot read all of {}: {}", path, kTextFileTooLarge),
                       "shorten the file, or check the path");
+    const Options stronger = options;
     add_file(options, node_option_specs(), path, bytes);
+    std::vector<std::string> overridden;
+    for (const ConfigLine& line : parse_config_lines(*decode_text(bytes), path))
+        if (stronger.given(line.name) && !std::ranges::contains(overridden, line.name))
+            overridden.push_back(line.name);
+    return overridden;
 }
 
 // Returns why a path is probably not the one that its author meant; empty if it is plausible.
@@ -97,12 +106,15 @@ void resolve_lease_unit(Options& options) {
 
 }  // namespace
 
-Options read_node_options(Options flags, const Environment& environment) {
+Options read_node_options(Options flags, const Environment& environment,
+                          std::vector<std::string>* overridden) {
     Options options = std::move(flags);
     add_environment(options, node_option_specs(), environment);
     const bool file_may_set_lease = !options.given(node_config::Name("lease-duration").text);
-    if (const Setting* config = options.find("config"))
-        add_config_file(options, Setting(*config), environment);
+    if (const Setting* config = options.find("config")) {
+        std::vector<std::string> names = add_config_file(options, Setting(*config), environment);
+        if (overridden != nullptr) *overridden = std::move(names);
+    }
     // The systemd unit supplies a directory that the configuration file can override.
     constexpr const char* kDefaultData = "RAFTBUS_DEFAULT_DATA";
     if (const auto directory = environment(kDefaultData); directory && !directory->empty())

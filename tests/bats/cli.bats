@@ -386,7 +386,7 @@ END
 @test "node's options from a file and from the environment" {
     printf 'id = 2\ndata = /somewhere\n' >"$BATS_TEST_TMPDIR/node.conf"
     RAFTBUS_DATA=/elsewhere run -0 raftbus node --config "$BATS_TEST_TMPDIR/node.conf" --print-config
-    says "id = 2" "data = /elsewhere"
+    says "id = 2" "data = /elsewhere" "overridden in the file: data"
     run -2 raftbus node --config "$BATS_TEST_TMPDIR/none.conf"
     says "none.conf"
 }

@@ -155,6 +155,14 @@ WRAPPER
     [ ! -e data ]
 }
 
+@test "up refuses a program that does not report the options in effect" {
+    printf '#!/bin/sh\n"%s" "$@" | grep -v "^# in effect"\n' "$RAFTBUS_BIN" >older
+    chmod +x older
+    RAFTBUS_BIN=$scratch/older run -1 cluster up 1
+    says "older than this launcher"
+    no_process_runs
+}
+
 @test "up prints the failover time that results from the configuration" {
     run -0 cluster up 1
     says "Failover time: 300 ms to 600 ms" "a crashed leader is replaced at once" "at least 3 nodes"
@@ -170,9 +178,12 @@ WRAPPER
 @test "the waits allow for several election timeouts, in any notation" {
     # shellcheck source=launch/timing.sh
     source "$top/launch/timing.sh"
+    # shellcheck source=launch/preflight.sh
+    source "$top/launch/preflight.sh"
     local time
     for time in 90000 "90 Seconds" 1m30s "1.5 min" 0.025h 90000000µs "1 minute 30000 milliseconds"; do
-        [ "$(milliseconds "$time")" = 90000 ]
+        effective_config=$(raftbus node --election-timeout "80s-$time" --print-config)
+        [ "$(in_effect election-timeout)" = 80000-90000 ]
     done
     [ "$(with_unit 90000)" = "90 s" ]
     allow_for_election 90000
