@@ -3,8 +3,10 @@
 #pragma once
 
 #include <optional>
+#include <string>
 #include <vector>
 
+#include "actors/repair_advice.hpp"
 #include "base/types.hpp"
 #include "messages/raft/membership.hpp"
 #include "messages/raft/versions.hpp"
@@ -98,12 +100,13 @@ struct RaftOptions {
     PieceOptions pieces;
     ThrottleOptions throttle;
     PacingOptions pacing;
+    std::string repair_advice = kRepairAdvice;
     RAFTBUS_STATE(versions, members, disk, rejoin_at, heartbeat, election_timeout_min,
                   election_timeout_max, lease, clock_drift_percent, fast_failover, priority,
                   storage_stall, append_bytes_max, in_flight_bytes_max, catch_up_bytes_max,
                   snapshot_piece_bytes, snapshot_in_flight_max, snapshot_bytes_per_second,
                   tail_bytes_max, tail_batches_max, uncommitted_bytes_max, apply_bytes_max,
-                  incarnation_gap, pieces, throttle, pacing, found_with_quorum);
+                  incarnation_gap, pieces, throttle, pacing, found_with_quorum, repair_advice);
 };
 // Returns the longest lease that ends before a promise of that length does, if the leader's clock
 // is slow and the follower's is fast by `drift_percent` (Diss. §6.4.1).

@@ -74,7 +74,7 @@ struct NodeInstance::Assembly {
     }
 
     std::unique_ptr<Actor> make_storage(Context& context) {
-        auto actor = data.recorder->make_storage(context, *data.log);
+        auto actor = data.recorder->make_storage(context, *data.log, settings.repair_advice);
         data.recorder->storage().sync_by(std::bind_front(&Inspector::sync, &inspector));
         return actor;
     }

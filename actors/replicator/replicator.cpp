@@ -6,7 +6,6 @@
 
 #include "actors/dispatch.hpp"
 #include "actors/far_terms.hpp"
-#include "messages/peers/member_advice.hpp"
 #include "messages/text.hpp"
 
 namespace raftbus {
@@ -382,8 +381,8 @@ void Replicator::on(const KeptOut& told, const Envelope&) {
     context_.log(LogLevel::error,
                  "this node's data directory is new, and " + to_text(told.by) +
                      " has a different directory on record, so this node stays inactive. Restore "
-                     "the original directory, or stop the node and run raftbus repair --force. " +
-                     etcd_member_advice());
+                     "the original directory, or " +
+                     options_.repair_advice);
 }
 
 // ---- storage and state machine

@@ -60,6 +60,7 @@ public:
     // Call these before start(). The files must outlive the node's jobs.
     void keep_audit_in(TrailFiles& files) { audit_.writer().keep_in(files); }
     void keep_archive_in(TrailFiles& files) { archive_.writer().keep_in(files); }
+    void set_repair_advice(const std::string& advice) { verdicts_.set_repair_advice(advice); }
     // For TrailWriter::finish().
     TrailWriter& audit_writer() { return audit_.writer(); }
     TrailWriter& archive_writer() { return archive_.writer(); }

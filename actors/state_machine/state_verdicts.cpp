@@ -3,7 +3,6 @@
 
 #include <algorithm>
 
-#include "messages/peers/member_advice.hpp"
 #include "messages/text.hpp"
 #include "storage/commands/numbers.hpp"
 #include "storage/kv/metadata/parts.hpp"
@@ -145,9 +144,8 @@ std::string StateVerdicts::explanation() const {
            (found.of_machine ? " its machine's hash is " : " its digest is ") + hex(found.digest) +
            (found.by_majority ? ", a majority has " : ", the node that prevails has ") +
            hex(found.expected) +
-           ". It no longer serves clients: stop it and run raftbus repair --force, so that it gets "
-           "its state from the others again. " +
-           etcd_member_advice();
+           ". It no longer serves clients. To get its state from the others again, " +
+           repair_advice_;
 }
 
 }  // namespace raftbus

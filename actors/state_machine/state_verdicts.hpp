@@ -9,8 +9,10 @@
 
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "actors/context.hpp"
+#include "actors/repair_advice.hpp"
 #include "actors/state_machine/digest_history.hpp"
 #include "storage/kv/state.hpp"
 
@@ -46,6 +48,8 @@ public:
     }
     // Returns the line for the log. The state must have diverged.
     std::string explanation() const;
+    // Sets the steps with which that line ends.
+    void set_repair_advice(std::string advice) { repair_advice_ = std::move(advice); }
 
 private:
     DigestHistory& history(bool of_machine) { return of_machine ? hashes_ : digests_; }
@@ -58,6 +62,7 @@ private:
     const KvView& state_;
     DigestHistory digests_, hashes_;
     std::optional<Divergence> saved_;  // The storage actor has this verdict.
+    std::string repair_advice_ = kRepairAdvice;
 };
 
 }  // namespace raftbus

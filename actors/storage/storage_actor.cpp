@@ -6,7 +6,6 @@
 
 #include "actors/dispatch.hpp"
 #include "base/check.hpp"
-#include "messages/peers/member_advice.hpp"
 
 namespace raftbus {
 
@@ -38,9 +37,10 @@ LogIndex begin_of(const Append& append) {
 
 }  // namespace
 
-StorageActor::StorageActor(Context& context, Log& log)
+StorageActor::StorageActor(Context& context, Log& log, std::string repair_advice)
     : context_(context),
       log_(log),
+      repair_advice_(std::move(repair_advice)),
       retry_timer_(timers_, kRetryTimer, [this] { on_retry_timer(); }),
       idle_timer_(timers_, kIdleTimer, [this] { on_idle_timer(); }),
       trim_timer_(timers_, kTrimTimer, [this] { on_trim_timer(); }),
@@ -67,9 +67,8 @@ void StorageActor::on(const SaveDivergence& save, const Envelope&) {
     if (log_.store_divergence(save.diverged)) return;
     context_.log(LogLevel::error,
                  "the disk is full, so this node would forget at a restart that its state has "
-                 "diverged: stop the node, free some space, and run raftbus repair --force before "
-                 "you start it again. " +
-                     etcd_member_advice());
+                 "diverged. Before you start it again, free some space, then " +
+                     repair_advice_);
 }
 
 void StorageActor::on(const Append& append, const Envelope& envelope) {

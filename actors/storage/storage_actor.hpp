@@ -23,6 +23,7 @@
 #include <vector>
 
 #include "actors/actor.hpp"
+#include "actors/repair_advice.hpp"
 #include "actors/timer.hpp"
 #include "storage/log/log.hpp"
 
@@ -34,7 +35,7 @@ using StorageInbox = Messages<SaveHardState, Append, ReadLog, RestartLog, Compac
 class StorageActor : public ActorOf<StorageActor, StorageInbox> {
 public:
     // `log` outlives the actor. The process seals it after the actor has stopped.
-    StorageActor(Context& context, Log& log);
+    StorageActor(Context& context, Log& log, std::string repair_advice = kRepairAdvice);
     // `sync` is called in place of Log::sync(), and must call it. For timing it: an actor's own
     // clock does not advance within a turn.
     void sync_by(std::function<void(Log&)> sync) { sync_ = std::move(sync); }
@@ -101,6 +102,7 @@ private:
     Context& context_;
     TimerTable timers_{context_};
     Log& log_;
+    std::string repair_advice_;
     std::function<void(Log&)> sync_ = &Log::sync;
     std::vector<Pending> burst_;
     bool staged_ = false;  // something in the burst has to be written
@@ -129,7 +131,7 @@ private:
     Timer offer_timer_;  // a sideloaded body whose Append does not come is dropped
     RAFTBUS_STATE(burst_, staged_, waiting_saves_, saves_refused_, refused_from_, waiting_changes_,
                   room_, told_, only_ticks_, activity_, retry_timer_, idle_timer_, trim_timer_,
-                  sideloads_, offer_timer_);
+                  sideloads_, offer_timer_, repair_advice_);
 };
 
 }  // namespace raftbus

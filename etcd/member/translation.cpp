@@ -17,6 +17,7 @@
 #include "etcd/member/damaged_member.hpp"
 #include "etcd/member/trials.hpp"
 #include "etcd/services/cluster/cluster.hpp"
+#include "messages/peers/member_advice.hpp"
 #include "node/config/memory_budget.hpp"
 #include "node/config/table.hpp"
 
@@ -142,6 +143,7 @@ public:
         settings.ports.etcd.advertised = etcd::list_of(member_.server.member->client_urls);
         settings.log_rotation = log_rotation_;
         settings.raft.found_with_quorum = true;  // Installers of etcd rely on that.
+        settings.repair_advice = replace_member_advice() + " (docs/operations/membership.md)";
         return {std::move(options_), std::move(settings), std::move(member_)};
     }
 

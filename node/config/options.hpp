@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "actors/gateway/options.hpp"
+#include "actors/repair_advice.hpp"
 #include "base/endpoint.hpp"
 #include "base/os/memory_limit.hpp"
 #include "base/os/thread_options.hpp"
@@ -108,6 +109,8 @@ struct NodeSettings {
     std::uint64_t record_values = 0;           // bytes of values.rbt; 0: there is no such file
     bool allow_faults = false;
     bool accept_new_replies = false;
+    // The steps that the actors log for a damaged or diverged data directory.
+    std::string repair_advice = kRepairAdvice;
     std::vector<DerivedOption> derived;
 
     // Returns an empty string if the program has no user's machine.

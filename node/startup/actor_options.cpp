@@ -47,12 +47,14 @@ RaftOptions raft_options_for(const NodeSettings& settings, const NodeData& data)
     raft.members = data.identity.members;
     raft.rejoin_at = data.identity.rejoin_at;
     raft.disk = data.identity.disk;
+    raft.repair_advice = settings.repair_advice;
     return raft;
 }
 
 recording::MachineOptions machine_options_for(const NodeSettings& settings, const NodeData& data) {
     recording::MachineOptions machine{settings.state, data.log->recovered().last};
     machine.answer_bytes_max = MemoryBudget(settings.memory).buffer_bytes(machine.answer_bytes_max);
+    machine.repair_advice = settings.repair_advice;
     return machine;
 }
 

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "base/crc32c.hpp"
-#include "messages/peers/member_advice.hpp"
 #include "messages/text.hpp"
 
 namespace raftbus {
@@ -486,9 +485,8 @@ void Leader::lacks_acknowledged(NodeId node, PeerProgress& peer) {
                  to_text(node) + " lacks entries that it had acknowledged, up to " +
                      std::to_string(peer.match().value) +
                      ": its data directory is an older copy, or its disk has lost "
-                     "writes. The leader resends the entries; to be safe, stop "
-                     "that node and run raftbus repair --force on its directory. " +
-                     etcd_member_advice());
+                     "writes. The leader resends the entries. To be safe, give " +
+                     to_text(node) + " a new copy of the data; " + options_.repair_advice);
     reset_progress(node, peer);
 }
 

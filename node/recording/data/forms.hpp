@@ -69,7 +69,7 @@ struct PartsOf<KvLayersOptions> {
     }
 };
 RAFTBUS_PARTS(MachineOptions, state, log_end, past_piece_bytes, work_max, answer_bytes_max, audit,
-              archive, machine);
+              archive, machine, repair_advice);
 
 RAFTBUS_PARTS(StoredConfiguration, index, body);
 RAFTBUS_PARTS(KvProgress, applied, digest, clock, configuration, references);

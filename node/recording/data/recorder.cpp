@@ -53,7 +53,8 @@ std::unique_ptr<Actor> DataRecorder::recorded(Context& world, Made made, const M
     return outer;
 }
 
-// Storage has no options. In their place is the log's end, which only describe() needs.
+// Storage's only option is among its members. In the place of options is the log's end, which only
+// describe() needs.
 Recorded::BeforeTurn DataRecorder::pictures(Tape& tape, Context& world, const Made& made) const {
     const ActorName actor = world.self().actor;
     if (actor == ActorName::state_machine || tape.replays()) return {};
@@ -70,18 +71,20 @@ std::string DataRecorder::members_of(ActorName actor, bool named, std::size_t by
                                        : picture_of(*gateway_, named, bytes_max);
 }
 
-std::unique_ptr<Actor> DataRecorder::make_storage(Context& world, Log& log) {
-    return recorded(world, made_with(world, {}),
-                    [&](Context& context) { return new_storage(context, &log); });
+std::unique_ptr<Actor> DataRecorder::make_storage(Context& world, Log& log,
+                                                  const std::string& repair_advice) {
+    return recorded(world, made_with(world, packed(repair_advice)),
+                    [&](Context& context) { return new_storage(context, &log, repair_advice); });
 }
 
-std::unique_ptr<Actor> DataRecorder::new_storage(Context& context, Log* log, EntryId last) {
+std::unique_ptr<Actor> DataRecorder::new_storage(Context& context, Log* log,
+                                                 const std::string& repair_advice, EntryId last) {
     if (Tape* const to = tape(Part::storage)) {
         log_ = witnessed_log(*to, log, last);
         log = log_.get();
         log->last();  // for describe()
     }
-    return std::unique_ptr<Actor>(storage_ = new StorageActor(context, *log));
+    return std::unique_ptr<Actor>(storage_ = new StorageActor(context, *log, repair_advice));
 }
 
 std::unique_ptr<Actor> DataRecorder::make_state_machine(Context& world, KvState& state,
@@ -106,6 +109,7 @@ std::unique_ptr<Actor> DataRecorder::new_state_machine(Context& context, KvState
     auto made =
         std::make_unique<StateMachine>(context, state, options.log_end, options.past_piece_bytes,
                                        options.work_max, options.answer_bytes_max);
+    made->set_repair_advice(options.repair_advice);
     if (!options.audit.empty()) made->keep_audit_in(trail(audit, options.audit));
     if (!options.archive.empty()) made->keep_archive_in(trail(archive, options.archive));
     state_machine_ = made.get();
@@ -130,7 +134,8 @@ std::unique_ptr<Actor> DataRecorder::make_again(Context& world, const DataPictur
     const SharedBytes options = SharedBytes::copy(picture.options);
     auto outer = std::make_unique<Recorded>(*tape(part), world);
     outer->adopt(part == Part::storage
-                     ? new_storage(outer->as_context(), nullptr, unpacked<EntryId>(options))
+                     ? new_storage(outer->as_context(), nullptr, /*repair_advice=*/{},
+                                   unpacked<EntryId>(options))
                      : new_gateway(outer->as_context(), unpacked<GatewayOptions>(options)));
     replayed_picture_ = SharedBytes::copy(picture.members);
     const Status restored = part == Part::storage ? restore(*storage_, replayed_picture_)
@@ -145,7 +150,8 @@ std::unique_ptr<Actor> DataRecorder::make_again(Context& world, const Made& made
     const Part part = part_of(world.self().actor);
     if (part == Part::raft) throw wire::Malformed{"election and replicator begin with a picture"};
     return recorded(world, made, [&](Context& context) -> std::unique_ptr<Actor> {
-        if (part == Part::storage) return new_storage(context, nullptr);
+        if (part == Part::storage)
+            return new_storage(context, nullptr, unpacked<std::string>(bytes));
         if (part == Part::gateway) return new_gateway(context, unpacked<GatewayOptions>(bytes));
         auto options = unpacked<MachineOptions>(bytes);
         if (!options.machine.empty()) {

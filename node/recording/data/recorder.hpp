@@ -9,6 +9,7 @@
 #pragma once
 
 #include "actors/gateway/options.hpp"
+#include "actors/repair_advice.hpp"
 #include "actors/state_machine/limits.hpp"
 #include "node/recording/data/pictures.hpp"
 #include "storage/audit/files.hpp"
@@ -34,6 +35,7 @@ struct MachineOptions {
     std::uint64_t answer_bytes_max = kTxnAnswerBytesMax;
     std::string audit, archive;  // the names of those files; make_state_machine() sets them
     std::string machine;         // The name of the user's machine, which that method also sets.
+    std::string repair_advice = kRepairAdvice;
 };
 
 // Outlives the state and the actors.
@@ -51,7 +53,8 @@ public:
     void open_state(const std::function<void()>& open);
 
     // Each at most once. `audit` and `archive` may be null.
-    std::unique_ptr<Actor> make_storage(Context& context, Log& log);
+    std::unique_ptr<Actor> make_storage(Context& context, Log& log,
+                                        const std::string& repair_advice = kRepairAdvice);
     std::unique_ptr<Actor> make_state_machine(Context& context, KvState& state,
                                               MachineOptions options, TrailFiles* audit = nullptr,
                                               TrailFiles* archive = nullptr);
@@ -72,7 +75,8 @@ private:
     using Make = std::function<std::unique_ptr<Actor>(Context&)>;
     std::unique_ptr<Actor> recorded(Context& world, Made made, const Make& make) const;
     Recorded::BeforeTurn pictures(Tape& tape, Context& world, const Made& made) const;
-    std::unique_ptr<Actor> new_storage(Context& context, Log* log, EntryId last = {});
+    std::unique_ptr<Actor> new_storage(Context& context, Log* log, const std::string& repair_advice,
+                                       EntryId last = {});
     std::unique_ptr<Actor> new_gateway(Context& context, const GatewayOptions& options);
     std::unique_ptr<Actor> new_state_machine(Context& context, KvState& state,
                                              const MachineOptions& options, TrailFiles* audit,

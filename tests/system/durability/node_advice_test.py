@@ -178,7 +178,8 @@ class Grown(Scene):
         self.assert_one_cluster()
         self.assert_one_cluster()  # The leader has now received the acknowledgement of the first write.
         self.put_back(self.home / "older")
-        command = self.logged("stop that node and run (raftbus repair.*) on its", *self.nodes.nodes.values())
+        command = self.logged("give n1 a new copy of the data; stop the node and run (raftbus repair.*) on its",
+                              *self.nodes.nodes.values())
         self.stop_first()
         self.refused("use --force to rebuild the node", "repair", self.first.data)
         self.repair(command)
@@ -209,7 +210,7 @@ class Grown(Scene):
         self.stop_first()
         self.nodes.start(1)
         spoil(self.nodes, 1)
-        command = self.logged("stop it and run (raftbus repair --force)")
+        command = self.logged("from the others again, stop the node and run (raftbus repair --force)")
         eventually(lambda: "the server log has" in self.nodes.ask(1, "GET", key="key0").get("message", ""),
                    "clients are told")
         self.assertEqual(self.diagnosed("rebuild it from its peers: `(.*?)`").replace(" DIRECTORY", ""), command)
@@ -393,7 +394,7 @@ class FullDisk(Scene):
         self.use(disks.cluster)
         self.assert_one_cluster()
         spoil(self.nodes, 1, before_the_write=disks.fill)
-        command = self.logged("stop the node, free some space, and run (.*) before you start it again")
+        command = self.logged("free some space, then stop the node and run (.*) on its directory")
         disks.free()
         self.repair(command)
         self.assertTrue(self.done(self.nodes, "GET", key="forgotten")["found"])
@@ -439,7 +440,8 @@ class Founders(Scene):
 
     def test_another_cluster_with_the_same_peers(self):
         self.meet_another_cluster()
-        self.repair(self.logged("stop the node and run (raftbus repair --force)", *self.nodes.nodes.values()))
+        self.repair(self.logged("that data, stop the node and run (raftbus repair --force)",
+                                *self.nodes.nodes.values()))
 
     def test_a_copy_of_a_node(self):
         self.stop_first()

@@ -67,7 +67,9 @@ class Alarms(WithMembers):
         for number in range(25):
             error_of_put(first, f"k{number}")
         self.expect(members, raised)
-        third.wait_for_line("With raftbus etcd, replace the member instead")
+        explanation = third.wait_for_line("It no longer serves clients")
+        self.assertIn("replace the member: stop it, run etcdctl member remove", explanation)
+        self.assertNotIn("raftbus repair", explanation)
         first.wait()
         second.wait()
 

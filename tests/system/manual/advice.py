@@ -12,13 +12,14 @@ ADVICE = re.compile(rf"(?:^|[.:;,|] |\b(?:and|or|then|otherwise|first|also|must|
                     r"(?:[ \]]|(?<=back))"
                     r"|--force|--replace|raftbus (?:repair|recover|restore)|snapshot restore|members? remove"
                     r"|kubectl delete|(?<![\w-])(?:rm|mv) |with an empty (?:data |--data-)?dir|an empty data dir"
-                    r"|advice wipe|\w_member_advice\(", re.IGNORECASE | re.MULTILINE)
+                    r"|advice wipe|\w_member_advice\(|repair_advice$", re.IGNORECASE | re.MULTILINE)
 # Such steps change only a command line or a configuration file.
 ABOUT_SETTINGS = re.compile(r"remove (?:`?--|(?:the|that|these|one of the) (?:flag|option|setting|line|two))", re.I)
 LITERAL = r'"(?:\\.|[^"\\\n])*"'
 CPP_TOKEN = re.compile(r"//[^\n]*|'(?:\\.|[^'\\])'|\.examples =.*?\}\s*\}\s*\}|\bCHECK\(.*?\);"
                        rf"|\.(?:help|summary|synopsis) =(?:\s*{LITERAL})+"
-                       rf"|((?:(?:{LITERAL}|(?<!string )\b\w+_member_advice\(\))[\s+]*)+)", re.DOTALL)
+                       rf"|((?:(?:{LITERAL}|(?<!string )\b\w+_member_advice\(\))[\s+]*)+"
+                       r"(?:[\w.]*repair_advice)?)", re.DOTALL)
 SOURCE_FOLDERS = [path.parent for path in ROOT.glob("*/CMakeLists.txt")
                   if path.parent.name not in ("bench", "sim", "tests")]
 

@@ -55,5 +55,6 @@ class Advice(unittest.TestCase):
         for source, expected in (('fail("it is broken", "stop it, and mo"\n "ve the directory away");', 1),
                                  ('log("Put the old files back, or pass --force");', 2),
                                  ("throw Failure(cause, replace_member_advice());", 1),
+                                 ('log("it is broken; " + options_.repair_advice);', 1),
                                  ('// "delete it"\nfail("cannot remove the file", "remove the flag");', 0)):
             self.assertEqual(sum(map(count_advice, messages_in(source))), expected, source)
