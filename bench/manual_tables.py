@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MPL-2.0
-"""Formats the output of the benchmarks for performance.md, and derives the figures of other pages from that page.
+"""Formats the output of the benchmarks for performance.md, and derives the figures of the README from that page.
 
 A region is the text between the lines `<!-- begin NAME -->` and `<!-- end NAME -->`. Every function raises ValueError
 if its input lacks what it needs, so that no page keeps an old figure unnoticed.
@@ -10,8 +10,8 @@ from collections.abc import Callable, Iterable
 
 Row = list[str]
 
-LARGEST_STORE_GB = 6.3
-LARGE_STORES = ("0.63 GB", "2.1 GB", f"{LARGEST_STORE_GB} GB", "etcd, 2.1 GB")
+NOISE = 4 / 3  # Rounds differ by up to this factor, so a smaller ratio is not significant.
+LARGE_STORES = ("0.63 GB", "2.1 GB", "6.3 GB", "etcd, 2.1 GB")
 # The steps of large_store.py, by their names in the manual.
 TASKS = {"fill": "Fill the store", "list": "List all keys", "stream": "Send a snapshot to a client",
          "snapshot": "`etcdctl snapshot save`", "hash": "`etcdctl endpoint hashkv`",
@@ -84,15 +84,16 @@ def is_behind(workload: Row) -> bool:
     """Lower is better in every row of the workloads."""
     ours, theirs, _, latencies = workload[3:]
     pairs = [[ours, theirs], *([latencies.split(" / ")] if latencies else [])]
-    return any(number_in(first) > number_in(second) for first, second in pairs)
+    return any(number_in(first) > NOISE * number_in(second) for first, second in pairs)
 
 
 def workloads(output: str) -> str:
-    """Shows the summary, and every row in which raftbus is behind."""
+    """Shows the summary, and every row in which raftbus is significantly behind."""
     head, rule, *rows = rows_of(first_table(output))
     return "\n\n".join([
         find(r"^The geometric mean .*", output)[0],
-        "The command prints all rows. In these, raftbus needs more than etcd, or has a higher median latency:",
+        "The command prints all rows. In these, the cost or the median latency of raftbus is more than a third above "
+        "that of etcd:",
         markdown([head, rule, *filter(is_behind, rows)])])
 
 
@@ -137,15 +138,6 @@ def overload(output: str) -> str:
     return markdown(rows)
 
 
-def sizing_regions(page: str) -> dict[str, str]:
-    times = {row[0]: row for row in rows_of(first_table(find_region(page, "large")[1]))}
-    rows = [["Task", "Seconds", "CPU seconds"], ["---", "---:", "---:"]]
-    for step in "backup", "stream", "replace", "restore":
-        totals = find(r"(\S+) \((\S+)\)", times[TASKS[step]][-2]).groups()  # The last column is etcd's.
-        rows.append([TASKS[step], *(f"{float(total) / LARGEST_STORE_GB:.0f}" for total in totals)])
-    return {"maintenance": markdown(rows)}
-
-
 def readme_regions(page: str) -> dict[str, str]:
     def cells(region: str, label: str) -> Row:
         return find(rf"^\| {label}[^|]* \| (.*) \|$", find_region(page, region)[1])[1].split(" | ")
@@ -163,20 +155,23 @@ def readme_regions(page: str) -> dict[str, str]:
     pauses = find(r"^\| Slowest update(?s:.*?)^\| Kill and restart the leader \| (.*) \|$", page)[1]
     _, pause, _, etcd_pause = map(number_in, pauses.split(" | "))  # These two stores have the same size.
     count, mean, behind = find(r"of the (\d+) ratios of CPU time is ([\d.]+)\. .* in (\d+) of them", page).groups()
+    shown = records_of(find_region(page, "workloads")[1])
+    far_behind = sum("CPU" in row["Unit"] and float(row["Ratio"]) > NOISE for row in shown)
     return {
         "advantages":
             "| | raftbus | etcd 3.5 |\n| --- | ---: | ---: |\n"
-            f"| Kubernetes' updates per second, small objects | {rates('leases')} |\n"
-            f"| Kubernetes' updates per second, large objects | {rates('pods')} |\n"
-            f"| CPU time for one such update at full load, small objects | {cpu_share('leases')} | 100 % |\n"
-            f"| CPU time for one such update at full load, large objects | {cpu_share('pods')} | 100 % |\n"
-            f"| CPU time at 500 updates a second | {cpu_share('steady')} | 100 % |\n"
+            f"| Updates per second at full load, objects of 500 B | {rates('leases')} |\n"
+            f"| Updates per second at full load, objects of 6 kB | {rates('pods')} |\n"
+            f"| CPU time per update at full load, objects of 500 B | {cpu_share('leases')} | 100 % |\n"
+            f"| CPU time per update at full load, objects of 6 kB | {cpu_share('pods')} | 100 % |\n"
+            f"| CPU time at a light load of 500 updates a second | {cpu_share('steady')} | 100 % |\n"
             "| Slowest of 200 updates a second while the leader of 2.1 GB is killed and restarted "
             f"| {pause:,.0f} ms | {etcd_pause:,.0f} ms |",
         "workloads":
             "- In [lists, watches, leases and other calls](docs/reference/performance.md#other-workloads-of-etcd), "
             f"raftbus needs {100 * float(mean):.0f} % of etcd's CPU time, as a geometric mean. "
-            f"It needs more than etcd in {behind} of those {count} measurements.\n"
+            f"It needs more than etcd in {behind} of those {count} measurements, "
+            f"and over a third more in {far_behind}.\n"
             f"- With its own protocol, raftbus serves {writes:,.0f} durable writes or {reads:,.0f} linearizable reads "
             "a second. That load has 256 requests in flight, compressible values of 64 bytes, no encryption, "
             "and no history."}

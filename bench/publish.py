@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: MPL-2.0
-"""Runs the benchmarks of the manual, and writes their figures into performance.md, sizing.md and the README.
+"""Runs the benchmarks of the manual, and writes their figures into performance.md and the README.
 
 The run needs root, an idle machine, etcd 3.5 in PATH, 50 GB of disk, and two hours. An interrupted run continues with
 the first command that has no result. All results in the directory must come from the same program.
@@ -21,7 +21,6 @@ from optimized import PROGRAM, ROOT
 
 PAGE = ROOT / "docs/reference/performance.md"
 README = ROOT / "README.md"
-SIZING = ROOT / "docs/operations/sizing.md"
 
 
 @dataclasses.dataclass(frozen=True)
@@ -87,10 +86,8 @@ def main() -> None:
     regions["machine"] = tables.machine((results / "native-1/settings.txt").read_text())
     page = tables.with_regions(PAGE.read_text(), regions)
     readme = tables.with_regions(README.read_text(), tables.readme_regions(page))
-    sizing = tables.with_regions(SIZING.read_text(), tables.sizing_regions(page))
     PAGE.write_text(page)
     README.write_text(readme)
-    SIZING.write_text(sizing)
     shutil.copy(results / "native-1/throughput.svg", PAGE.parent)
 
 

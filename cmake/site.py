@@ -12,7 +12,7 @@ import textwrap
 
 TOP = pathlib.Path(__file__).resolve().parents[1]
 DOCS = TOP / "docs"
-UPWARD_LINK = re.compile(r"\]\((\.\./[^)#]+)\)")
+UPWARD_LINK = re.compile(r"\]\((\.\./[^)#]+)(?:#[^)]*)?\)")
 FENCED = re.compile(r"(^ *```\w*\n.*?^ *```\n)", re.M | re.S)
 
 
@@ -20,7 +20,7 @@ def on_config(config):
     sections = re.split(r"^## (.*)", (DOCS / "index.md").read_text(), flags=re.M)[1:]
     config["nav"] = [{"Contents": "index.md"}] + [
         {heading: [{title: page} for title, page in re.findall(r"^- \[(.*?)\]\((.*?)\)", text, re.M)]}
-        for heading, text in zip(sections[::2], sections[1::2])]
+        for heading, text in zip(sections[::2], sections[1::2]) if "\n- [" in text]
     return config
 
 

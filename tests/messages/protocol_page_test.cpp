@@ -182,15 +182,23 @@ TEST(ProtocolVectors, RepliesAreWrittenAsTheySay) {
         EXPECT_EQ(to_hex(reply_of(vector)), vector.at("hex").get<std::string>()) << vector;
 }
 
-// ---- docs/reference/protocol.md
+// ---- docs/reference/protocol.md, and the note that continues it
 
-std::string page() {
-    std::ifstream file(raftbus::testing::in_checkout("docs/reference/protocol.md"));
+std::string text_of(const char* path) {
+    std::ifstream file(raftbus::testing::in_checkout(path));
     return {std::istreambuf_iterator<char>(file), {}};
 }
 
+std::string page() {
+    return text_of("docs/reference/protocol.md");
+}
+
+std::string administration() {
+    return text_of("messages/protocol/administration.md");
+}
+
 TEST(ProtocolPage, NamesEveryFieldAndEveryError) {
-    const std::string text = page();
+    const std::string text = page() + administration();
     for (std::size_t i = 0; i < kProtocolFieldNames.size(); ++i) {
         const std::string name = '`' + std::string(to_string(static_cast<Field>(i))) + '`';
         EXPECT_NE(text.find(name), std::string::npos) << name;
@@ -213,7 +221,7 @@ std::string between(const std::string& text, std::string_view from, std::string_
 
 TEST(ProtocolPage, ItsListsOfOperationsMatchTheTable) {
     const std::string text = page();
-    std::istringstream section(between(text, "\n## Operations\n", "\n## "));
+    std::istringstream section(between(text, "\n## Operations\n", "\n## ") + administration());
     std::string headings;
     for (std::string line; std::getline(section, line);)
         if (line.starts_with("### ")) headings += line + " ";

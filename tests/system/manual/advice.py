@@ -52,7 +52,7 @@ def advising_messages():
 def advising_sections():
     """Returns the number of such steps by page and heading."""
     counts = {}
-    for path in sorted([*ROOT.glob("docs/operations/*.md"), *ROOT.glob("docs/start/**/*.md")]):
+    for path in sorted(path for part in ("etcd", "operations", "start") for path in ROOT.glob(f"docs/{part}/**/*.md")):
         for section in re.split(r"(?m)^## ", path.read_text().removeprefix("# ")):
             heading, _, body = section.partition("\n")
             if count := count_advice(" ".join(body.split())):

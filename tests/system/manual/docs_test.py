@@ -31,7 +31,8 @@ RUN_ELSEWHERE = [
     ("docs/clients/c.md", "system/client_libraries/library_test.py", "c"),
     ("docs/clients/raw-zeromq.md", "system/client_libraries/recipes_test.py", "python js cpp"),
     *((f"docs/operations/{page}.md", "system/manual/runbooks_test.py", "sh")
-      for page in ("deploy", "membership", "recovery", "credentials", "backup", "etcd")),
+      for page in ("deploy", "membership", "recovery", "credentials", "backup")),
+    *((f"docs/etcd/{page}.md", "system/manual/runbooks_test.py", "sh") for page in ("operate", "members", "tls")),
     ("docs/operations/kubernetes.md", "system/k8s/kubernetes_soak.py", "sh"),
     ("docs/start/migrate/kubeadm.md", "system/k8s/kubeadm_soak.py", "sh"),
     ("docs/start/tutorials/machine.md", "system/user_machine/machine_examples_test.py", "cmake cpp diff console"),
@@ -190,8 +191,12 @@ class Traces(Scene):
     CLUSTER = functools.partial(Cluster, options=["--election-timeout", "1s-2s", "--lease-duration", "900ms"])
 
     def follow(self, block):
-        if block.language == "sh":
-            return self.record_an_election(*block.commands())
+        if "raftbus sim" in block.text:
+            return super().follow(block)
+        if "record -w election" in block.text:
+            return self.record(*block.commands(), self.kill_the_leader)
+        if "record -w catch-up" in block.text:
+            return self.record(*block.commands(), self.cluster.start)
         for command, shown in block.steps():
             wanted = [line for line in shown if line.strip() != "…"]
             printed = []
@@ -229,14 +234,17 @@ class Traces(Scene):
         terminal.type("\x03")
         return terminal.finish()[1]
 
-    def record_an_election(self, command):
+    def kill_the_leader(self):
+        self.cluster.node(self.cluster.wait_until_ready()).kill()
+
+    def record(self, command, cause_the_event):
         file = self.reader.folder / command.split()[-1]
         terminal = self.terminal(command)
 
         def is_recorded(mark):
             return file.exists() and mark.encode() in file.read_bytes()
         self.wait_until_traced("beginning", is_recorded)
-        self.cluster.node(self.cluster.wait_until_ready()).kill()
+        cause_the_event()
         self.cluster.wait_until_ready()
         self.cluster.wait_until_equal()
         self.wait_until_traced("end", is_recorded)
@@ -296,7 +304,7 @@ class Recipes(Traces):
         ask_node(self.cluster.node(1), ask="faults", sync_us=0)
 
     def election(self):
-        self.cluster.node(self.cluster.wait_until_ready()).kill()
+        self.kill_the_leader()
         self.cluster.wait_until_ready()
 
 
@@ -322,12 +330,12 @@ class MovingIn(Scene):
 
 SCENES = {
     "docs/start/migrate/import.md": MovingIn,
-
+    "docs/start/watch-raft.md": Traces,
     "docs/operations/backup.md": Backups,
     "docs/operations/debugging.md": Recipes,
     "docs/operations/security.md": Security,
     "docs/operations/replay.md": Replay,
-    "docs/operations/tracing.md": Traces,
+    "docs/operations/mirror.md": MovingIn,
 }
 
 
@@ -351,14 +359,14 @@ class Pages(unittest.TestCase):
                     raise AssertionError(f"{block}: {failure}") from None
 
     @about_timing
-    def test_docs_operations_debugging(self):
+    def test_docs_operations_troubleshooting(self):
         """On a busy machine, `trace why` would rightly report a stall instead of the staged cause."""
         self.follow("docs/operations/debugging.md")
 
     @about_timing
-    def test_docs_operations_tracing(self):
+    def test_docs_start_watch_raft(self):
         """The client leaves a stalled node, so its write would take another path than the page shows."""
-        self.follow("docs/operations/tracing.md")
+        self.follow("docs/start/watch-raft.md")
 
 
 for name in pages():

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MPL-2.0
-"""Turns the output of `raftbus help` into the tables of docs/reference/cli.md, configuration.md and messages.md.
+"""Turns the output of `raftbus help` into the tables of cli.md, configuration.md and messages/reference.md.
 
 Owns: how help is parsed and rendered as Markdown. Must not know: any particular command's options.
 """

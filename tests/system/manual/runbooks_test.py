@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MPL-2.0
-"""Types the procedures of docs/operations word for word, against the secured cluster of deploy.md, or
-against members of `raftbus etcd`.
+"""Types the procedures word for word: those of docs/operations against the secured cluster of deploy.md, and
+those of docs/etcd against members of `raftbus etcd`.
 
 Owns: the failure that precedes each procedure, and the result that must follow it.
 Must not know: how hosts are mapped to loopback (hosts.py).
@@ -22,7 +22,8 @@ from harness.namespaces import WORKSTATION, Network
 from manual.pages import Block, blocks_of, missing
 from manual.reader import Reader
 
-PAGES = ["deploy.md", "membership.md", "recovery.md", "credentials.md", "backup.md", "etcd.md"]
+PAGES = ["operations/deploy.md", "operations/membership.md", "operations/recovery.md", "operations/credentials.md",
+         "operations/backup.md", "etcd/operate.md", "etcd/members.md", "etcd/tls.md"]
 UNAUTHORIZED = 6  # exit code
 # Collects the commands that fail. An `until …; do sleep 1; done` polls faster, and gives up in the end.
 SHELL_SETUP = f"""set -o pipefail
@@ -35,7 +36,7 @@ tested: set[str] = set()
 def read_procedures() -> dict[str, list[Block]]:
     """The shell blocks of PAGES, by the heading above them."""
     procedures: dict[str, list[Block]] = {}
-    for page in (f"docs/operations/{name}" for name in PAGES):
+    for page in (f"docs/{name}" for name in PAGES):
         lines = (ROOT / page).read_text().splitlines()
         for block in blocks_of(page):
             if block.language == "sh":
@@ -256,8 +257,8 @@ class Runbooks(Deployment):
 class EtcdRunbooks(WithMembers):
     """The members m1 to m3 of `raftbus etcd` stand for those on the hosts db1 to db3."""
 
-    REPLACE = "Replace a member of `raftbus etcd`"
-    RECOVER = "Recover `raftbus etcd` from quorum loss"
+    REPLACE = "Replace a member"
+    RECOVER = "Recover from the loss of most members"
 
     def deploy(self, size: int) -> list[Member]:
         self.members = self.start(*(self.member("--bcrypt-cost", "4") for _ in range(size)))

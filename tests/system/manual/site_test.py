@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MPL-2.0
-"""docs/ as mkdocs builds it: each page is in the menu, and each link leads somewhere.
+"""docs/ as mkdocs builds it: each user's page is in the menu, and each link leads somewhere. So do the links of the
+design notes, and the names of pages in the sources.
 
 Links to other hosts are not followed.
 """
@@ -61,12 +62,13 @@ class Site(unittest.TestCase):
     def test_each_link_leads_to_a_file_and_to_a_heading_in_it(self):
         self.assertEqual(list(broken_links(self.site)), [])
 
-    def test_next_leads_through_all_pages(self):
+    def test_next_leads_through_all_pages_but_the_internals(self):
         path, seen = self.site / "index.html", ["index.html"]
         while link := re.search(r'<a href="([^"]*)" class="[^"]*float-right"', path.read_text()):
             path = (path.parent / link[1]).resolve()
             seen.append(str(path.relative_to(self.site)))
-        self.assertCountEqual(seen, [file for _, file in self.built()], "see docs/index.md")
+        for_users = [file for _, file in self.built() if not file.startswith("internals/")]
+        self.assertCountEqual(seen, for_users, "see docs/index.md")
 
     def test_tables_and_blocks_survive(self):
         """mkdocs wants more blank lines and deeper indentation than other readers of Markdown."""
@@ -75,15 +77,40 @@ class Site(unittest.TestCase):
             self.assertEqual(tags.count("table"), len(re.findall(r"^ *\| *:?--", prose, re.M)), page)
             self.assertEqual(tags.count("pre"), sum(1 + bool(one.output) for one in blocks_of(page)), page)
 
-    def test_the_pages_at_the_top_link_to_files_that_exist(self):
-        for page in ROOT.glob("*.md"):
-            for link in re.findall(r"\]\((?!https?:)([^)#]+)", page.read_text()):
-                self.assertTrue((ROOT / link).exists(), f"{page.name}: {link}")
-
     def test_a_broken_link_is_found(self):
         site = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())).resolve()
         (site / "a.html").write_text('<h1 id="a"><a href="#a"><a href="a.html#b"><a href="b.html">')
         self.assertEqual(list(broken_links(site)), ["a.html: a.html#b", "a.html: b.html"])
+
+
+def headings_of(path):
+    """Returns the anchors that GitHub gives the headings of a Markdown file."""
+    headings = re.findall(r"(?m)^#+ (.*)", BLOCK.sub("", path.read_text()))
+    return {re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") for heading in headings}
+
+
+class Tree(unittest.TestCase):
+    maxDiff = None
+
+    def setUp(self):
+        listed = subprocess.run(["git", "-c", "safe.directory=*", "ls-files", "--cached", "--others",
+                                 "--exclude-standard"], cwd=ROOT, capture_output=True, text=True, check=True)
+        self.files = [ROOT / name for name in listed.stdout.splitlines() if (ROOT / name).is_file()]
+
+    def test_each_link_in_markdown_leads_to_a_file_and_to_a_heading_in_it(self):
+        broken = []
+        for page in (path for path in self.files if path.suffix == ".md"):
+            for name, anchor in re.findall(r"\]\(([\w./-]*)(?:#([\w-]+))?\)", BLOCK.sub("", page.read_text())):
+                target = page.parent / name if name else page
+                if not target.exists() or (anchor and anchor not in headings_of(target)):
+                    broken.append(f"{page.relative_to(ROOT)}: {name}#{anchor}")
+        self.assertEqual(broken, [])
+
+    def test_each_page_that_a_file_names_exists(self):
+        named = {(str(path.relative_to(ROOT)), page.decode()) for path in self.files
+                 for page in re.findall(rb"\bdocs/\w+/[\w/-]+\.md", path.read_bytes())}
+        self.assertTrue(named)
+        self.assertEqual(sorted(pair for pair in named if not (ROOT / pair[1]).exists()), [])
 
 
 if __name__ == "__main__":

@@ -15,6 +15,7 @@ import subprocess
 import unittest
 import urllib.parse
 
+from etcd_api.etcd_port import EtcdCluster
 from harness.cluster import PROGRAM, ROOT, Cluster, eventually, free_ports
 from harness.secure import SecureCluster
 
@@ -101,9 +102,10 @@ class Metrics(unittest.TestCase):
         self.assertGreaterEqual(figure(self.node, "state_flushed_index"), revision)
 
     def test_the_page_has_each_metric(self):
-        section = (ROOT / "docs/operations/monitoring.md").read_text().partition("\n## Metrics\n")[2]
-        rows = re.findall(r"^\| `(\w+_\w+)\S*` \| (.*) \|$", section, re.M)
-        served = re.findall(r"^# HELP (\w+) (.*)", metrics(self.node), re.M)
+        page = (ROOT / "docs/reference/metrics.md").read_text()
+        rows = re.findall(r"^\| `(\w+_\w+)\S*` \| (.*) \|$", page, re.M)
+        with_etcd_port = self.enterContext(with_http(EtcdCluster(1))).node(1)
+        served = re.findall(r"^# HELP (\w+) (.*)", metrics(with_etcd_port), re.M)
         self.assertEqual(rows, served)
         used = re.findall(r"(raftbus_\w+?)(?:_bucket)?\b", (ROOT / "launch/alerts.yml").read_text())
         self.assertLessEqual(set(used), set(dict(served)))

@@ -124,6 +124,7 @@ class Vectors(unittest.TestCase):
         page = (ROOT / "docs/reference/protocol.md").read_text()
         operations, failures = (re.search(rf"^## {name}\n(.*?)^## ", page, re.M | re.S)[1]
                                 for name in ("Operations", "Failures"))
+        operations += (ROOT / "messages/protocol/administration.md").read_text()
         ops = set(re.findall(r"[A-Z][A-Z-]+", " ".join(re.findall("^### .*", operations, re.M))))
         errors = set(re.findall(r"^\| `([A-Z_]+)` ", failures, re.M))
         self.assertGreater(min(len(ops), len(errors)), 10)
