@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 // server: the etcd port. One thread handles its sockets, TLS, HTTP and translation, so no client
-// can delay the node's main thread (docs/reference/etcd.md).
+// can delay the node's main thread (etcd/port_design.md).
 //
 // Owns: which session a client gets, the translator's turns, and the orderly stop. Must not know:
 // etcd's methods.

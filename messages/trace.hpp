@@ -3,7 +3,7 @@
 //
 // Owns: the event and its msgpack form. On the wire an event is two frames: the topic, and a
 // msgpack array of the fields below in their order. A listener subscribes to a prefix of the topic,
-// or sends a query (docs/reference/formats.md).
+// or sends a query (observe/trace/format.md).
 #pragma once
 
 #include <string>

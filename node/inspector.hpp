@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 // inspector: the thread that talks about a node, so that its actors need not.
 //
-// Owns: the answers to questions at the trace port (docs/reference/formats.md), the lines about
+// Owns: the answers to questions at the trace port (observe/trace/format.md), the lines about
 // slow requests, dumps of the recorders, and the settings that can change at run time. Must not
 // know: any key or value. The gateway's recording holds them, so it goes to the data directory
 // only.

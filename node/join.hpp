@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// join: how a node becomes a member of a cluster that runs (docs/internals/architecture.md,
+// join: how a node becomes a member of a cluster that runs (actors/replication.md,
 // "Membership").
 //
 // Owns: the requests to the cluster, their order, and what the data directory says meanwhile. Must

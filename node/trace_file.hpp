@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// trace_file: a trace that is kept, in a file named *.rbt (docs/reference/formats.md).
+// trace_file: a trace that is kept, in a file named *.rbt (observe/trace/format.md).
 //
 // Owns: that form. Must not know: where the events come from. All errors are a Failure.
 #pragma once

@@ -21,7 +21,7 @@ public:
     explicit LogTail(const RecoveredLog& recovered);
 
     EntryId last() const { return last_; }
-    // The entry before the log; its term may be unknown (0), see docs/reference/formats.md.
+    // The entry before the log; its term may be unknown (0), see storage/formats.md.
     EntryId before_first() const { return before_first_; }
     // The oldest entry that memory or the disk still has.
     LogIndex first() const { return before_first_.index.next(); }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 // dumps: reads what `raftbus export` and the tools of other stores write
-// (docs/start/migrate/import.md).
+// (docs/start/import.md).
 //
 // Owns: those formats. Each function reads its input once, to the end, and holds one key at a time.
 // It throws Failure{refused}, which says where the input is wrong, and what to do. Must not know:

@@ -156,7 +156,7 @@ TopReport report_of_looks(const Session& session, const observe::Looks& looks,
             .actors_first = session.options.given("actor") || session.options.given("sort")};
 }
 
-// What the data actors report of themselves: names of docs/operations/monitoring.md.
+// What the data actors report of themselves: names of docs/reference/metrics.md.
 constexpr std::pair<std::string_view, std::string_view> kReported[] = {
     {"storage", "raft_first_index raft_durable_index log_bytes disk_free_bytes"},
     {"state_machine",

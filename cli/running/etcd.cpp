@@ -82,7 +82,7 @@ Verb etcd_verb() {
             "Accepts etcd's flags, ETCD_* variables and --config-file; raftbus etcd --help lists "
             "them. A link named etcd runs this command too. The other commands reach the node "
             "through its data directory, as in --endpoints ./default.etcd "
-            "(docs/operations/etcd.md).\n"
+            "(docs/etcd/operate.md).\n"
             "With --check, the command only rehearses the switch from etcd, which may keep "
             "running. Its exit codes: 0 the member is ready, 2 the switch would fail, 4 the "
             "rehearsal itself has failed, 5 the outcome depends on the other members.",

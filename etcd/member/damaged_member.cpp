@@ -17,7 +17,7 @@ namespace raftbus::etcd::member {
 std::string damaged_member_advice() {
     return replace_member_advice() +
            ". If no quorum can serve, start an intact member with --force-new-cluster, or restore "
-           "a snapshot; both lose the writes that their copy lacks (docs/operations/recovery.md)";
+           "a snapshot; both lose the writes that their copy lacks (docs/etcd/members.md)";
 }
 
 bool is_member_directory(const std::string& directory) {

@@ -280,9 +280,9 @@ std::string flags_help() {
     }
     return fmt::format(
         "Usage: raftbus etcd [--check] [FLAGS]\n\n"
-        "Runs one node in the place of etcd (docs/operations/etcd.md). Each flag also has a\n"
+        "Runs one node in the place of etcd (docs/etcd/operate.md). Each flag also has a\n"
         "variable, such as ETCD_DATA_DIR. With --check, the command only rehearses the switch\n"
-        "from etcd, which may keep running (docs/start/migrate/etcd.md).\n\n"
+        "from etcd, which may keep running (docs/etcd/switch.md).\n\n"
         "Flags:\n{}\nThese flags must keep their defaults:\n{}\n"
         "These flags are accepted and ignored:\n{}",
         honoured, refused, ignored);

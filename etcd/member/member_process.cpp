@@ -61,7 +61,7 @@ void refuse_recovery_without_data(Disk& disk, const Identity& identity) {
                       "this member has not received the cluster's data yet, which "
                       "--force-new-cluster needs",
                       "use another member; if all others are lost, undo the switch on this one, "
-                      "which loses the writes since its etcd stopped (docs/start/migrate/etcd.md)");
+                      "which loses the writes since its etcd stopped (docs/etcd/switch.md)");
 }
 
 // The client URLs open only after the switch, when etcd can no longer be started.

@@ -26,7 +26,7 @@ constexpr std::string_view kFenceHeading = "raftbus has fenced this directory.\n
 constexpr std::string_view kFenceAdvice =
     "The data is in ../../raftbus. This file keeps etcd from serving older data, and is no "
     "backup.\n"
-    "Use etcdctl snapshot save for a backup, and see docs/start/migrate/etcd.md for the way "
+    "Use etcdctl snapshot save for a backup, and see docs/etcd/return.md for the way "
     "back.\n";
 constexpr std::string_view kKeptDatabaseSuffix = ".before-raftbus";
 // This empty file in the node's directory records that the fence was complete.
@@ -36,7 +36,7 @@ constexpr std::string_view kFencedMark = "/etcd-fenced";
 constexpr std::string_view kWalFence = "/ffffffffffffffff-0000000000000000.wal";
 constexpr std::string_view kWalFenceAdvice =
     "This WAL is outdated. If etcd replayed it over a snapshot, it would corrupt the data.\n"
-    "See docs/start/migrate/etcd.md for the way back to etcd.\n";
+    "See docs/etcd/return.md for the way back to etcd.\n";
 
 void create_directory_durably(const std::filesystem::path& path) {
     if (::mkdir(path.c_str(), S_IRWXU) != 0 && errno != EEXIST)
@@ -87,7 +87,7 @@ bool is_unused_conversion(const std::string& node) {
         fmt::format("move {}/member away to continue with the data of raftbus. Otherwise stop all "
                     "members, give the others their member/ in the same way as this one, and move "
                     "{} away on each to continue with the data in member/. The writes that only "
-                    "the other store has are lost (docs/start/migrate/etcd.md)",
+                    "the other store has are lost (docs/etcd/return.md)",
                     directory.data, directory.node));
 }
 
@@ -160,7 +160,7 @@ void require_fenceable_wal(const EtcdDirectory& directory) {
                         directory.wal, directory.data),
             fmt::format("if that database is from a snapshot, move both directories away, and "
                         "restore it again with --wal-dir; only if it is the former "
-                        "db.before-raftbus, delete {} (docs/start/migrate/etcd.md)",
+                        "db.before-raftbus, delete {} (docs/etcd/return.md)",
                         fence));
     if (::access(directory.wal.c_str(), W_OK) != 0)
         throw Failure(Exit::refused, with_reason("cannot write to " + directory.wal),

@@ -138,7 +138,7 @@ const Method* find_json_method(std::string_view path) {
 }
 
 RpcStatus unimplemented(std::string_view name_or_path) {
-    std::string advice = "docs/reference/etcd.md lists the methods that are";
+    std::string advice = "docs/etcd/differences.md lists the methods that are";
     for (const auto& [grpc_prefix, json_prefix, command] : kAlternatives)
         if (name_or_path.starts_with(grpc_prefix) || name_or_path.starts_with(json_prefix))
             advice = "use " + std::string(command);

@@ -24,7 +24,7 @@ inline std::string replace_member_advice() {
 // Returns the sentence that follows the advice to run `raftbus repair`, in code that does not know
 // which command has started the node.
 inline std::string etcd_member_advice() {
-    return "With raftbus etcd, replace the member instead (docs/operations/membership.md)";
+    return "With raftbus etcd, replace the member instead (docs/etcd/members.md)";
 }
 
 // Returns the steps for a member whose files of etcd cannot take part in the switch.
@@ -34,13 +34,13 @@ inline std::string unusable_member_advice() {
            "stopped, because etcd could copy its data to them. Then " +
            replace_member_advice() +
            ". Without a quorum of intact members, restore a file from etcdctl snapshot save on all "
-           "members, which loses all later writes (docs/start/migrate/etcd.md)";
+           "members, which loses all later writes (docs/etcd/switch.md)";
 }
 
 // Returns the steps for a member with older data than the cluster that has run with it.
 inline std::string restored_member_advice() {
     return "to restore the cluster, which loses all later writes, stop all members and restore the "
-           "snapshot on each (docs/operations/etcd.md); to keep the cluster's data, " +
+           "snapshot on each (docs/etcd/backups.md); to keep the cluster's data, " +
            replace_member_advice();
 }
 

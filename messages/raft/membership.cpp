@@ -163,7 +163,7 @@ std::string why_not_to_update(const Configuration& now, const MemberChange& chan
     return endpoint_in_use(now, wanted);
 }
 
-// The voters stay the same, so one configuration is enough (docs/internals/architecture.md).
+// The voters stay the same, so one configuration is enough (actors/replication.md).
 Result<Configuration> plan_update(Configuration now, const MemberChange& change) {
     if (std::string why = why_not_to_update(now, change); !why.empty()) return Error{why};
     Member& member = *among(now.members, change.member.node);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 // memory_budget: sizes a node's caches, tables and buffers from `--memory`.
 //
-// docs/operations/sizing.md lists the shares. tests/system/limits/memory_soak.py checks that all of
+// docs/internals/store.md lists the shares. tests/system/limits/memory_soak.py checks that all of
 // them fit into 1 GiB together with the largest leases and sessions that a cluster accepts.
 //
 // Owns: the default budget, and each consumer's share. Must not know: what happens at a bound.

@@ -47,7 +47,7 @@ void check_etcd_settings(const NodeSettings& settings) {
     const int files = !port.certificate.empty() + !port.key.empty() + !port.authority.empty();
     const std::string make_files =
         "set --etcd-cert, --etcd-key and --etcd-ca; raftbus keys certificate creates these files "
-        "(docs/reference/etcd.md)";
+        "(docs/etcd/port.md)";
     if (files > 0 && !port.address)
         throw Failure(Exit::refused, "TLS files are given for the etcd port, but the port is off",
                       "add --etcd HOST:PORT, or remove these options");

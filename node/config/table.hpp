@@ -132,7 +132,7 @@ inline constexpr Row kRows[] = {
      .help =
          "address to listen on for clients of etcd's v3 API, in gRPC and JSON (default: disabled)",
      .example = "127.0.0.1:2379",
-     .section = "etcd's API (docs/reference/etcd.md)"},
+     .section = "etcd's API (docs/etcd/port.md)"},
     {.name = "etcd-advertise",
      .kind = Custom{"URL,...", read_etcd_advertise},
      .help =

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// metrics: every metric of a node, with its help. docs/operations/monitoring.md repeats them, and a
+// metrics: every metric of a node, with its help. docs/reference/metrics.md repeats them, and a
 // test compares.
 #include <fmt/format.h>
 

@@ -120,7 +120,7 @@ void refuse_etcd_directory(const std::string& data) {
     if (has("/identity") || (!has("/member/snap/db") && !has("/member/wal"))) return;
     throw Failure(Exit::refused, data + " is a data directory of etcd, which a node cannot read",
                   "start raftbus etcd on that directory, with etcd's flags "
-                  "(docs/start/migrate/etcd.md)");
+                  "(docs/etcd/switch.md)");
 }
 
 }  // namespace

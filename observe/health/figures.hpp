@@ -9,7 +9,7 @@
 
 namespace raftbus::observe {
 
-// Names are those of docs/operations/monitoring.md without `raftbus_`. `label` is one such as
+// Names are those of docs/reference/metrics.md without `raftbus_`. `label` is one such as
 // actor="storage"; without it, all series of the name count.
 class Figures {
 public:

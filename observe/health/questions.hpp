@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// questions: asks nodes about themselves, at their trace ports (docs/reference/formats.md).
+// questions: asks nodes about themselves, at their trace ports (observe/trace/format.md).
 //
 // Must not know: which questions there are.
 #pragma once

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 // divergence_mark: the file that records a verdict against this node's state
-// (docs/reference/formats.md). The file exists only while the state has diverged.
+// (storage/formats.md). The file exists only while the state has diverged.
 #pragma once
 
 #include <optional>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// log_mark: the evidence that a data directory has had a log (docs/reference/formats.md).
+// log_mark: the evidence that a data directory has had a log (storage/formats.md).
 //
 // Until the first flush, only the log has the node's data, so a directory that has lost its log
 // would look new. The mark is an empty file, which is created after the first segment and removed

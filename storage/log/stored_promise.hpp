@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// stored_promise: how long a node must not vote after a restart (docs/reference/formats.md).
+// stored_promise: how long a node must not vote after a restart (storage/formats.md).
 //
 // The length is part of the name of an empty file. The file therefore needs no disk space, and no
 // damaged content can shorten a promise.

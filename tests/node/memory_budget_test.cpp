@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// The memory budget: its default, the shares in docs/operations/sizing.md, and its errors.
+// The memory budget: its default, the shares in docs/internals/store.md, and its errors.
 #include "node/config/memory_budget.hpp"
 
 #include <gmock/gmock.h>

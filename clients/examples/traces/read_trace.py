@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MPL-2.0
-"""Prints the events of a trace file (docs/reference/formats.md).
+"""Prints the events of a trace file (observe/trace/format.md).
 
 Run: python3 read_trace.py run.rbt
 """

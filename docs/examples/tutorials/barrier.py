@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MPL-2.0
-"""Waits until a group has two members (docs/start/migrate/zookeeper.md)."""
+"""Waits until a group has two members (docs/start/import.md)."""
 
 from raftbus import SyncClient
 

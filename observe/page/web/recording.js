@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// recording: a file *.rbt (docs/reference/formats.md) as a timeline. The file never leaves the browser.
+// recording: a file *.rbt (observe/trace/format.md) as a timeline. The file never leaves the browser.
 
 // Knows only the types that such a file has. Throws RangeError at any other, or where it breaks off.
 function* msgpackValues(buffer) {

@@ -131,7 +131,7 @@ class LargeValues(unittest.TestCase):
 
     @unittest.skipUnless(may_mount(), "mounting a small file system needs root")
     def test_a_full_disk_is_freed_by_collecting_garbage(self):
-        # The least reserve that docs/operations/recovery.md allows with segments of 1 MiB.
+        # The least reserve that storage/formats.md allows with segments of 1 MiB.
         with FullDisks(nodes=1, size="27m", reserve="7MiB") as disk:
             cluster = disk.cluster
             ready(cluster)

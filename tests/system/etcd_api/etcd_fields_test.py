@@ -12,7 +12,7 @@ from etcd_api.etcd_port import EtcdCluster, JsonClient
 
 SOURCES = pathlib.Path("/usr/share/gocode/src/go.etcd.io/etcd")  # golang-etcd-server-dev installs them.
 PROTOS = ("*/etcdserverpb/rpc.proto", "*/authpb/auth.proto")  # The first folder differs between etcd 3.4 and 3.5.
-MANUAL = pathlib.Path(__file__).resolve().parents[3] / "docs/reference/etcd.md"
+MANUAL = pathlib.Path(__file__).resolve().parents[3] / "docs/etcd/differences.md"
 # etcd has added these methods and fields up to version 3.6. In 3.4, HashKV has the path of Hash.
 NEWER_METHODS = {"/v3/auth/status": "AuthStatusRequest", "/v3/maintenance/downgrade": "DowngradeRequest",
                  "/v3/maintenance/hash": "HashRequest", "/v3/maintenance/hashkv": "HashKVRequest"}

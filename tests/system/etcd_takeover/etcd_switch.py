@@ -31,7 +31,7 @@ def etcdutl(*words):
 
 def commands_under(heading):
     """Returns the shell blocks of a section of the manual's pages on the switch and the way back."""
-    page = (ROOT / "docs/start/migrate/etcd.md").read_text() + (ROOT / "docs/etcd/return.md").read_text()
+    page = (ROOT / "docs/etcd/switch.md").read_text() + (ROOT / "docs/etcd/return.md").read_text()
     return re.findall(r"```sh\n(.*?)```", page.partition(f"\n## {heading}\n")[2].partition("\n## ")[0], re.DOTALL)
 
 

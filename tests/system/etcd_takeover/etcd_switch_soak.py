@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MPL-2.0
 """Three members with TLS go from etcd to raftbus and back under a running kube-apiserver.
 
-The test follows docs/start/migrate/etcd.md, and runs the commands of that page. tests/soak.sh etcd-switch runs it.
+The test follows docs/etcd/switch.md, and runs the commands of that page. tests/soak.sh etcd-switch runs it.
 """
 
 import base64

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MPL-2.0
-"""Follows docs/start/migrate/kubeadm.md with the manifests and certificates of the real kubeadm.
+"""Follows docs/etcd/kubeadm.md with the manifests and certificates of the real kubeadm.
 
 tests/soak.sh kubeadm runs it. The test has its own network and processes, and its own view of /etc and /var/lib.
 """
@@ -40,7 +40,7 @@ kubernetesVersion: {version}
 
 
 def blocks_under(heading):
-    page = (ROOT / "docs/start/migrate/kubeadm.md").read_text()
+    page = (ROOT / "docs/etcd/kubeadm.md").read_text()
     return re.findall(r"```sh\n(.*?)```", page.partition(f"\n## {heading}\n")[2].partition("\n## ")[0], re.DOTALL)
 
 

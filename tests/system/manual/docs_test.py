@@ -34,7 +34,7 @@ RUN_ELSEWHERE = [
       for page in ("deploy", "membership", "recovery", "credentials", "backup")),
     *((f"docs/etcd/{page}.md", "system/manual/runbooks_test.py", "sh") for page in ("operate", "members", "tls")),
     ("docs/operations/kubernetes.md", "system/k8s/kubernetes_soak.py", "sh"),
-    ("docs/start/migrate/kubeadm.md", "system/k8s/kubeadm_soak.py", "sh"),
+    ("docs/etcd/kubeadm.md", "system/k8s/kubeadm_soak.py", "sh"),
     ("docs/start/tutorials/machine.md", "system/user_machine/machine_examples_test.py", "cmake cpp diff console"),
     ("docs/reference/protocol.md", "messages/protocol_page_test.cpp", "hex"),
 ]
@@ -329,10 +329,10 @@ class MovingIn(Scene):
 
 
 SCENES = {
-    "docs/start/migrate/import.md": MovingIn,
+    "docs/start/import.md": MovingIn,
     "docs/start/watch-raft.md": Traces,
     "docs/operations/backup.md": Backups,
-    "docs/operations/debugging.md": Recipes,
+    "docs/operations/troubleshooting.md": Recipes,
     "docs/operations/security.md": Security,
     "docs/operations/replay.md": Replay,
     "docs/operations/mirror.md": MovingIn,
@@ -361,7 +361,7 @@ class Pages(unittest.TestCase):
     @about_timing
     def test_docs_operations_troubleshooting(self):
         """On a busy machine, `trace why` would rightly report a stall instead of the staged cause."""
-        self.follow("docs/operations/debugging.md")
+        self.follow("docs/operations/troubleshooting.md")
 
     @about_timing
     def test_docs_start_watch_raft(self):

@@ -12,7 +12,7 @@ from manual.help_pages import regenerated
 
 CLI = ROOT / "docs/reference/cli.md"
 CONFIGURATION = ROOT / "docs/reference/configuration.md"
-MESSAGES = ROOT / "docs/reference/messages.md"
+MESSAGES = ROOT / "messages/reference.md"
 EXAMPLE = ROOT / "launch/raftbus.conf.example"
 
 

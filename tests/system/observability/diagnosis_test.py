@@ -22,7 +22,7 @@ from observability.metrics_test import get, with_http
 
 
 def ask_node(node, **question):
-    """As docs/reference/formats.md describes it."""
+    """As observe/trace/format.md describes it."""
     name, text = random.randrange(1, 2**53), ""
     with zmq.Context.instance().socket(zmq.SUB) as port:
         port.rcvtimeo = 30_000

@@ -103,7 +103,7 @@ class Faults(unittest.TestCase):
         eventually(is_refused, "the disk is full")
 
     def test_the_first_screen_names_the_cause(self) -> None:
-        manual = (ROOT / "docs/operations/debugging.md").read_text()
+        manual = (ROOT / "docs/operations/troubleshooting.md").read_text()
         for fault, command, cause in FAULTS:
             with self.subTest(fault), contextlib.ExitStack() as self.repairs:
                 self.assertRegex(manual, f"raftbus {command}[`\n]")
