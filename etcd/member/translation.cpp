@@ -143,7 +143,7 @@ public:
         settings.ports.etcd.advertised = etcd::list_of(member_.server.member->client_urls);
         settings.log_rotation = log_rotation_;
         settings.raft.found_with_quorum = true;  // Installers of etcd rely on that.
-        settings.repair_advice = replace_member_advice() + " (docs/operations/membership.md)";
+        settings.repair_advice = replace_member_advice() + " (docs/etcd/members.md)";
         return {std::move(options_), std::move(settings), std::move(member_)};
     }
 

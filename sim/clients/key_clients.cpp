@@ -92,6 +92,7 @@ Value::Map KeyClients::draw_read(Asked& asked) {
     constexpr std::array kOps{"GET", "GET", "GET", "SCAN", "SCAN", "SCAN", "WATCH", "LOG"};
     asked.op = kOps[random_.below(kOps.size())];
     asked.forbidden = asked.op == "LOG";
+    if (asked.forbidden) return {{"from", std::uint64_t{0}}};
     const bool local = asked.op == "WATCH" || random_.below(2) == 0;
     if (local) asked.known = committed_a_while_ago();
     const std::uint64_t first = random_.below(kAreas);
@@ -108,7 +109,8 @@ Value::Map KeyClients::draw_write(Asked& asked) {
     constexpr std::array kOps{"SET", "SET", "DELETE", "TXN", "SESSION"};
     asked.op = kOps[random_.below(kOps.size())];
     if (asked.op == "SESSION") return {};
-    Value::Map request{{"key", *asked.use.writes.insert(some_area()).first}, {"value", "v"}};
+    Value::Map request{{"key", *asked.use.writes.insert(some_area()).first}};
+    if (asked.op != "DELETE") request.emplace_back("value", "v");
     if (asked.op == "TXN") {
         request.emplace_back("op", "SET");
         const Value condition =
@@ -127,6 +129,9 @@ Value::Map KeyClients::draw_write(Asked& asked) {
 
 void KeyClients::on_reply(const Value& reply) {
     const bool ok = reply[Field::ok].is_true();
+    // A malformed request would never reach the permission check that it is meant to test.
+    if (client::error_in(reply) == ErrorCode::bad_request && !reply[Field::id].empty())
+        throw RuleBroken("a request is malformed: " + std::string(reply[Field::message].text()));
     if (!ok && client::error_in(reply) != ErrorCode::unauthorized) return;
     if (reply[Field::id].empty()) {
         if (!ok)

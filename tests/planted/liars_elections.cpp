@@ -125,6 +125,21 @@ class QuorumNotChecked : public Liar {
     }
 };
 
+// The followers hear their leader, and so elect no other, but their replies do not arrive.
+void leader_hears_nobody(Script& script) {
+    script.time_out(1);
+    script.settle();
+    const auto leads = [&script] {
+        return std::as_const(script.cluster()).node(1).election().role() == RoleName::leader;
+    };
+    CHECK(leads(), "the script needs a leader");
+    for (std::uint32_t n = 2; n <= 5; ++n) script.hold(replicator(n), replicator(1));
+    script.cluster().run(std::chrono::seconds(1));
+    script.beat(1);
+    script.settle();
+    if (leads()) throw sim::RuleBroken("a leader that hears no majority has not stepped down");
+}
+
 }  // namespace
 
 std::vector<Bug> liars_of_elections() {
@@ -174,10 +189,11 @@ std::vector<Bug> liars_of_elections() {
          make<LeaderAlwaysHeard>},
         {"quorum_not_checked",
          "a leader without a majority leads on",
-         "message",
-         400,
+         "message, by script",
+         1,
          {},
-         make<QuorumNotChecked>},
+         make<QuorumNotChecked>,
+         leader_hears_nobody},
     };
 }
 
