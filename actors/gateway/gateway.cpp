@@ -8,6 +8,7 @@
 #include "actors/gateway/translation.hpp"
 #include "actors/gateway/write_failures.hpp"
 #include "base/check.hpp"
+#include "base/overloaded.hpp"
 #include "messages/protocol/op_kinds.hpp"
 #include "storage/commands/transaction.hpp"
 #include "storage/kv/apply/permission.hpp"
@@ -66,13 +67,6 @@ bool may_append(Op op) {
     const OpKind kind = info_of(op).kind;
     return is_write(op) || kind == OpKind::renewal || kind == OpKind::membership;
 }
-
-template <class... Functions>
-struct Overloaded : Functions... {
-    using Functions::operator()...;
-};
-template <class... Functions>
-Overloaded(Functions...) -> Overloaded<Functions...>;
 
 }  // namespace
 
@@ -262,7 +256,7 @@ void Gateway::begin(RequestKey key, const client::Request& request, auth::Caller
     }
     if (!is_command) return begin_other(key, operation, caller);
     std::string bytes;
-    Command command = command_of(operation, options_, limits_, bytes);
+    auto [command, steps] = command_of(operation, options_, bytes);
     command.author = author(caller);
     if (takes_session(op)) command.traceparent = request.traceparent;
     if (request.session) {
@@ -273,8 +267,7 @@ void Gateway::begin(RequestKey key, const client::Request& request, auth::Caller
         return writes_.add(key, command, {.lock_renewals = renews_lock(operation)});
     // The decoder should have refused whatever the log cannot hold, but no request may stop a node.
     const char* const fault = validate(command);
-    const std::optional<WriteCost> steps = fault ? std::nullopt : cost_of_steps(command);
-    if (!steps)
+    if (fault || !steps)
         return replies_.give(
             key, Failure{ErrorCode::bad_request, std::string("the log cannot hold this write: ") +
                                                      (fault ? fault : "a malformed transaction")});

@@ -6,8 +6,8 @@
 #include "base/check.hpp"
 #include "messages/protocol/operation_keys.hpp"
 #include "messages/text.hpp"
+#include "storage/commands/actions.hpp"
 #include "storage/commands/command_body.hpp"
-#include "storage/commands/transaction.hpp"
 
 namespace raftbus {
 namespace {
@@ -46,14 +46,17 @@ std::uint64_t logged_bytes(const client::LogEntry& entry) {
 }
 
 // A write that is a transaction only to the state is shown as its client has sent it.
-client::LogEntry entry_of(const Command& command) {
+client::LogEntry entry_of(const std::optional<Command>& read) {
+    const std::optional<commands::Action> action = read ? commands::decode(*read) : std::nullopt;
+    if (!action) return {.kind = "unreadable"};
+    const Command& command = *read;
     const CommandInfo info = info_of(command.kind);
     client::LogEntry entry{.kind = info.name};
     if (info.has(CommandInfo::kHasKey)) entry.key = command.key;
     if (command.kind == CommandKind::set || command.kind == CommandKind::apply)
         entry.value = command.value;
     if (command.kind != CommandKind::transaction) return entry;
-    const Transaction transaction = read_transaction(command.value).value();
+    const auto& transaction = std::get<Transaction>(*action);
     if (!transaction.alone) return {.kind = entry.kind, .steps = logged_steps(transaction)};
     const TransactionStep& step = transaction.then.at(0);
     entry = {.kind = info_of(step.kind).name, .key = step.key};
@@ -122,10 +125,7 @@ void GatewayLogReads::take(const Batch& batch) {
     for (LogIndex index = header.first; index < header.end(); index = index.next()) {
         client::LogEntry entry{.kind = to_string(header.kind)};
         if (header.kind == BatchKind::config) entry = config_entry(kept.body);
-        if (header.kind == BatchKind::commands) {
-            const std::optional<Command> command = commands.next();
-            entry = command ? entry_of(*command) : client::LogEntry{.kind = "unreadable"};
-        }
+        if (header.kind == BatchKind::commands) entry = entry_of(commands.next_without_steps());
         if (index < reading_->next) continue;
         entry.index = index;
         entry.term = header.term;

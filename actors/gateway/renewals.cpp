@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "actors/gateway/renewals.hpp"
 
+#include "storage/commands/actions.hpp"
 #include "storage/kv/metadata/leases.hpp"
 
 namespace raftbus {
@@ -45,9 +46,10 @@ void GatewayRenewals::send(Entry entry) {
                                                  .deadline = entry.deadline,
                                                  .caller = entry.caller,
                                                  .internal = true});
-    const std::string leases = pack_numbers(entry.leases);
-    parts_.writes.add(
-        key, {.kind = CommandKind::renew, .value = leases, .author = parts_.author(entry.caller)});
+    std::string bytes;
+    Command command = commands::encode(commands::RenewLeases{entry.leases}, bytes);
+    command.author = parts_.author(entry.caller);
+    parts_.writes.add(key, command);
     sent_.emplace(key, std::move(entry));
 }
 

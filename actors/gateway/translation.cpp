@@ -5,9 +5,8 @@
 #include <forward_list>
 #include <utility>
 
-#include "storage/commands/transaction.hpp"
+#include "storage/commands/actions.hpp"
 #include "storage/kv/key_interval.hpp"
-#include "storage/machine/machine_records.hpp"
 
 namespace raftbus {
 namespace {
@@ -18,31 +17,45 @@ KeyInterval interval_of(const client::KeySpan& keys) {
     return KeyInterval::of_prefix(std::get<client::Prefix>(keys).prefix);
 }
 
+WriteCost cost_of_steps(const Transaction& transaction) {
+    const auto cost_of = [](const std::vector<TransactionStep>& steps) {
+        // The GETs of a branch share one limit on their bytes, so together they count as one step.
+        WriteCost cost{.lookups =
+                           std::ranges::contains(steps, StepKind::get, &TransactionStep::kind)};
+        for (const TransactionStep& step : steps)
+            if (info_of(step.kind).has(StepInfo::kExpensive))
+                ++(step.on_key() ? cost.lookups : cost.walks);
+        return cost;
+    };
+    const WriteCost then = cost_of(transaction.then), otherwise = cost_of(transaction.otherwise);
+    WriteCost cost{.lookups = std::max(then.lookups, otherwise.lookups),
+                   .walks = std::max(then.walks, otherwise.walks)};
+    for (const TransactionCondition& condition : transaction.conditions)
+        if (condition.on_prefix() || condition.on_range()) ++cost.walks;
+    return cost;
+}
+
 class CommandMaker {
 public:
-    CommandMaker(const GatewayOptions& options, const client::Limits& limits, std::string& bytes)
-        : options_(options), limits_(limits), bytes_(bytes) {}
+    CommandMaker(const GatewayOptions& options, std::string& bytes)
+        : options_(options), bytes_(bytes) {}
 
-    Command operator()(const client::Set& set) {
+    PricedCommand operator()(const client::Set& set) {
         if (!set.plain()) return alone(step_of(set), set.condition);
-        return {CommandKind::set,
-                set.key,
-                set.value,
-                set.condition.if_revision,
-                set.condition.if_value,
-                set.ttl_ms.value_or(0)};
+        return {{CommandKind::set, set.key, set.value, set.condition.if_revision,
+                 set.condition.if_value, set.ttl_ms.value_or(0)}};
     }
-    Command operator()(const client::Delete& erase) {
+    PricedCommand operator()(const client::Delete& erase) {
         if (erase.previous) return alone(step_of(erase), erase.condition);
-        return {CommandKind::erase,
-                erase.key,
-                {},
-                erase.condition.if_revision,
-                erase.condition.if_value};
+        return {{CommandKind::erase,
+                 erase.key,
+                 {},
+                 erase.condition.if_revision,
+                 erase.condition.if_value}};
     }
-    Command operator()(const client::DeleteRange& erase) { return alone(step_of(erase), {}); }
-    Command operator()(const client::NoOp&) { return {}; }
-    Command operator()(const client::Txn& txn) {
+    PricedCommand operator()(const client::DeleteRange& erase) { return alone(step_of(erase), {}); }
+    PricedCommand operator()(const client::NoOp&) { return {}; }
+    PricedCommand operator()(const client::Txn& txn) {
         const client::TxnParts& parts = *txn.parts;
         const std::uint64_t bytes_max = std::max(options_.scan_bytes_max, options_.txn_bytes_max);
         return packed({options_.scan_items_max, bytes_max, parts.conditions, steps_of(parts.then),
@@ -50,47 +63,51 @@ public:
     }
 
     // A session with a lease must not end of itself while the lease lives.
-    Command operator()(const client::OpenSession& session) {
+    PricedCommand operator()(const client::OpenSession& session) {
         if (!session.ttl_ms)
-            return {.kind = CommandKind::session, .ttl_ms = options_.session_life_ms};
+            return {{.kind = CommandKind::session, .ttl_ms = options_.session_life_ms}};
         const std::uint64_t life_ms =
             std::min(options_.session_life_ms + session.ttl_ms, kIndexEnd - 1);
-        return numbered({.kind = CommandKind::lease, .ttl_ms = session.ttl_ms}, {life_ms});
+        return encoded(commands::GrantLease{session.ttl_ms, life_ms});
     }
-    Command operator()(const client::GrantLease& lease) {
-        const Command command{.kind = CommandKind::lease, .ttl_ms = lease.ttl_ms};
-        if (lease.chosen) return numbered(command, {lease.chosen, 0});
-        return lease.lease ? numbered(command, {lease.lease, lease.left_ms, lease.owner}) : command;
+    PricedCommand operator()(const client::GrantLease& lease) {
+        if (lease.chosen) return encoded(commands::GrantChosenLease{lease.chosen, lease.ttl_ms});
+        if (!lease.lease) return encoded(commands::GrantLease{lease.ttl_ms});
+        return encoded(
+            commands::RestoreLease{lease.lease, lease.ttl_ms, lease.left_ms, lease.owner});
     }
-    Command operator()(const client::Revoke& revoke) {
-        return numbered({CommandKind::revoke}, {revoke.lease});
+    PricedCommand operator()(const client::Revoke& revoke) {
+        return encoded(commands::RevokeLease{revoke.lease});
     }
-    Command operator()(const client::Compact& compact) {
-        return numbered({CommandKind::compact}, {compact.revision});
+    PricedCommand operator()(const client::Compact& compact) {
+        return encoded(commands::CompactHistory{compact.revision});
     }
-    Command operator()(const client::SetQuota& quota) {
-        if (quota.action != QuotaAction::set)
-            return numbered(
-                {CommandKind::quota, ""},
-                {0, quota.bytes_max, static_cast<std::uint64_t>(quota.action), quota.node.value});
-        return numbered({CommandKind::quota, quota.prefix}, {quota.keys_max, quota.bytes_max});
+    PricedCommand operator()(const client::SetQuota& quota) {
+        switch (quota.action) {
+            case QuotaAction::set_backend:
+                return encoded(commands::SetBackendQuota{quota.bytes_max, quota.node}, kOneWalk);
+            case QuotaAction::raise_alarm:
+                return encoded(commands::RaiseAlarm{quota.node}, kOneWalk);
+            case QuotaAction::disarm:
+                return encoded(commands::DisarmAlarms{}, kOneWalk);
+            case QuotaAction::set:
+                break;
+        }
+        return encoded(commands::SetQuota{quota.prefix, quota.keys_max, quota.bytes_max}, kOneWalk);
     }
-    Command operator()(const client::Configure& setting) {
-        const Command command{CommandKind::setting, setting.name};
-        return setting.value ? numbered(command, {*setting.value}) : command;
+    PricedCommand operator()(const client::Configure& setting) {
+        return encoded(commands::ChangeSetting{setting.name, setting.value});
     }
-    Command operator()(const client::ApplyToMachine& apply) {
-        return {.kind = CommandKind::apply, .value = apply.value};
+    PricedCommand operator()(const client::ApplyToMachine& apply) {
+        return {{.kind = CommandKind::apply, .value = apply.value}, kOneWalk};
     }
-    Command operator()(const client::LoadMachine& piece) {
-        bytes_ = MachinePiece{piece.offset, piece.image_bytes, piece.value, piece.time_us,
-                              piece.image_info}
-                     .encode();
-        return {.kind = CommandKind::load, .value = bytes_};
+    PricedCommand operator()(const client::LoadMachine& piece) {
+        return encoded(MachinePiece{piece.offset, piece.image_bytes, piece.value, piece.time_us,
+                                    piece.image_info});
     }
     // Any other write is a transaction of one step.
     template <class T>
-    Command operator()(const T& write) {
+    PricedCommand operator()(const T& write) {
         if constexpr (client::kInfo<T>.kind == client::OpKind::write)
             return alone(step_of(write), write.condition);
         CHECK(false, "the operation is not a write");
@@ -98,16 +115,17 @@ public:
     }
 
 private:
-    Command numbered(Command command, std::initializer_list<std::uint64_t> numbers) {
-        command.value = bytes_ = pack_numbers(numbers);
-        return command;
+    static constexpr WriteCost kOneWalk{.walks = 1};
+
+    PricedCommand encoded(const auto& action, std::optional<WriteCost> steps = WriteCost{}) {
+        return {commands::encode(action, bytes_), steps};
     }
-    Command packed(const Transaction& transaction) {
-        append_transaction(bytes_, transaction);
-        return {.kind = CommandKind::transaction, .value = bytes_};
+    PricedCommand packed(const Transaction& transaction) {
+        if (!transaction.valid()) return encoded(transaction, std::nullopt);
+        return encoded(transaction, cost_of_steps(transaction));
     }
     // It may return one value, however large.
-    Command alone(const TransactionStep& step, const client::Condition& condition) {
+    PricedCommand alone(const TransactionStep& step, const client::Condition& condition) {
         Transaction transaction{.bytes_max = UINT64_MAX, .then = {step}, .alone = true};
         if (condition.if_revision)
             transaction.conditions.push_back({.key = step.key, .revision = condition.if_revision});
@@ -182,7 +200,6 @@ private:
     }
 
     const GatewayOptions& options_;
-    const client::Limits& limits_;
     std::string& bytes_;
     std::forward_list<KeyInterval> intervals_;  // steps point into them
 };
@@ -267,32 +284,9 @@ struct QueryMaker {
 
 }  // namespace
 
-Command command_of(const client::Operation& operation, const GatewayOptions& options,
-                   const client::Limits& limits, std::string& bytes) {
-    return std::visit(CommandMaker(options, limits, bytes), operation);
-}
-
-std::optional<WriteCost> cost_of_steps(const Command& command) {
-    if (command.kind == CommandKind::quota || command.kind == CommandKind::apply)
-        return WriteCost{.walks = 1};
-    if (command.kind != CommandKind::transaction) return WriteCost{};
-    const Result<Transaction> transaction = read_transaction(command.value);
-    if (!transaction) return std::nullopt;
-    const auto cost_of = [](const std::vector<TransactionStep>& steps) {
-        // The GETs of a branch share one limit on their bytes, so together they count as one step.
-        WriteCost cost{.lookups =
-                           std::ranges::contains(steps, StepKind::get, &TransactionStep::kind)};
-        for (const TransactionStep& step : steps)
-            if (info_of(step.kind).has(StepInfo::kExpensive))
-                ++(step.on_key() ? cost.lookups : cost.walks);
-        return cost;
-    };
-    const WriteCost then = cost_of(transaction->then), otherwise = cost_of(transaction->otherwise);
-    WriteCost cost{.lookups = std::max(then.lookups, otherwise.lookups),
-                   .walks = std::max(then.walks, otherwise.walks)};
-    for (const TransactionCondition& condition : transaction->conditions)
-        if (condition.on_prefix() || condition.on_range()) ++cost.walks;
-    return cost;
+PricedCommand command_of(const client::Operation& operation, const GatewayOptions& options,
+                         std::string& bytes) {
+    return std::visit(CommandMaker(options, bytes), operation);
 }
 
 Query query_of(const client::Operation& operation, const GatewayOptions& options,

@@ -15,17 +15,19 @@
 
 namespace raftbus {
 
+struct PricedCommand {
+    Command command;
+    // The steps whose work does not follow from their size; nullopt: a transaction is not valid.
+    std::optional<WriteCost> steps = WriteCost{};
+};
+
 // For an op that takes a session, or a SESSION; without session, author and trace context. The
 // command points into the request, and into `bytes`.
-Command command_of(const client::Operation& operation, const GatewayOptions& options,
-                   const client::Limits& limits, std::string& bytes);
+PricedCommand command_of(const client::Operation& operation, const GatewayOptions& options,
+                         std::string& bytes);
 
 // For an op that is a query; copies what it needs.
 Query query_of(const client::Operation& operation, const GatewayOptions& options,
                ShortCopies& keys);
-
-// Counts the valid command's steps whose work does not follow from their size. Returns nullopt for
-// a malformed transaction.
-std::optional<WriteCost> cost_of_steps(const Command& command);
 
 }  // namespace raftbus

@@ -7,6 +7,7 @@
 #include "actors/gateway/write_failures.hpp"
 #include "base/check.hpp"
 #include "base/crc32c.hpp"
+#include "storage/commands/actions.hpp"
 
 namespace raftbus {
 namespace {
@@ -118,8 +119,9 @@ void GatewayWrites::announce_if_due() {
     if (!announcement_.needed() || !floor_reached_) return;
     const std::optional<RequestKey> key = announcement_.begin_if_due(in_flight_, context_.now());
     if (!key) return;
-    const std::uint64_t numbers[] = {context_.self().node.value, announcement_.version()};
-    propose(*key, {.kind = CommandKind::announce, .value = pack_numbers(numbers)});
+    const commands::AnnounceMachine machine{context_.self().node, announcement_.version()};
+    std::string bytes;
+    propose(*key, commands::encode(machine, bytes));
 }
 
 void GatewayWrites::release_paced(WritePacer& pacer) {

@@ -9,6 +9,7 @@
 #include "clients/cpp/blocking/cluster_facts.hpp"
 #include "messages/peers/machine_cluster.hpp"
 #include "messages/protocol/field.hpp"
+#include "storage/commands/machine_piece.hpp"
 #include "storage/machine/machine_journal.hpp"
 #include "storage/machine/machine_records.hpp"
 #include "storage/machine/machine_versions.hpp"

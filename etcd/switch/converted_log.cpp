@@ -2,7 +2,6 @@
 #include "etcd/switch/converted_log.hpp"
 
 #include <algorithm>
-#include <array>
 
 #include "base/crc32c.hpp"
 #include "base/os/clock.hpp"
@@ -11,7 +10,7 @@
 #include "etcd/switch/converted_state.hpp"
 #include "messages/auth/keyring.hpp"
 #include "node/join.hpp"
-#include "storage/commands/command.hpp"
+#include "storage/commands/actions.hpp"
 #include "storage/log/recovery.hpp"
 #include "storage/startup.hpp"
 
@@ -73,10 +72,11 @@ void restore_passwords(const etcd::database::AuthRecords& records, BatchStager& 
 void restore_leases(const std::vector<etcd::database::LeaseRecord>& leases, BatchStager& batches) {
     for (const etcd::database::LeaseRecord& lease : leases) {
         const std::int64_t left = lease.remaining_ttl > 0 ? lease.remaining_ttl : lease.ttl;
-        const std::string numbers = pack_numbers(std::array<std::uint64_t, 3>{
-            static_cast<std::uint64_t>(lease.id), lease_time_ms(left), /*owner=*/0});
-        batches.add(
-            {.kind = CommandKind::lease, .value = numbers, .ttl_ms = lease_time_ms(lease.ttl)});
+        const commands::RestoreLease restored{.id = static_cast<std::uint64_t>(lease.id),
+                                              .ttl_ms = lease_time_ms(lease.ttl),
+                                              .left_ms = lease_time_ms(left)};
+        std::string bytes;
+        batches.add(commands::encode(restored, bytes));
     }
 }
 

@@ -4,19 +4,13 @@
 #include <algorithm>
 #include <iterator>
 
+#include "base/overloaded.hpp"
 #include "messages/protocol/field.hpp"
 #include "messages/protocol/value_codec.hpp"
 #include "sim/cluster.hpp"
 
 namespace raftbus::sim {
 namespace {
-
-template <class... Functions>
-struct Overloaded : Functions... {
-    using Functions::operator()...;
-};
-template <class... Functions>
-Overloaded(Functions...) -> Overloaded<Functions...>;
 
 std::string_view consistency_of(Reading reading) {
     switch (reading) {

@@ -6,7 +6,7 @@
 
 #include "actors/replicator/replicator.hpp"
 #include "base/crc32c.hpp"
-#include "storage/commands/command.hpp"
+#include "storage/commands/actions.hpp"
 
 namespace raftbus::sim {
 namespace {
@@ -149,10 +149,10 @@ private:
     void propose(NodeId leader, CommandKind kind) {
         const std::uint64_t bytes =
             std::min(options_.segment_bytes / 6, 4 * options_.raft.pieces.piece_bytes);
-        const std::string key(bytes, '-'), leases = pack_numbers(std::vector<std::uint64_t>{0});
-        std::string body;
+        const std::string key(bytes, '-');
+        std::string body, leases;
         if (kind == CommandKind::renew)
-            append_command(body, {.kind = kind, .value = leases});
+            append_command(body, commands::encode(commands::RenewLeases{{0}}, leases));
         else
             append_command(body, {.kind = kind, .key = key, .if_revision = 1});
         const Term term = cluster_.node(leader).replicator().fence();

@@ -3,8 +3,10 @@
 
 #include <algorithm>
 
-#include "messages/auth/keyring.hpp"
+#include "base/overloaded.hpp"
+#include "messages/protocol/flag_quota.hpp"
 #include "messages/text.hpp"
+#include "storage/commands/actions.hpp"
 #include "storage/commands/command_body.hpp"
 
 namespace raftbus {
@@ -18,24 +20,40 @@ AuditRecord members_record(const Configuration& configuration, LogIndex index) {
     return {index, configuration.asked, configuration.by, "members", SharedBytes::own(text)};
 }
 
-AuditRecord record_by(const Author& by, LogIndex index, const char* what, SharedBytes subject) {
-    return {index, by.time(), std::string(by.name), what, std::move(subject)};
+AuditRecord record_by(const Author& by, LogIndex index, std::string_view what,
+                      SharedBytes subject) {
+    return {index, by.time(), std::string(by.name), std::string(what), std::move(subject)};
 }
 
-// "app/ 1000 0", "watches-max 20000"
-std::string limit_text(const Command& command) {
-    std::string text(command.key);
-    const std::vector<std::uint64_t> numbers = unpack_numbers(command.value).value();
-    if (const QuotaAction action = quota_action(numbers); action != QuotaAction::set) {
-        text = kQuotaActionNames.at(static_cast<std::size_t>(action));
-        return action == QuotaAction::set_backend ? text + " " + std::to_string(numbers[1]) : text;
-    }
-    for (const std::uint64_t number : numbers) text += " " + std::to_string(number);
-    return text;
+std::string name_of(QuotaAction action) {
+    return std::string(kQuotaActionNames.at(static_cast<std::size_t>(action)));
 }
 
-bool changes_machine(CommandKind kind) {
-    return kind == CommandKind::apply || kind == CommandKind::load;
+// Describes an audited command, as in "app/ 1000 0" or "watches-max 20000".
+std::string subject_of(const Command& command) {
+    using namespace commands;
+    const auto number = [](std::uint64_t value) { return " " + std::to_string(value); };
+    const Overloaded subject{
+        [&](const SetQuota& quota) {
+            return std::string(quota.prefix) + number(quota.keys_max) + number(quota.bytes_max);
+        },
+        [&](const SetBackendQuota& quota) {
+            return name_of(QuotaAction::set_backend) + number(quota.bytes_max);
+        },
+        [](RaiseAlarm) { return name_of(QuotaAction::raise_alarm); },
+        [](DisarmAlarms) { return name_of(QuotaAction::disarm); },
+        [&](const ChangeSetting& setting) {
+            return std::string(setting.name) + (setting.value ? number(*setting.value) : "");
+        },
+        [](const auth::KeyChange& change) { return describe(change); },
+        [&](const OneOf<ApplyToMachine, MachinePiece> auto&) {
+            return std::to_string(command.value.size()) + " bytes";
+        },
+        // These commands have no record of their own.
+        [](const OneOf<NoOp, SetKey, EraseKey, OpenSession, Transaction, GrantLease,
+                       GrantChosenLease, RestoreLease, RenewLeases, RevokeLease, CompactHistory,
+                       AnnounceMachine> auto&) { return std::string(); }};
+    return std::visit(subject, commands::decode(command).value());
 }
 
 bool did_nothing(LogIndex index, const OutcomeNotes& notes) {
@@ -70,15 +88,9 @@ AuditRecord BatchAudit::record_of(const Change& change) const {
 
 AuditRecord BatchAudit::record_of_command(LogIndex index) const {
     const Command& command = command_at(index);
-    if (changes_machine(command.kind))
-        return record_by(command.author, index,
-                         command.kind == CommandKind::load ? "load" : "apply",
-                         SharedBytes::own(std::to_string(command.value.size()) + " bytes"));
-    if (command.kind == CommandKind::keys)
-        return record_by(command.author, index, "keys",
-                         SharedBytes::own(describe(auth::decode_change(command.value).value())));
-    return record_by(command.author, index, command.kind == CommandKind::quota ? "quota" : "config",
-                     SharedBytes::own(limit_text(command)));
+    const std::string_view what =
+        command.kind == CommandKind::setting ? "config" : info_of(command.kind).name;
+    return record_by(command.author, index, what, SharedBytes::own(subject_of(command)));
 }
 
 std::optional<AuditRecord> BatchAudit::record_of_configuration() const {
@@ -97,7 +109,8 @@ void BatchAudit::each_record(const OutcomeNotes& notes, LogIndex from,
         for (; next < end && !commands_.empty(); next = next.next()) {
             const CommandKind kind = command_at(next).kind;
             const bool recorded = kind == CommandKind::keys || kind == CommandKind::quota ||
-                                  kind == CommandKind::setting || changes_machine(kind);
+                                  kind == CommandKind::setting || kind == CommandKind::apply ||
+                                  kind == CommandKind::load;
             if (recorded && !did_nothing(next, notes)) wanted &= use(record_of_command(next));
         }
     };

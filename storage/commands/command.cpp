@@ -5,10 +5,8 @@
 
 #include "base/check.hpp"
 #include "messages/msgpack/reader.hpp"
-#include "messages/protocol/protocol.hpp"
-#include "storage/commands/numbers.hpp"
+#include "storage/commands/actions.hpp"
 #include "storage/commands/packer.hpp"
-#include "storage/machine/machine_records.hpp"
 
 namespace raftbus {
 namespace {
@@ -39,27 +37,11 @@ bool has_value(CommandKind kind) {
     return info_of(kind).has(CommandInfo::kHasValue);
 }
 
-// Returns how many of the command's first numbers are ids of leases, which may have 64 bits.
-std::size_t lease_ids_in(const Command& command, std::size_t numbers) {
-    if (command.kind == CommandKind::lease) return numbers > 1 ? 1 : 0;
-    return command.kind == CommandKind::renew || command.kind == CommandKind::revoke ? numbers : 0;
-}
-
-bool fit_their_places(const Command& command, std::span<const std::uint64_t> numbers) {
-    return std::ranges::all_of(numbers.subspan(lease_ids_in(command, numbers.size())),
-                               [](std::uint64_t number) { return number < kIndexEnd; });
-}
-
-// Returns null if a command whose value is numbers has the fields that its kind takes, and numbers
-// that `accepts` approves.
-template <class Accepts>
-[[gnu::noinline]] const char* check_numbers(const Command& command, bool key, bool value,
-                                            Accepts accepts) {
-    const auto numbers = unpack_numbers(command.value);
-    const bool valid = value && key == has_key(command.kind) && !command.if_revision &&
-                       !command.if_value &&
-                       (command.ttl_ms != 0) == (command.kind == CommandKind::lease) && numbers &&
-                       fit_their_places(command, *numbers) && accepts(*numbers);
+// Returns null if a command whose value is numbers has the fields and the numbers of its kind.
+[[gnu::noinline]] const char* check_numbers(const Command& command, bool key, bool value) {
+    const bool valid =
+        value && key == has_key(command.kind) && !command.if_revision && !command.if_value &&
+        (command.ttl_ms != 0) == (command.kind == CommandKind::lease) && commands::decode(command);
     return valid ? nullptr : "a lease, quota or setting without its numbers";
 }
 
@@ -117,31 +99,13 @@ const char* complaint(const Command& command, bool key, bool value) {
                        ? "a change of keys with fields"
                        : nullptr;
         case CommandKind::lease:
-            return check_numbers(command, key, value, [&](const auto& numbers) {
-                if (numbers.size() == 3) return numbers[0] > 0 && numbers[1] > 0;
-                if (numbers.size() == 2) return numbers[0] > 0 && numbers[1] == 0;
-                return numbers.empty() || (numbers.size() == 1 && numbers[0] > 0 && !command.seq);
-            });
         case CommandKind::renew:
-            return check_numbers(command, key, value, [&](const auto& leases) {
-                return leases.size() <= client::kRenewedMax && !command.seq;
-            });
         case CommandKind::revoke:
-        case CommandKind::compact:
-            return check_numbers(command, key, value, [](auto& all) { return all.size() == 1; });
         case CommandKind::quota:
-            return check_numbers(command, key, value, [&](const auto& all) {
-                if (all.size() != 4) return all.size() == 2;
-                return command.key.empty() && all[0] == 0 && all[2] > 0 &&
-                       all[2] < kQuotaActionNames.size() && all[3] <= UINT32_MAX &&
-                       (all[3] == 0) == (quota_action(all) == QuotaAction::disarm);
-            });
         case CommandKind::setting:
-            return check_numbers(command, key, value, [](auto& all) { return all.size() <= 1; });
+        case CommandKind::compact:
         case CommandKind::announce:
-            return check_numbers(command, key, value, [](const auto& all) {
-                return all.size() == 2 && std::ranges::max(all) <= UINT32_MAX;
-            });
+            return check_numbers(command, key, value);
         case CommandKind::load:
             if (!MachinePiece::decode(command.value)) return "a load without a piece";
             [[fallthrough]];
@@ -235,19 +199,6 @@ bool take_numbered_set(std::string_view& rest, Command& command) {
 }
 
 }  // namespace
-
-std::string pack_numbers(std::span<const std::uint64_t> numbers) {
-    std::string bytes;
-    for (const std::uint64_t number : numbers) append_varint(bytes, number);
-    return bytes;
-}
-
-std::optional<std::vector<std::uint64_t>> unpack_numbers(std::string_view bytes) {
-    std::vector<std::uint64_t> numbers;
-    VarintReader in(bytes);
-    while (!in.done()) numbers.push_back(in.number());
-    return in.ok() ? std::optional(std::move(numbers)) : std::nullopt;
-}
 
 const char* validate(const Command& command) {
     return complaint(command, has_key(command.kind), has_value(command.kind));

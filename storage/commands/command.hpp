@@ -2,19 +2,47 @@
 // command: a client's write inside a batch body. A body is `count` msgpack arrays, one after the
 // other. The gateway that took the requests packs it once; every state machine decodes it.
 //
+// This is the grammar of the log's commands. Square brackets are msgpack arrays, and `|` marks the
+// places at which an array may end early.
+//
+//   command     := [kind, key?, value?, if_revision?, if_value?, ttl_ms?, session, seq, value_crc?,
+//                   author, rotations, time_ms, traceparent]
+// A field with `?` may be nil. Absent fields at the end are left out, but the author's three fields
+// stay together. The value of a `set` or an `apply` is opaque. These values are varints:
+//   lease       := nothing                   GrantLease (actions.hpp)
+//                  session_life_ms           GrantLease with a session
+//                  id 0                      GrantChosenLease
+//                  id left_ms owner          RestoreLease
+//   renew       := id...                     RenewLeases
+//   revoke      := id                        RevokeLease
+//   quota       := keys_max bytes_max        SetQuota, on the prefix `key`
+//                  0 bytes_max 1 node        SetBackendQuota
+//                  0 ignored 2 node          RaiseAlarm
+//                  0 ignored 3 0             DisarmAlarms
+//   setting     := nothing, or value         ChangeSetting, of the name `key`
+//   compact     := floor                     CompactHistory
+//   announce    := node version              AnnounceMachine
+//   load        := offset, image_bytes + 1 or 0, sized bytes | time_us | sized image_info
+// These values are msgpack:
+//   keys        := an auth::KeyChange (messages/auth/keyring.hpp)
+//   transaction := [items_max, bytes_max, [condition...], [step...], [step...] | alone]
+//   condition   := [key, value?, revision?, present? | unchanged_since?, count?, lease? |
+//                   group, comparison?]
+//   comparison  := [target, relation, number, bytes, range, end?]
+//   step        := [kind, key, value, ttl_ms, end?, limit, keys_only | lease, by, previous,
+//                   sequence, reverse | keep_ttl, with_ttl | with_version, existing, whole,
+//                   group, then, otherwise | up_to_limit]
+//
 // Owns: the commands and their bytes. Must not know: who sends them.
 #pragma once
 
 #include <cstdint>
 #include <optional>
-#include <span>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "base/result.hpp"
 #include "base/types.hpp"
-#include "messages/protocol/flag_quota.hpp"
 
 namespace raftbus {
 
@@ -22,20 +50,18 @@ enum class CommandKind : std::uint8_t {
     set = 1,
     erase = 2,
     no_op = 3,
-    session = 4,      // opens a session; Sessions::fresh_id() gives its id
-    transaction = 5,  // its value says which (storage/commands/transaction.hpp)
-    keys = 6,         // its value is a change of the keyring (messages/auth/keyring.hpp)
-    // The value of each of the next six is numbers, see pack_numbers().
-    lease = 7,     // grants one of `ttl_ms`; with a number, also opens a session of that life
-    renew = 8,     // the leases
-    revoke = 9,    // the lease
-    quota = 10,    // on the prefix `key`: its keys and bytes; see also quota_action()
-    setting = 11,  // of the name `key`: its value, or none
-    compact = 12,  // raises the compaction floor to its one number
-    // See storage/machine/machine_commands.hpp.
-    apply = 13,     // Its value is a command for the user's machine.
-    announce = 14,  // Its two numbers are a node, and the version of that node's machine.
-    load = 15,      // Its value is a MachinePiece.
+    session = 4,  // opens a session; Sessions::fresh_id() gives its id
+    transaction = 5,
+    keys = 6,
+    lease = 7,
+    renew = 8,
+    revoke = 9,
+    quota = 10,
+    setting = 11,
+    compact = 12,
+    apply = 13,  // Its value is a command for the user's machine.
+    announce = 14,
+    load = 15,
 };
 
 // The properties of one kind of command.
@@ -70,10 +96,6 @@ struct CommandInfo {
     return {};
 }
 
-std::string pack_numbers(std::span<const std::uint64_t> numbers);
-// Nullopt unless the bytes are such numbers. In a valid command, only a lease's id reaches 2^53.
-std::optional<std::vector<std::uint64_t>> unpack_numbers(std::string_view bytes);
-
 inline constexpr std::size_t kSummedOnceFrom = 4 << 10;
 
 // The client that sent a command.
@@ -89,7 +111,8 @@ struct Author {
     bool operator==(const Author&) const = default;
 };
 
-// Views into a body, or into memory that the caller keeps alive.
+// Views into a body, or into memory that the caller keeps alive. commands::decode() interprets the
+// value.
 struct Command {
     CommandKind kind = CommandKind::no_op;
     std::string_view key;
@@ -107,20 +130,6 @@ struct Command {
     std::string_view traceparent = {};  // for the watchers of what it changes; empty: none
     bool operator==(const Command&) const = default;
 };
-
-// True for a lease with three numbers: its id, its remaining ms and its owner.
-inline bool restores_lease(const Command& command) {
-    return command.kind == CommandKind::lease && unpack_numbers(command.value).value().size() == 3;
-}
-
-// True for a lease with two numbers: the id that its client chose, and 0.
-inline bool chooses_lease(const Command& command) {
-    return command.kind == CommandKind::lease && unpack_numbers(command.value).value().size() == 2;
-}
-// A quota on all keys may have two more numbers: an action and a node.
-inline QuotaAction quota_action(std::span<const std::uint64_t> numbers) {
-    return numbers.size() == 4 ? static_cast<QuotaAction>(numbers[2]) : QuotaAction::set;
-}
 
 // Returns why the log cannot hold the command, or null if the command is valid.
 const char* validate(const Command& command);

@@ -4,16 +4,15 @@
 #include <algorithm>
 
 #include "base/crc32c.hpp"
-#include "messages/auth/keyring.hpp"
-#include "storage/commands/transaction.hpp"
+#include "storage/commands/actions.hpp"
 
 namespace raftbus {
 namespace {
 
-bool can_be_set(const Command& setting) {
-    const Tunable* tunable = find_tunable(setting.key);
-    return tunable && std::ranges::all_of(unpack_numbers(setting.value).value(),
-                                          [&](auto value) { return tunable->admits(value); });
+[[gnu::noinline]] bool can_be_set(const Command& command) {
+    const auto setting = std::get<commands::ChangeSetting>(commands::decode(command).value());
+    const Tunable* tunable = find_tunable(setting.name);
+    return tunable && (!setting.value || tunable->admits(*setting.value));
 }
 
 bool stores_nothing(const Transaction& transaction) {

@@ -39,7 +39,7 @@ public:
     // Nullopt: the next command cannot be read. It is not known then where it ends, so none after
     // it can be read either, unless only the steps of a transaction made no sense.
     std::optional<Command> next();
-    // Like next(), but leaves it to the caller to reject a transaction that cannot be read.
+    // Like next(), but does not parse a transaction. Use it before commands::decode(), which does.
     std::optional<Command> next_without_steps();
     bool done() const { return reader_.done(); }
 

@@ -12,14 +12,7 @@ namespace {
 
 constexpr std::uint64_t kStoredPartsMax = find_tunable("txn-parts-max")->most;
 
-// ---- bytes: [items_max, bytes_max, [condition, ...], [step, ...], [step, ...]], where a condition
-// is [key, value or nil, revision or nil, present or nil], and a step [kind, key, value, ttl_ms,
-// end or nil, limit, keys_only]. Only where they are used, there follow: `alone`; unchanged_since,
-// count and lease, each or nil; lease, by, previous, sequence and reverse; after those,
-// keep_ttl and with_ttl. An extended condition continues with its group, and with nil or the
-// comparison [target, relation, number, bytes, range, end or nil]. An extended step continues with
-// with_version, existing, whole, and the three numbers of Nested; and with up_to_limit if it is
-// set.
+// The lengths of the arrays. The grammar is at the top of command.hpp.
 constexpr std::uint64_t kTransactionFields = 5, kConditionFields = 4, kStepFields = 7;
 constexpr std::uint64_t kLongConditionFields = 7, kLongStepFields = 12, kTtlStepFields = 14;
 constexpr std::uint64_t kExtendedConditionFields = 9, kComparisonFields = 6,
@@ -37,6 +30,16 @@ bool has_valid_ttl_field(const TransactionStep& step) {
     if (step.with_ttl) return step.kind == StepKind::get && !step.keep_ttl;
     return step.keep_ttl && (step.kind == StepKind::set || step.kind == StepKind::touch) &&
            !step.ttl_ms && !step.lease && !step.sequence;
+}
+
+bool has_valid_fields(const TransactionStep& step) {
+    if (step.ttl_ms > kIndexEnd || (step.lease && step.ttl_ms)) return false;
+    if (step.lease && step.kind != StepKind::set && step.kind != StepKind::touch) return false;
+    if (step.sequence && step.kind != StepKind::set) return false;
+    if (step.uses_ttl_field() && !has_valid_ttl_field(step)) return false;
+    if (step.whole && step.kind != StepKind::scan) return false;
+    if (step.up_to_limit && (!step.whole || step.limit == 0)) return false;
+    return step.existing ? step.on_key() : step.kind != StepKind::touch;
 }
 
 // True if each nested transaction lies within the branch around it, and they are numbered in order
@@ -240,44 +243,29 @@ public:
                       static_cast<std::int64_t>(number)};
         return get(comparison.bytes) && get(comparison.range) && get(comparison.end);
     }
-    bool get_extension(TransactionStep& step) {
-        return get(step.keep_ttl) && get(step.with_ttl) &&
-               (!step.uses_ttl_field() || has_valid_ttl_field(step)) && get(step.with_version) &&
-               get(step.existing) && get(step.whole) && get(step.nested.group) &&
-               get(step.nested.then) && get(step.nested.otherwise) && step.extended() &&
-               (!step.whole || step.kind == StepKind::scan) &&
-               (step.existing ? step.on_key() : step.kind != StepKind::touch);
-    }
+    // A step has one of the last three forms only if it uses a field of that form.
     bool get(TransactionStep& step) {
-        std::uint64_t size = 0;
-        if (!array(size)) return false;
-        if (size != kPageStepFields) return get_fields(step, size);
-        return get_fields(step, kExtendedStepFields) && get(step.up_to_limit) && step.up_to_limit &&
-               step.whole && step.limit > 0;
-    }
-    bool get_fields(TransactionStep& step, std::uint64_t size) {
-        std::uint64_t kind, by;
-        if (!get(kind)) return false;
+        std::uint64_t size = 0, kind = 0, by = 0;
+        if (!array(size) || !get(kind)) return false;
         step.kind = static_cast<StepKind>(kind);
         if (kind > UINT8_MAX || info_of(step.kind).name.empty()) return false;
-        if (!get(step.key) || !get(step.value) || !get(step.ttl_ms) || step.ttl_ms > kIndexEnd ||
-            !get(step.end) || !get(step.limit) || !get(step.keys_only))
-            return false;
-        if (info_of(step.kind).has(StepInfo::kExtended) && size != kExtendedStepFields)
+        if (info_of(step.kind).has(StepInfo::kExtended) && size < kExtendedStepFields) return false;
+        if (!get(step.key) || !get(step.value) || !get(step.ttl_ms) || !get(step.end) ||
+            !get(step.limit) || !get(step.keys_only))
             return false;
         if (size == kStepFields) return true;
-        if (size != kLongStepFields && size != kTtlStepFields && size != kExtendedStepFields)
+        if (!get(step.lease) || !get(by) || !get(step.previous) || !get(step.sequence) ||
+            !get(step.reverse))
             return false;
-        if (!get(step.lease) || !get(by)) return false;
         step.by = static_cast<std::int64_t>(by);
-        return get(step.previous) && get(step.sequence) && get(step.reverse) &&
-               !(step.lease && step.ttl_ms) &&
-               (step.kind == StepKind::set ||
-                ((!step.lease || step.kind == StepKind::touch) && !step.sequence)) &&
-               (size == kLongStepFields ||
-                (size == kExtendedStepFields
-                     ? get_extension(step)
-                     : get(step.keep_ttl) && get(step.with_ttl) && has_valid_ttl_field(step)));
+        if (size == kLongStepFields) return true;
+        if (!get(step.keep_ttl) || !get(step.with_ttl)) return false;
+        if (size == kTtlStepFields) return step.uses_ttl_field();
+        if (!get(step.with_version) || !get(step.existing) || !get(step.whole) ||
+            !get(step.nested.group) || !get(step.nested.then) || !get(step.nested.otherwise))
+            return false;
+        if (size == kExtendedStepFields) return step.extended();
+        return size == kPageStepFields && get(step.up_to_limit) && step.up_to_limit;
     }
     template <class T>
     bool get(std::vector<T>& all) {
@@ -310,6 +298,16 @@ std::uint32_t Transaction::groups() const {
         std::ranges::count(otherwise, StepKind::nested, &TransactionStep::kind));
 }
 
+bool Transaction::valid() const {
+    if (alone && (then.size() != 1 || !otherwise.empty())) return false;
+    const auto valid_step = [this](const TransactionStep& step) {
+        const bool limited = step.kind == StepKind::erase_range && step.limit > 0;
+        return has_valid_fields(step) && (alone || !limited);
+    };
+    return std::ranges::all_of(then, valid_step) && std::ranges::all_of(otherwise, valid_step) &&
+           nests_properly(*this);
+}
+
 std::vector<TransactionStep> path_through(std::span<const TransactionStep> branch,
                                           std::string_view verdicts) {
     std::vector<TransactionStep> path;
@@ -338,14 +336,7 @@ Result<Transaction> read_transaction(std::string_view bytes) {
                        (size == kTransactionFields ||
                         (size == kTransactionFields + 1 && reader.get(transaction.alone))) &&
                        reader.done();
-    const auto limited = [](const TransactionStep& step) {
-        return step.kind == StepKind::erase_range && step.limit > 0;
-    };
-    const bool sound = transaction.alone
-                           ? transaction.then.size() == 1 && transaction.otherwise.empty()
-                           : std::ranges::none_of(transaction.then, limited) &&
-                                 std::ranges::none_of(transaction.otherwise, limited);
-    if (!whole || !sound || !nests_properly(transaction)) return Error{"malformed transaction"};
+    if (!whole || !transaction.valid()) return Error{"malformed transaction"};
     // No gateway allows more, and each node would have to hold it.
     constexpr std::uint64_t kAnswerBytesMax = 16 << 20;
     transaction.bytes_max = std::min(transaction.bytes_max, kAnswerBytesMax);

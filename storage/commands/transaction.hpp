@@ -126,6 +126,9 @@ struct Transaction {
 
     // The number of nested transactions in both branches.
     std::uint32_t groups() const;
+    // Returns true if the fields of each step fit together, and the nesting is correct.
+    // read_transaction() refuses any other transaction.
+    bool valid() const;
 };
 
 // For each Nested::group, and at 0 for the outermost transaction: '1' if its conditions hold, and

@@ -46,7 +46,8 @@
 #include <string>
 #include <string_view>
 
-#include "storage/kv/apply/execute.hpp"
+#include "storage/commands/changes.hpp"
+#include "storage/kv/progress.hpp"
 #include "storage/kv/scan.hpp"
 
 namespace raftbus::kv {

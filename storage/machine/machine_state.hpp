@@ -15,6 +15,7 @@
 
 #include "messages/local/reads.hpp"
 #include "messages/local/reports.hpp"
+#include "storage/commands/machine_piece.hpp"
 #include "storage/machine/machine_image.hpp"
 #include "storage/machine/machine_records.hpp"
 #include "storage/machine/machine_versions.hpp"

@@ -2,6 +2,7 @@
 // Renewals of leases and the cluster's settings in a gateway. The test plays all other actors.
 #include <gtest/gtest.h>
 
+#include "storage/commands/actions.hpp"
 #include "storage/commands/command.hpp"
 #include "tests/testing/gateway_scene.hpp"
 
@@ -25,7 +26,7 @@ protected:
         EXPECT_EQ(propose.count, 1U);
         const Command command = CommandReader(propose.body.view()).next().value();
         EXPECT_EQ(command.kind, CommandKind::renew);
-        return unpack_numbers(command.value).value();
+        return std::get<commands::RenewLeases>(commands::decode(command).value()).ids;
     }
     void renewed(Numbers ttl_ms) {
         node.applied(++applied, 7, {{propose.proposal, {Renewed{std::move(ttl_ms)}}}});

@@ -107,8 +107,7 @@ TEST_F(NearlyFull, HeartbeatsHaveTheAlarmsOfAllMembers) {
 TEST_F(NearlyFull, RenewalsAreTakenLikeDeletions) {
     give(Lead{kTerm}, election(1));
     for (const std::uint32_t peer : {2, 3}) peer_says(peer, true);
-    const std::string leases = pack_numbers(std::vector<std::uint64_t>{7});
-    EXPECT_TRUE(takes({{.kind = CommandKind::renew, .value = leases}}));
+    EXPECT_TRUE(takes({testing::encoded(commands::RenewLeases{{7}})}));
 }
 
 TEST_F(NearlyFull, ALeaderAppendsNoMoreThanAMajorityCanStore) {

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "actors/state_machine/state_machine.hpp"
+#include "tests/testing/commands.hpp"
 #include "tests/testing/fake_context.hpp"
 #include "tests/testing/past_reads.hpp"
 #include "tests/testing/replica.hpp"
@@ -126,7 +127,7 @@ TEST_F(StateMachineDeletion, APageKeepsItsRevisionForAsLongAsItWaits) {
     read({GetQuery{.key = SharedBytes::copy("other"), .as_of = before, .pin = true}});
     read({RangeQuery{.scan = {.limit = 1, .bytes_max = 100}, .as_of = before, .pin = true}});
     write(set("other", "new"));
-    write({CommandKind::compact, {}, pack_numbers({{last.value}})});
+    write(testing::encoded(commands::CompactHistory{last.value}));
     for (int i = 0; i < 10; ++i) {
         node.pass(10s);
         ASSERT_EQ(node.timers.erase(state_timer::kReleasePins), 1U);

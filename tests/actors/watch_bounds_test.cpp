@@ -4,6 +4,7 @@
 
 #include "actors/state_machine/watches/watch_registry.hpp"
 #include "storage/kv/metadata/change_history.hpp"
+#include "tests/testing/commands.hpp"
 #include "tests/testing/replica.hpp"
 #include "tests/testing/watch_scene.hpp"
 
@@ -153,7 +154,7 @@ TEST_P(WatchThatFallsBehind, OutlivesACompactionAndTheLog) {
     store.watch(1, "k/");
     store.run({{.kind = StepKind::erase_range, .key = "k/"}});
     store.replica.run(testing::set("other", ""));
-    store.replica.run({CommandKind::compact, {}, pack_numbers({{store.replica.next().value}})});
+    store.replica.run(testing::encoded(commands::CompactHistory{store.replica.next().value}));
     store.replica->log_begins_at(store.replica.next());
     store.read_the_past();
     EXPECT_TRUE(store.compacted.empty());
@@ -164,7 +165,7 @@ TEST(WatchBounds, PreviousValuesComeFromTheHistoryWhereTheLogOverlapsIt) {
     Watched store(kPastPieceBytes);
     store.replica.run(testing::set("k", "old"));
     const LogIndex from = store.replica.next();
-    store.replica.run({CommandKind::setting, "history-revisions", pack_numbers({{100}})});
+    store.replica.run(testing::encoded(commands::ChangeSetting{"history-revisions", 100}));
     store.replica.run(testing::set("k", "new"));
     store.watch(1, "k", from, /*previous=*/true);
     store.read_the_past();
@@ -173,7 +174,7 @@ TEST(WatchBounds, PreviousValuesComeFromTheHistoryWhereTheLogOverlapsIt) {
 
 TEST(WatchBounds, AResumedWatchReadsOnlyThePagesWithItsKeys) {
     Replica replica;
-    replica.run({CommandKind::setting, "history-revisions", pack_numbers({{10'000}})});
+    replica.run(testing::encoded(commands::ChangeSetting{"history-revisions", 10'000}));
     const LogIndex from = replica.next();
     for (int i = 0; i < 2'000; ++i)
         replica.run(testing::set(i == 1'000 ? "quiet/key" : "busy/" + std::to_string(i),

@@ -50,6 +50,16 @@ includes() {
     done | none
 }
 
+# The test "Raft knows nothing of keys and values" keeps the log below storage/kv/.
+@test "within storage, the commands and the disk are at the bottom, and execution is at the top" {
+    local folder
+    for folder in commands disk; do
+        grep -rn '#include "storage/' "storage/$folder" | grep -v "#include \"storage/$folder/" || true
+    done | none
+    # KvLayers gives the executor its tables, and runs it.
+    grep -rl '#include "storage/kv/apply/' storage | grep -v '^storage/kv/apply/' | only storage/kv/layers.{cpp,hpp}
+}
+
 @test "the client libraries include nothing of the server" {
     grep -rnE '#include "(storage|actors|bus)/' clients | none
 }

@@ -6,6 +6,7 @@
 
 #include "base/check.hpp"
 #include "sim/sim_base.hpp"
+#include "storage/commands/actions.hpp"
 #include "storage/commands/command_body.hpp"
 #include "storage/commands/transaction.hpp"
 #include "storage/kv/layers.hpp"
@@ -36,7 +37,10 @@ void check_commands(std::string_view body) {
         std::string written;
         append_command(written, *command);
         CHECK(*CommandReader(written).next() == *command, "what was read can be written");
-        if (command->kind == CommandKind::transaction) check_transaction(command->value);
+        if (command->kind == CommandKind::transaction)
+            check_transaction(command->value);
+        else if (command->kind != CommandKind::keys)
+            CHECK(commands::decode(*command).has_value(), "what was read can be decoded");
     }
 }
 

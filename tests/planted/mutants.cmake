@@ -350,4 +350,4 @@ mutate(sort_keeps_first_keys storage/kv/past_reads.cpp
 mutate(floor_ignored storage/kv/past_reads.cpp
     AFTER [[pinned ? LogIndex() :]] REPLACE [[state.parts().floor]] BY [[LogIndex()]])
 mutate(lease_id_reused storage/kv/apply/store_commands.cpp
-    AFTER [[grant_chosen(std::uint64_t id) { if (]] REPLACE [[parts_.leases.find(id)]] BY nullptr)
+    AFTER [[grant_chosen(std::uint64_t id, std::uint64_t ttl_ms) { if (]] REPLACE [[parts_.leases.find(id)]] BY nullptr)

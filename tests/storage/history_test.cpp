@@ -8,6 +8,7 @@
 #include "base/random.hpp"
 #include "storage/kv/rocksdb/compressibility.hpp"
 #include "tests/storage/kv_subject.hpp"
+#include "tests/testing/commands.hpp"
 #include "tests/testing/past_reads.hpp"
 #include "tests/testing/replica.hpp"
 
@@ -113,7 +114,7 @@ private:
 class VersionedStore : public Store {
 public:
     explicit VersionedStore(const HistoryLimits& limits) : Store(limits) {
-        run(Command{CommandKind::setting, "key-versions", pack_numbers({{1}})});
+        run(testing::encoded(commands::ChangeSetting{"key-versions", 1}));
     }
     const LastChange& last_change() { return (**this).parts().last_change; }
     LogIndex revision() { return LogIndex(last_change().revision().value); }
@@ -138,7 +139,7 @@ TEST(StoreRevisions, follow_a_compaction_that_passes_the_last_change) {
     VersionedStore store({.revisions = 100});
     const LogIndex floor = store.set("key") + 2;
     store.idle(3);
-    store.run(Command{CommandKind::compact, "", pack_numbers({{floor.value}})});
+    store.run(testing::encoded(commands::CompactHistory{floor.value}));
     EXPECT_EQ(store.revision(), floor);
     EXPECT_EQ(store.last_change().quiet_from(), floor);
 }
@@ -379,7 +380,7 @@ TEST(HistoryLimit, OfBytesBecomesTheNormalStateOnceTheOtherLimitsAreRemoved) {
     Store store({.revisions = 200, .bytes = 4'000});
     store.fill(200);
     ASSERT_EQ(store.history().cut(), HistoryCut::bytes);
-    store.run({CommandKind::setting, "history-revisions", pack_numbers({{0}})});
+    store.run(testing::encoded(commands::ChangeSetting{"history-revisions", 0}));
     EXPECT_EQ(store.history().cut(), HistoryCut::only_limit);
 }
 

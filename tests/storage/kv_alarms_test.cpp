@@ -2,6 +2,7 @@
 // The marks that stood for the backend quota and its alarms before cluster version 14.
 #include <gtest/gtest.h>
 
+#include "tests/testing/commands.hpp"
 #include "tests/testing/old_versions.hpp"
 #include "tests/testing/replica.hpp"
 
@@ -15,8 +16,7 @@ protected:
 
     void convert(std::uint64_t keys_max, std::uint64_t bytes_max) {
         ASSERT_TRUE(can_set("123456789"));
-        const std::string limits = pack_numbers(std::vector{keys_max, bytes_max});
-        replica.run(Command{CommandKind::quota, "", limits});
+        replica.run(testing::encoded(commands::SetQuota{"", keys_max, bytes_max}));
         replica.restart();
         if (GetParam() < kKnowsAlarms) {
             EXPECT_EQ(quota().keys_max, keys_max);

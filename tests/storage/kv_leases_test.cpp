@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "tests/storage/kv_subject.hpp"
+#include "tests/testing/commands.hpp"
 #include "tests/testing/old_versions.hpp"
 
 namespace raftbus {
@@ -30,7 +31,7 @@ protected:
         return lease;
     }
     std::uint64_t renew(std::uint64_t lease) {
-        return std::get<Renewed>(state.apply({CommandKind::renew, {}, pack_numbers({{lease}})}))
+        return std::get<Renewed>(state.apply(testing::encoded(commands::RenewLeases{{lease}})))
             .ttl_ms.at(0);
     }
     std::size_t keys_at(std::int64_t ms) {
@@ -57,14 +58,13 @@ TEST_F(KvLeasesTest, ARenewalLastsItsTimeAndTheSlackAlsoAcrossARestart) {
 
 TEST_F(KvLeasesTest, EachFlushKeepsTheLastChangeOfEachLease) {
     const std::uint64_t kept = grant(800, 1), revoked = grant(800, 1);
-    const std::string both = pack_numbers({{revoked, kept}}), one = pack_numbers({{revoked}});
-    const Command renewal{CommandKind::renew, {}, both};
+    const Command renewal = testing::encoded(commands::RenewLeases{{revoked, kept}});
     state.at_ms(1'100);
     state.apply(std::vector{renewal, renewal});
     state->begin_flush()();
     state->end_flush();
     state.at_ms(1'300);
-    state.apply(std::vector{renewal, Command{CommandKind::revoke, {}, one}, renewal});
+    state.apply(std::vector{renewal, testing::encoded(commands::RevokeLease{revoked}), renewal});
     state.restart();
     EXPECT_EQ(renew(revoked), 0U);
     EXPECT_EQ(state->due(), WallTime(2'200'000));

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "storage/kv/metadata/outcome_codec.hpp"
+#include "tests/testing/commands.hpp"
 #include "tests/testing/old_versions.hpp"
 #include "tests/testing/past_reads.hpp"
 #include "tests/testing/replica.hpp"
@@ -187,13 +188,13 @@ protected:
                     {.session = id, .seq = 1});
     }
     std::uint64_t renew() {
-        return std::get<Renewed>(replica.run({CommandKind::renew, {}, pack_numbers({{id}})}))
+        return std::get<Renewed>(replica.run(testing::encoded(commands::RenewLeases{{id}})))
             .ttl_ms.at(0);
     }
 
     Replica replica{{.sessions = {.sessions_max = 1}}};
     const std::uint64_t id = lease_in(replica.run(
-        {.kind = CommandKind::lease, .value = pack_numbers({{90'000}}), .ttl_ms = 60'000}));
+        testing::encoded(commands::GrantLease{.ttl_ms = 60'000, .session_life_ms = 90'000})));
 };
 
 TEST_F(LeasedSession, SurvivesItsEvictionAndExecutesNoWriteTwice) {
@@ -247,14 +248,11 @@ TEST_F(UsersAndLeases, OneUserLeavesLeasesForOthers) {
 }
 
 TEST_F(UsersAndLeases, RevokeNeedsThePermissionToWriteEveryKey) {
-    const std::string lease =
-        pack_numbers({{lease_with_keys(replica, 60'000, 3, "shop/", {"alice"})}});
+    const std::uint64_t lease = lease_with_keys(replica, 60'000, 3, "shop/", {"alice"});
     const Command open{.kind = CommandKind::session, .ttl_ms = 60'000, .author = {"alice"}};
-    const Command revoke{.kind = CommandKind::revoke,
-                         .value = lease,
-                         .session = std::get<Written>(replica.run(open)).revision,
-                         .seq = 1,
-                         .author = {"alice"}};
+    Command revoke = testing::in_session(std::get<Written>(replica.run(open)).revision, 1,
+                                         testing::encoded(commands::RevokeLease{lease}));
+    revoke.author = {"alice"};
     change({auth::Action::grant, "alice", {}, {auth::Role::app, {}, {"shop/0", "shop/1"}}});
     EXPECT_EQ(std::get<Denied>(replica.apply(replica.next_batch({revoke}), 1).at(0)).needs.view(),
               "write shop/2");

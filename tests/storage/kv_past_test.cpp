@@ -4,6 +4,7 @@
 
 #include "base/random.hpp"
 #include "tests/storage/kv_subject.hpp"
+#include "tests/testing/commands.hpp"
 #include "tests/testing/old_versions.hpp"
 #include "tests/testing/past_reads.hpp"
 
@@ -19,7 +20,7 @@ protected:
     KvPastTest() { state.speak(kKnowsLeases); }
 
     void keep(std::string_view limit, std::uint64_t value) {
-        state.apply({CommandKind::setting, limit, pack_numbers({{value}})});
+        state.apply(testing::encoded(commands::ChangeSetting{limit, value}));
     }
     LogIndex applied() { return state->applied().index; }
     LogIndex first(const KeyInterval& keys = {}) { return state->history().first(applied(), keys); }

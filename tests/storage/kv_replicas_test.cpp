@@ -8,6 +8,7 @@
 #include "base/random.hpp"
 #include "storage/kv/apply/long_deletion.hpp"
 #include "storage/kv/metadata/change_history.hpp"
+#include "tests/testing/commands.hpp"
 #include "tests/testing/old_versions.hpp"
 #include "tests/testing/past_reads.hpp"
 #include "tests/testing/replica.hpp"
@@ -59,19 +60,19 @@ private:
             case 0:
                 return testing::open_session(some_ttl());
             case 1:
-            case 2:
-                return {.kind = CommandKind::lease,
-                        .value = numbers({some_ttl()}),
-                        .ttl_ms = some_ttl()};
+            case 2: {
+                const std::uint64_t session_life_ms = some_ttl();
+                return encoded(commands::GrantLease{some_ttl(), session_life_ms});
+            }
             case 3:
             case 4:
-                return {CommandKind::renew, {}, numbers({some_id(), some_id(), some_id()})};
+                return encoded(commands::RenewLeases{{some_id(), some_id(), some_id()}});
             case 5:
-                return {CommandKind::revoke, {}, numbers({some_id()})};
+                return encoded(commands::RevokeLease{some_id()});
             case 6:
                 if (random_.below(3) == 0) return about_alarms();
-                return {CommandKind::quota, some_prefix(),
-                        numbers({random_.below(6), random_.below(2) * 300})};
+                return encoded(
+                    commands::SetQuota{some_prefix(), random_.below(6), random_.below(2) * 300});
             case 7:
                 return testing::ttl(random_.below(2) * some_ttl(),
                                     testing::set(some_key(), some_value()));
@@ -87,21 +88,22 @@ private:
         constexpr QuotaAction kActions[] = {set_backend, set_backend, raise_alarm,
                                             disarm,      disarm,      disarm};
         const QuotaAction action = kActions[random_.below(std::size(kActions))];
-        return {CommandKind::quota, "",
-                numbers({0, random_.below(200), static_cast<std::uint64_t>(action),
-                         action == disarm ? 0U : 1U})};
+        const std::uint64_t bytes_max = random_.below(200);
+        if (action == set_backend) return encoded(commands::SetBackendQuota{bytes_max, NodeId(1)});
+        if (action == raise_alarm) return encoded(commands::RaiseAlarm{NodeId(1)});
+        return encoded(commands::DisarmAlarms{});
     }
 
     Command about_versions() {
         switch (random_.below(4)) {
             case 0:
-                return {CommandKind::compact, {}, numbers({some_id() % kIndexEnd})};
+                return encoded(commands::CompactHistory{some_id() % kIndexEnd});
             case 1:
-                return {.kind = CommandKind::lease,
-                        .value = numbers({random_.below(2) ? some_id() : UINT64_MAX, 0}),
-                        .ttl_ms = some_ttl()};
+                return encoded(commands::GrantChosenLease{random_.below(2) ? some_id() : UINT64_MAX,
+                                                          some_ttl()});
             default:
-                return {CommandKind::setting, "key-versions", numbers({random_.below(4) > 0})};
+                return encoded(
+                    commands::ChangeSetting{"key-versions", random_.below(4) > 0 ? 1U : 0U});
         }
     }
 
@@ -222,9 +224,7 @@ private:
     std::string_view some_value() {
         return texts_.emplace_back(random_.below(2) * random_.below(40), '1');
     }
-    std::string_view numbers(const std::vector<std::uint64_t>& all) {
-        return texts_.emplace_back(pack_numbers(all));
-    }
+    Command encoded(const auto& action) { return commands::encode(action, texts_.emplace_back()); }
 
     Random& random_;
     const bool deletions_;
@@ -472,11 +472,10 @@ TEST(Replicas, ThatVersion8HasOrderedDifferentlyAgreeAfterTheUpgrade) {
     KvLayersOptions options;
     options.sessions.sessions_max = 2;
     Replica steady(options, kKnowsLeases), restarted(options, kKnowsLeases);
-    const std::string life = pack_numbers({{60'000}}), higher_first = pack_numbers({{3, 2}});
     for (Replica* replica : {&steady, &restarted}) {
         for (int i = 0; i < 2; ++i)
-            replica->run({.kind = CommandKind::lease, .value = life, .ttl_ms = 60'000});
-        replica->run({CommandKind::renew, {}, higher_first});
+            replica->run(testing::encoded(commands::GrantLease{60'000, 60'000}));
+        replica->run(testing::encoded(commands::RenewLeases{{3, 2}}));
         if (replica == &restarted) replica->restart();
         replica->configure(kKnowsBounds);
         replica->run(testing::open_session());

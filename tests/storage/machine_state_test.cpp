@@ -4,6 +4,7 @@
 
 #include <locale>
 
+#include "tests/testing/commands.hpp"
 #include "tests/testing/counter_machine.hpp"
 #include "tests/testing/old_versions.hpp"
 #include "tests/testing/replica.hpp"
@@ -41,7 +42,7 @@ struct Node : Replica {
         return reply_in(run({CommandKind::load, {}, piece.encode()}));
     }
     void announce(std::uint64_t node, std::uint64_t version) {
-        run({CommandKind::announce, {}, pack_numbers({{node, version}})});
+        run(testing::encoded(commands::AnnounceMachine{NodeId(node), version}));
     }
     void set_members(std::initializer_list<std::uint32_t> nodes) {
         std::vector<Member> members;

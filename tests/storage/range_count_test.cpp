@@ -6,6 +6,7 @@
 #include <set>
 
 #include "base/random.hpp"
+#include "tests/testing/commands.hpp"
 #include "tests/testing/past_reads.hpp"
 #include "tests/testing/replica.hpp"
 
@@ -79,7 +80,7 @@ protected:
     static std::string key(std::uint64_t number) { return std::to_string(100'000 + number); }
 
     void fill(std::uint64_t keys) {
-        state.run({CommandKind::setting, "key-versions", pack_numbers({{1}})});
+        state.run(testing::encoded(commands::ChangeSetting{"key-versions", 1}));
         write(0, keys, 1);
         state.flush();
         EXPECT_EQ(count({key(0), {}}), keys);
@@ -131,7 +132,7 @@ TEST_F(RangeWork, OfACountAtAnOldRevision) {
 
 TEST_F(RangeWork, OfTheFirstCountAfterALoadAndARestart) {
     constexpr std::uint64_t kKeys = 60'000, kBatchKeys = 500;
-    state.run({CommandKind::setting, "key-versions", pack_numbers({{1}})});
+    state.run(testing::encoded(commands::ChangeSetting{"key-versions", 1}));
     for (std::uint64_t first = 0; first < kKeys; first += kBatchKeys)
         write(first, first + kBatchKeys, 1);
     state.restart();

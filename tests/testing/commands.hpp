@@ -2,13 +2,14 @@
 // commands: makers of commands and of the batches that carry them.
 #pragma once
 
+#include <deque>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "base/crc32c.hpp"
 #include "messages/raft/batch.hpp"
-#include "storage/commands/command.hpp"
+#include "storage/commands/actions.hpp"
 
 namespace raftbus::testing {
 
@@ -55,6 +56,11 @@ inline Command transaction(const std::string& packed) {
     command.kind = CommandKind::transaction;
     command.value = packed;
     return command;
+}
+// The command's value stays valid until the thread ends.
+inline Command encoded(const auto& action) {
+    thread_local std::deque<std::string> values;
+    return commands::encode(action, values.emplace_back());
 }
 
 // A batch as the leader of `term` appends it. Node 1 leads, and its gateway took the requests.

@@ -1,39 +1,33 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "storage/kv/apply/conflicts.hpp"
 
+#include "base/overloaded.hpp"
+
 namespace raftbus {
 
-void Conflicts::add(const Command& command) {
-    switch (command.kind) {
-        case CommandKind::no_op:
-        case CommandKind::session:
-        case CommandKind::lease:
-        case CommandKind::renew:
-        case CommandKind::revoke:
-        case CommandKind::keys:
-        case CommandKind::compact:
-        case CommandKind::apply:
-        case CommandKind::announce:
-        case CommandKind::load:
-            return;
-        case CommandKind::set:
+void Conflicts::add(const Command& command, const commands::Action& action) {
+    using namespace commands;
+    const Overloaded adder{
+        [&](SetKey) {
             add_write(command.key, command.value.size());
-            return add_key(command.key);
-        case CommandKind::erase:
-            return add_key(command.key);
-        case CommandKind::quota:
-            return add_keys(KeyInterval::of_prefix(command.key));
-        case CommandKind::setting:
-            // A setting may turn the history on or off.
-            with_range_ = true;
-            return;
-        case CommandKind::transaction:
-            break;
-    }
-    const Transaction transaction = read_transaction(command.value).value();
-    for (const TransactionCondition& condition : transaction.conditions) add(condition);
-    for (const auto* branch : {&transaction.then, &transaction.otherwise})
-        for (const TransactionStep& step : *branch) add(step);
+            add_key(command.key);
+        },
+        [&](EraseKey) { add_key(command.key); },
+        [&](const Transaction& transaction) {
+            for (const TransactionCondition& condition : transaction.conditions) add(condition);
+            for (const auto* branch : {&transaction.then, &transaction.otherwise})
+                for (const TransactionStep& step : *branch) add(step);
+        },
+        [&](const SetQuota& quota) { add_keys(KeyInterval::of_prefix(quota.prefix)); },
+        [&](OneOf<SetBackendQuota, RaiseAlarm, DisarmAlarms> auto) {
+            add_keys(KeyInterval::of_prefix(""));
+        },
+        // A setting may turn the history on or off.
+        [&](const ChangeSetting&) { with_range_ = true; },
+        [](const OneOf<NoOp, OpenSession, auth::KeyChange, GrantLease, GrantChosenLease,
+                       RestoreLease, RenewLeases, RevokeLease, CompactHistory, ApplyToMachine,
+                       AnnounceMachine, MachinePiece> auto&) {}};
+    std::visit(adder, action);
 }
 
 void Conflicts::add(const TransactionCondition& condition) {

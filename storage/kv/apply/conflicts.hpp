@@ -6,8 +6,7 @@
 // quota only once the deletion has freed space. Must not know: who waits.
 #pragma once
 
-#include "storage/commands/command.hpp"
-#include "storage/commands/transaction.hpp"
+#include "storage/commands/actions.hpp"
 #include "storage/kv/key_interval.hpp"
 #include "storage/kv/metadata/quotas.hpp"
 
@@ -20,7 +19,7 @@ public:
     Conflicts(const KeyInterval& range, const Quotas& quotas) : range_(range), quotas_(quotas) {}
 
     // A lease's keys are not considered.
-    void add(const Command& command);
+    void add(const Command& command, const commands::Action& action);
     void add(const TransactionStep& step);
 
     // Returns true if the command needs the whole deletion.

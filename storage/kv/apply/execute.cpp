@@ -5,14 +5,16 @@
 #include <array>
 
 #include "base/crc32c.hpp"
+#include "base/overloaded.hpp"
+#include "storage/commands/actions.hpp"
 #include "storage/commands/command_body.hpp"
 #include "storage/kv/apply/lease_expiry.hpp"
 #include "storage/kv/apply/leased_sessions.hpp"
 #include "storage/kv/apply/long_deletion.hpp"
+#include "storage/kv/apply/machine_commands.hpp"
 #include "storage/kv/apply/permission.hpp"
 #include "storage/kv/apply/store_commands.hpp"
 #include "storage/kv/apply/transaction_execution.hpp"
-#include "storage/machine/machine_commands.hpp"
 
 namespace raftbus {
 namespace {
@@ -131,10 +133,10 @@ private:
             if (at_ == ahead_) read_ahead(header.count - done_);
             for (; at_ < ahead_; ++at_, ++done_) {
                 if (!work.left()) return false;
-                if (commands_[at_] && commands_[at_]->kind == CommandKind::transaction && !running_)
-                    read_steps(commands_[at_]);
+                if (commands_[at_] && !running_ && !is_further_set(*commands_[at_]))
+                    decode_action(commands_[at_]);
                 if (parts_.deletion && !running_ && commands_[at_] &&
-                    !parts_.deletion->make_way_for(*commands_[at_], work))
+                    !parts_.deletion->make_way_for(*commands_[at_], action_, work))
                     return false;
                 const std::uint64_t index = (header.first + done_).value;
                 std::optional<CommandOutcome> outcome =
@@ -160,12 +162,19 @@ private:
         target_.expect({keys.data(), ahead_});
     }
 
+    // Most commands are sets, and all sets have the same action.
+    bool is_further_set(const Command& command) const {
+        return command.kind == CommandKind::set &&
+               std::holds_alternative<commands::SetKey>(action_);
+    }
+
     // Discards the command if its transaction cannot be read.
-    void read_steps(std::optional<Command>& command) {
-        Result<Transaction> transaction = read_transaction(command->value);
-        if (!transaction) return command.reset();
-        transaction_ = std::move(*transaction);
-        may_detach_ = may_detach_deletions(transaction_, parts_.old);
+    void decode_action(std::optional<Command>& command) {
+        std::optional<commands::Action> action = commands::decode(*command);
+        if (!action) return command.reset();
+        action_ = *std::move(action);
+        const auto* transaction = std::get_if<Transaction>(&action_);
+        may_detach_ = transaction && may_detach_deletions(*transaction, parts_.old);
     }
 
     // A command that cannot be read, or is denied: takes its index, and does nothing.
@@ -273,7 +282,7 @@ private:
     std::optional<CommandOutcome> execute(const Command& command, std::uint64_t index, Work& work) {
         if (!running_ && (parts_.keyring.changed() || !command.author.name.empty())) {
             caller_ = parts_.keyring.by_name(command.author.name, command.author.rotations);
-            if (auto denied = denial(command, transaction_, caller_, parts_))
+            if (auto denied = denial(command, action_, caller_, parts_))
                 return pass_over(*std::move(denied), index, work);
         }
         if (!running_ && command.if_value && !fetch_for(command)) return std::nullopt;
@@ -325,7 +334,7 @@ private:
                 parts_.outcome_notes.add_nothing(index);
             if (const auto* before = std::get_if<CommandOutcome>(&verdict)) {
                 const LongDeletion* const deletion = parts_.deletion.get();
-                if (!deletion || !deletion->is_retry(command)) return *before;
+                if (!deletion || !deletion->is_retry(command, action_)) return *before;
                 return Transacted{.deleting = deletion->revision()};
             }
             if (const auto* forgotten = std::get_if<OutcomeForgotten>(&verdict)) return *forgotten;
@@ -340,41 +349,40 @@ private:
     }
 
     std::optional<CommandOutcome> run(const Command& command, std::uint64_t index, Work& work) {
-        switch (command.kind) {
-            case CommandKind::set:
+        using namespace commands;
+        const Overloaded runner{
+            [&](SetKey) {
                 if (command.if_revision || command.if_value) work.spend(Work::kFind);
                 return set(command, index);
-            case CommandKind::erase:
+            },
+            [&](EraseKey) {
                 work.spend(Work::kFind);
                 return erase(command, index);
-            case CommandKind::no_op:
-                return Written{index, false};
-            case CommandKind::session:
-                return open_session(command, index);
-            case CommandKind::transaction:
+            },
+            [&](NoOp) { return CommandOutcome(Written{index, false}); },
+            [&](OpenSession) { return open_session(command, index); },
+            [&](Transaction& transaction) {
                 if (!running_)
-                    running_ = execute_transaction(command, std::exchange(transaction_, {}), keys_);
+                    running_ = execute_transaction(command, std::move(transaction), keys_);
                 return continue_transaction(work);
-            case CommandKind::lease:
-            case CommandKind::renew:
-            case CommandKind::revoke:
-            case CommandKind::setting:
-            case CommandKind::compact:
-                if (!running_) running_ = execute_on_store(command, caller_, keys_);
+            },
+            [&](OneOf<GrantLease, GrantChosenLease, RestoreLease, RenewLeases, RevokeLease,
+                      ChangeSetting, CompactHistory> auto& action) {
+                if (!running_) running_ = execute_on_store(std::move(action), caller_, keys_);
                 return running_->go_on(work);
-            case CommandKind::quota:
-                return change_quota(command, work);
-            case CommandKind::keys:
+            },
+            [&](OneOf<SetQuota, SetBackendQuota, RaiseAlarm, DisarmAlarms> auto& action) {
+                return change_quota(action, work);
+            },
+            [&](const auth::KeyChange& change) {
                 work.spend(parts_.keyring.holders().size() * Work::kCommand);
-                return change_keys(command, index);
-            case CommandKind::apply:
-            case CommandKind::announce:
-            case CommandKind::load:
-                if (!running_) running_ = execute_on_machine(command, keys_);
+                return change_keys(change, command.author, index);
+            },
+            [&](OneOf<ApplyToMachine, AnnounceMachine, MachinePiece> auto& action) {
+                if (!running_) running_ = execute_on_machine(command, action, keys_);
                 return finish_on_machine(work);
-        }
-        CHECK(false, "a command of no known kind");
-        return {};
+            }};
+        return std::visit<std::optional<CommandOutcome>>(runner, action_);
     }
 
     std::optional<CommandOutcome> continue_transaction(Work& work) {
@@ -385,8 +393,8 @@ private:
     }
 
     // A member may have sent a mark before it learned of the new cluster version.
-    std::optional<CommandOutcome> change_quota(const Command& command, Work& work) {
-        if (!running_) running_ = execute_on_store(command, caller_, keys_);
+    std::optional<CommandOutcome> change_quota(const StoreAction& action, Work& work) {
+        if (!running_) running_ = execute_on_store(action, caller_, keys_);
         std::optional<CommandOutcome> outcome = running_->go_on(work);
         if (outcome && !parts_.old.quota_marks) parts_.quotas.convert_mark(origin_);
         return outcome;
@@ -464,11 +472,11 @@ private:
         return Written{id, false};
     }
 
-    CommandOutcome change_keys(const Command& command, std::uint64_t index) {
+    CommandOutcome change_keys(const auth::KeyChange& change, const Author& author,
+                               std::uint64_t index) {
         const auto configuration = decode_configuration(parts_.progress.configuration.body.view());
-        const auth::KeyChange change = auth::decode_change(command.value).value();
         const auth::Keyring::Occasion occasion{
-            LogIndex(index), command.author.time(), caller_,
+            LogIndex(index), author.time(), caller_,
             configuration ? configuration->voters() : std::vector<NodeId>(),
             configuration ? signer_retention(*configuration, parts_.old) : auth::SignerRetention()};
         std::optional<auth::Rejection> rejection;
@@ -498,10 +506,8 @@ private:
         if (info_of(command.kind).has(CommandInfo::kDigestsValue)) digest(crc32c(command.value));
         if (const auto* renewed = std::get_if<Renewed>(&outcome))
             for (const std::uint64_t ttl_ms : renewed->ttl_ms) digest(ttl_ms);
-        if (const auto* transacted = std::get_if<Transacted>(&outcome)) {
-            const bool deletes = command.kind == CommandKind::transaction && may_detach_;
-            if (!deletes) digest(crc32c(transacted->reply.view()));
-        }
+        if (const auto* transacted = std::get_if<Transacted>(&outcome); transacted && !may_detach_)
+            digest(crc32c(transacted->reply.view()));
         if (!command.seq) return;
         digest(command.session);
         digest(command.seq);
@@ -525,8 +531,8 @@ private:
     std::uint64_t ahead_ = 0, at_ = 0;           // of these: as many were read, and carried out
     std::uint64_t done_ = 0;                     // commands of the batch
     std::unique_ptr<CommandExecution> running_;  // of a command that takes several turns
-    Transaction transaction_;  // The steps of the current command, if it has any, until it runs.
-    bool may_detach_ = false;  // The last transaction may detach its deletions.
+    commands::Action action_;  // Of the current command. `running_` takes over its contents.
+    bool may_detach_ = false;  // The current command may detach its deletions.
     Quotas planned_;           // kept to reuse its memory
 };
 

@@ -56,9 +56,10 @@ std::optional<Transacted> LongDeletion::go_on(ChangeSink* changes, Work& work) {
     return outcome;
 }
 
-bool LongDeletion::is_retry(const Command& command) const {
-    return has_own_number(command) && command.kind == CommandKind::transaction &&
-           may_detach_deletions(read_transaction(command.value).value(), keys_.parts.old);
+bool LongDeletion::is_retry(const Command& command, const commands::Action& action) const {
+    const auto* transaction = std::get_if<Transaction>(&action);
+    return has_own_number(command) && transaction &&
+           may_detach_deletions(*transaction, keys_.parts.old);
 }
 
 bool LongDeletion::vacates(FileNumber file, const ValueIndex& index) {
@@ -68,19 +69,20 @@ bool LongDeletion::vacates(FileNumber file, const ValueIndex& index) {
     return answer->second;
 }
 
-bool LongDeletion::make_way_for(const Command& command, Work& work) {
+bool LongDeletion::make_way_for(const Command& command, const commands::Action& action,
+                                Work& work) {
     if (!has_room()) return false;
-    if (is_retry(command)) return true;
+    if (is_retry(command, action)) return true;
     Conflicts conflicts(range(), keys_.parts.quotas);
-    conflicts.add(command);
+    conflicts.add(command, action);
     if (has_own_number(command) || conflicts.with_range() || conflicts.with_quota()) {
         wait();
         return false;
     }
     for (const std::string_view key : conflicts.keys())
         if (take(key)) work.spend(Work::kCommand + Work::kFind);
-    return command.kind != CommandKind::revoke ||
-           take_keys_of_lease(unpack_numbers(command.value).value().at(0), work);
+    const auto* revoke = std::get_if<commands::RevokeLease>(&action);
+    return !revoke || take_keys_of_lease(revoke->id, work);
 }
 
 bool LongDeletion::make_way_for_due_leases(Work& work) {

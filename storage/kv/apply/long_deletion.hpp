@@ -50,7 +50,7 @@ public:
     const KeyInterval& range() const { return erasure_->range(); }
     // Returns true if the command repeats the deletion's command. Its outcome follows with that
     // one.
-    bool is_retry(const Command& command) const;
+    bool is_retry(const Command& command, const commands::Action& action) const;
     // Returns true if the deleted values fill most of that value file. The first answer stays.
     bool vacates(FileNumber file, const ValueIndex& index);
 
@@ -58,7 +58,7 @@ public:
 
     // These two methods remove the keys of the range that the command names, and those of the
     // leases that are due.
-    bool make_way_for(const Command& command, Work& work);
+    bool make_way_for(const Command& command, const commands::Action& action, Work& work);
     bool make_way_for_due_leases(Work& work);
     // Returns false if the batch must wait, because the later commands have used up their memory.
     bool has_room();

@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <set>
 
+#include "base/overloaded.hpp"
 #include "messages/auth/gate.hpp"
-#include "storage/commands/transaction.hpp"
 #include "storage/kv/apply/leased_sessions.hpp"
 
 namespace raftbus {
@@ -27,46 +27,36 @@ auth::Needs& add_needs(const Transaction& transaction, auth::Needs& needs) {
     return needs;
 }
 
-auth::Needs& add_needs(const Command& command, const Transaction& transaction, auth::Needs& needs) {
-    switch (command.kind) {
-        case CommandKind::set:
-        case CommandKind::erase:
-            return needs.write(command.key);
-        case CommandKind::no_op:
-        case CommandKind::session:
-        case CommandKind::lease:
-        case CommandKind::renew:
-        case CommandKind::revoke:
-            return needs.role(restores_lease(command) ? auth::Role::admin : auth::Role::app);
-        case CommandKind::quota:
-            return needs.inspect();
-        case CommandKind::setting:
-        case CommandKind::compact:
-            return needs.role(auth::Role::operator_);
-        case CommandKind::transaction:
-            return add_needs(transaction, needs.role(auth::Role::app));
-        case CommandKind::apply:
-            return needs.role(auth::Role::app).write(client::kMachineKey);
-        case CommandKind::load:
-            return needs.role(auth::Role::operator_).write(client::kMachineKey);
-        case CommandKind::announce:
-        case CommandKind::keys:
-            break;
-    }
-    return needs.role(auth::Role::admin);
+void add_needs(const Command& command, const commands::Action& action, auth::Needs& needs) {
+    using namespace commands;
+    using auth::Role;
+    const Overloaded add{
+        [&](OneOf<SetKey, EraseKey> auto) { needs.write(command.key); },
+        [&](const OneOf<NoOp, OpenSession, GrantLease, GrantChosenLease, RenewLeases,
+                        RevokeLease> auto&) { needs.role(Role::app); },
+        [&](OneOf<SetQuota, SetBackendQuota, RaiseAlarm, DisarmAlarms> auto) { needs.inspect(); },
+        [&](OneOf<ChangeSetting, CompactHistory> auto) { needs.role(Role::operator_); },
+        [&](const Transaction& transaction) { add_needs(transaction, needs.role(Role::app)); },
+        [&](ApplyToMachine) { needs.role(Role::app).write(client::kMachineKey); },
+        [&](const MachinePiece&) { needs.role(Role::operator_).write(client::kMachineKey); },
+        [&](const OneOf<RestoreLease, AnnounceMachine, auth::KeyChange> auto&) {
+            needs.role(Role::admin);
+        }};
+    std::visit(add, action);
 }
 
 // True if it ends a lease of another name, or gives one a key. A renewal passes those over.
-bool uses_foreign_lease(const Command& command, const Transaction& transaction, std::uint32_t user,
-                        const Leases& leases) {
+bool uses_foreign_lease(const commands::Action& action, std::uint32_t user, const Leases& leases) {
     const auto foreign = [&](std::uint64_t id) {
         const Leases::Lease* lease = leases.find(id);
         return lease && !lease->usable_by(user);
     };
-    if (command.kind == CommandKind::revoke) return foreign(unpack_numbers(command.value)->at(0));
-    if (command.kind != CommandKind::transaction || leases.ids().empty()) return false;
-    return std::ranges::any_of(transaction.then, foreign, &TransactionStep::lease) ||
-           std::ranges::any_of(transaction.otherwise, foreign, &TransactionStep::lease);
+    if (const auto* revoke = std::get_if<commands::RevokeLease>(&action))
+        return foreign(revoke->id);
+    const auto* transaction = std::get_if<Transaction>(&action);
+    if (!transaction || leases.ids().empty()) return false;
+    return std::ranges::any_of(transaction->then, foreign, &TransactionStep::lease) ||
+           std::ranges::any_of(transaction->otherwise, foreign, &TransactionStep::lease);
 }
 
 // Skips the keys that a permission covers, so the work does not grow with the size of the lease.
@@ -107,7 +97,7 @@ bool permits_keys(const Leases::Lease& lease, auth::Access access, auth::Caller 
     return needs.met();
 }
 
-std::optional<Denied> denial(const Command& command, const Transaction& transaction,
+std::optional<Denied> denial(const Command& command, const commands::Action& action,
                              auth::Caller caller, const KvParts& parts) {
     const auth::Keyring& keyring = parts.keyring;
     const Sessions& sessions = parts.sessions;
@@ -116,14 +106,14 @@ std::optional<Denied> denial(const Command& command, const Transaction& transact
         if (!keyring.refusal(caller, command.author.time()).empty()) return Denied{};
         const std::uint32_t user = lease_user(caller, keyring);
         auth::Needs needs = keyring.needs(caller);
-        if (user != 0) add_needs(command, transaction, needs);
+        if (user != 0) add_needs(command, action, needs);
         // Any other user may read what it may write.
         if (user == Leases::kAnyAccount && command.if_revision && !parts.old.unchecked_guards)
             needs.read(command.key);
-        if (user == Leases::kAnyAccount && command.kind == CommandKind::transaction)
-            add_needs_of_leases(transaction, parts.leases, needs);
+        if (user == Leases::kAnyAccount && std::holds_alternative<Transaction>(action))
+            add_needs_of_leases(std::get<Transaction>(action), parts.leases, needs);
         if (!needs.met()) return Denied{SharedBytes::copy(needs.missing())};
-        if (user != 0 && uses_foreign_lease(command, transaction, user, parts.leases))
+        if (user != 0 && uses_foreign_lease(action, user, parts.leases))
             return Denied{SharedBytes::copy("own lease")};
     }
     if (command.seq && sessions.owner(command.session).value_or(caller.holder) != caller.holder)

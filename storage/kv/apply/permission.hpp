@@ -6,16 +6,14 @@
 #pragma once
 
 #include "messages/auth/keyring.hpp"
-#include "storage/commands/command.hpp"
-#include "storage/commands/transaction.hpp"
+#include "storage/commands/actions.hpp"
 #include "storage/kv/metadata/parts.hpp"
 #include "storage/kv/work.hpp"
 
 namespace raftbus {
 
-// Nullopt: it may. `caller` is the command's author, as the keyring knows it. `transaction` is used
-// only if the command is one.
-std::optional<Denied> denial(const Command& command, const Transaction& transaction,
+// Nullopt: it may. `caller` is the command's author, as the keyring knows it.
+std::optional<Denied> denial(const Command& command, const commands::Action& action,
                              auth::Caller caller, const KvParts& parts);
 
 // For Lease::usable_by(): a name uses only its own leases, unless it is an admin's.

@@ -6,6 +6,7 @@
 #include <numeric>
 
 #include "base/budget.hpp"
+#include "base/overloaded.hpp"
 #include "storage/kv/apply/leased_sessions.hpp"
 #include "storage/kv/apply/permission.hpp"
 #include "storage/kv/apply/transaction_plan.hpp"
@@ -16,9 +17,8 @@ namespace {
 // A member that returns nullopt is not done yet.
 class StoreCommand final : public CommandExecution {
 public:
-    StoreCommand(const Command& command, auth::Caller caller, KeyWriter& keys)
-        : command_(command),
-          numbers_(unpack_numbers(command.value).value()),
+    StoreCommand(StoreAction action, auth::Caller caller, KeyWriter& keys)
+        : action_(std::move(action)),
           caller_(caller),
           keys_(keys),
           parts_(keys.parts),
@@ -27,34 +27,28 @@ public:
           erased_(parts_.outcome_notes, revision_, 0) {}
 
     std::optional<CommandOutcome> go_on(Work& work) override {
-        switch (command_.kind) {
-            case CommandKind::lease:
-                if (chooses_lease(command_)) return grant_chosen(numbers_[0]);
-                return restores_lease(command_) ? restore(numbers_[0], numbers_[1], numbers_[2])
-                                                : grant();
-            case CommandKind::renew:
-                return renew(work);
-            case CommandKind::revoke:
-                return revoke(work);
-            case CommandKind::quota:
-                return change_quota(work);
-            case CommandKind::setting:
-                return configure();
-            case CommandKind::compact:
-                return compact(numbers_[0]);
-            case CommandKind::set:
-            case CommandKind::erase:
-            case CommandKind::no_op:
-            case CommandKind::session:
-            case CommandKind::transaction:
-            case CommandKind::keys:
-            case CommandKind::apply:
-            case CommandKind::announce:
-            case CommandKind::load:
-                break;
-        }
-        CHECK(false, "the command is not about a lease, a quota or a setting");
-        return {};
+        using namespace commands;
+        const Overloaded runner{
+            [&](const GrantLease& lease) { return grant(lease); },
+            [&](const GrantChosenLease& lease) { return grant_chosen(lease.id, lease.ttl_ms); },
+            [&](const RestoreLease& lease) { return restore(lease); },
+            [&](const RenewLeases& leases) { return renew(leases.ids, work); },
+            [&](const RevokeLease& lease) { return revoke(lease.id, work); },
+            [&](const SetQuota& quota) { return limit(quota, std::nullopt, work); },
+            [&](const SetBackendQuota& quota) {
+                return limit({.prefix = "", .bytes_max = quota.bytes_max}, quota.node, work);
+            },
+            [&](const RaiseAlarm& alarm) {
+                parts_.quotas.raise_alarm(alarm.node);
+                return alarms_changed();
+            },
+            [&](DisarmAlarms) {
+                parts_.quotas.disarm();
+                return alarms_changed();
+            },
+            [&](const ChangeSetting& setting) { return configure(setting); },
+            [&](const CompactHistory& history) { return compact(history.floor); }};
+        return std::visit<std::optional<CommandOutcome>>(runner, action_);
     }
 
 private:
@@ -77,32 +71,33 @@ private:
     }
 
     // Leases and sessions draw their ids alike, so one id can name both.
-    CommandOutcome grant() {
+    CommandOutcome grant(const commands::GrantLease& lease) {
         if (const auto obstacle = lease_limit()) return refuse(*obstacle);
         std::uint64_t id = parts_.sessions.fresh_id(parts_.incarnation.id, revision_);
         while (parts_.leases.find(id) || parts_.sessions.owner(id)) id = id % (kIndexEnd - 1) + 1;
-        parts_.leases.grant(id, command_.ttl_ms, clock_, owner());
-        const bool with_session = !numbers_.empty();
+        parts_.leases.grant(id, lease.ttl_ms, clock_, owner());
+        const bool with_session = lease.session_life_ms != 0;
         if (with_session)
             keep_leased_sessions(
-                parts_.sessions.open(id, revision_, std::chrono::milliseconds(numbers_[0]), clock_,
+                parts_.sessions.open(id, revision_,
+                                     std::chrono::milliseconds(lease.session_life_ms), clock_,
                                      caller_.holder),
                 parts_);
         tell_lease(id, with_session);
-        reply_.granted(id, command_.ttl_ms, with_session);
+        reply_.granted(id, lease.ttl_ms, with_session);
         return reply_.finish();
     }
 
     // A gateway may still count a renewal of an earlier lease with this id as recent, and answer
     // the next one without the log. The new lease is therefore longer by the time for which it may.
-    CommandOutcome grant_chosen(std::uint64_t id) {
+    CommandOutcome grant_chosen(std::uint64_t id, std::uint64_t ttl_ms) {
         if (parts_.leases.find(id) || parts_.sessions.owner(id))
             return refuse(Obstructed{.by = Obstacle::lease_exists, .wanted = id});
         if (const auto obstacle = lease_limit()) return refuse(*obstacle);
         const Duration covered = renewal_slack(UINT64_MAX) / 2;
-        parts_.leases.grant(id, command_.ttl_ms, WallTime(clock_.value + covered.count()), owner());
+        parts_.leases.grant(id, ttl_ms, WallTime(clock_.value + covered.count()), owner());
         tell_lease(id, false);
-        reply_.granted(id, command_.ttl_ms, false);
+        reply_.granted(id, ttl_ms, false);
         return reply_.finish();
     }
 
@@ -117,8 +112,9 @@ private:
         return reply_.finish();
     }
 
-    // Creates the lease of a backup, or sets its times again. It keeps the owner that it has.
-    CommandOutcome restore(std::uint64_t id, std::uint64_t left_ms, std::uint64_t owner) {
+    // A lease that exists already keeps its owner.
+    CommandOutcome restore(const commands::RestoreLease& restored) {
+        const auto [id, ttl_ms, left_ms, owner] = restored;
         if (parts_.sessions.owner(id) || lease_of_evicted(id, parts_)) return lease_is_gone(id);
         const bool known = parts_.leases.find(id) != nullptr;
         if (known && !parts_.leases.alive(id, clock_)) return lease_is_gone(id);
@@ -126,8 +122,7 @@ private:
         const bool named = owner > 0 && owner <= parts_.keyring.holders().size();
         const auth::Caller owning =
             named ? auth::Caller{static_cast<std::uint32_t>(owner)} : caller_;
-        if (!known)
-            parts_.leases.grant(id, command_.ttl_ms, clock_, lease_owner(owning, parts_.keyring));
+        if (!known) parts_.leases.grant(id, ttl_ms, clock_, lease_owner(owning, parts_.keyring));
         // The time that a renewal may have promised to the holder is never cut short.
         const Leases::Lease& lease = *parts_.leases.find(id);
         const WallTime promised(keys_.expiry_after(lease.ttl_ms).value +
@@ -135,9 +130,9 @@ private:
         WallTime expires_at = keys_.expiry_after(left_ms);
         if (known && lease.expires_at <= promised)
             expires_at = std::max(expires_at, lease.expires_at);
-        parts_.leases.set_times(id, command_.ttl_ms, expires_at);
+        parts_.leases.set_times(id, ttl_ms, expires_at);
         tell_lease(id, false);
-        reply_.granted(id, command_.ttl_ms, false);
+        reply_.granted(id, ttl_ms, false);
         return reply_.finish();
     }
 
@@ -152,22 +147,22 @@ private:
 
     // The order of renewals becomes the order in which sessions are evicted. A flush does not store
     // the order of a request, so the leases are renewed in the order of their ids.
-    void begin_renewal() {
-        renewed_.ttl_ms.resize(numbers_.size());
-        order_.resize(numbers_.size());
+    void begin_renewal(std::span<const std::uint64_t> ids) {
+        renewed_.ttl_ms.resize(ids.size());
+        order_.resize(ids.size());
         std::iota(order_.begin(), order_.end(), std::size_t{0});
         if (!parts_.old.renews_in_request_order)
-            std::ranges::sort(order_, {}, [&](std::size_t place) { return numbers_[place]; });
+            std::ranges::sort(order_, {}, [&](std::size_t place) { return ids[place]; });
     }
 
-    std::optional<CommandOutcome> renew(Work& work) {
+    std::optional<CommandOutcome> renew(std::span<const std::uint64_t> ids, Work& work) {
         const std::uint32_t user = lease_user(caller_, parts_.keyring);
         const bool checks_keys = user == Leases::kAnyAccount && !parts_.old.unchecked_renewals;
-        if (order_.empty()) begin_renewal();
+        if (order_.empty()) begin_renewal(ids);
         for (; next_ < order_.size(); ++next_) {
             if (!work.left()) return std::nullopt;
             work.spend(2 * Work::kCommand);
-            const std::uint64_t id = numbers_[order_[next_]];
+            const std::uint64_t id = ids[order_[next_]];
             const Leases::Lease* lease = parts_.leases.alive(id, clock_);
             if (!lease || !lease->usable_by(user)) continue;
             if (checks_keys &&
@@ -210,8 +205,7 @@ private:
         parts_.leases.expect({first.data(), count});
     }
 
-    std::optional<CommandOutcome> revoke(Work& work) {
-        const std::uint64_t id = numbers_[0];
+    std::optional<CommandOutcome> revoke(std::uint64_t id, Work& work) {
         const Leases::Lease* lease = parts_.leases.alive(id, clock_);
         if (!lease) return refuse(lease_is_gone(id));
         if (!check_permissions(*lease, work)) return std::nullopt;
@@ -233,34 +227,23 @@ private:
         return reply_.finish();
     }
 
-    std::optional<CommandOutcome> change_quota(Work& work) {
-        switch (quota_action(numbers_)) {
-            case QuotaAction::set:
-            case QuotaAction::set_backend:
-                return limit(work);
-            case QuotaAction::raise_alarm:
-                parts_.quotas.raise_alarm(node_of_action());
-                break;
-            case QuotaAction::disarm:
-                parts_.quotas.disarm();
-                break;
-        }
+    CommandOutcome alarms_changed() {
         keys_.tell_audited_command();
         reply_.set(revision_);
         return reply_.finish();
     }
-    NodeId node_of_action() const { return NodeId(static_cast<NodeId::rep>(numbers_.at(3))); }
 
-    // A new quota counts what there is.
-    std::optional<CommandOutcome> limit(Work& work) {
-        const bool backend = quota_action(numbers_) == QuotaAction::set_backend;
-        const bool limits = backend || numbers_[0] || numbers_[1];
-        if (const Quota* known = parts_.quotas.find(command_.key)) {
+    // A new quota counts what there is. Only the backend quota has a node.
+    std::optional<CommandOutcome> limit(const commands::SetQuota& wanted,
+                                        std::optional<NodeId> backend_node, Work& work) {
+        const auto [prefix, keys_max, bytes_max] = wanted;
+        const bool limits = backend_node || keys_max || bytes_max;
+        if (const Quota* known = parts_.quotas.find(prefix)) {
             quota_ = *known;
         } else if (limits && !walk_) {
             if (parts_.quotas.all().size() >= parts_.limits.quotas_max)
                 return refuse(Obstructed{Obstacle::too_many_quotas, parts_.limits.quotas_max});
-            walk_.emplace(KeyInterval::of_prefix(command_.key));
+            walk_.emplace(KeyInterval::of_prefix(prefix));
         }
         while (walk_ && !walk_->done()) {
             const std::optional<ScanAnswer> part = walk_->next(keys_.target, work);
@@ -268,34 +251,34 @@ private:
             quota_.keys += part->items.size();
             quota_.bytes += part->bytes_read;
         }
-        quota_ = {SharedBytes::copy(command_.key), numbers_[0], numbers_[1], quota_.keys,
-                  quota_.bytes};
-        if (backend) {
-            parts_.quotas.set_backend(quota_, node_of_action());
+        quota_ = {SharedBytes::copy(prefix), keys_max, bytes_max, quota_.keys, quota_.bytes};
+        if (backend_node) {
+            parts_.quotas.set_backend(quota_, *backend_node);
             // A restore takes only the operator's quotas, and none of them is on all keys now.
-            keys_.tell(PartChange::Kind::quota, std::array<std::uint64_t, 2>{}, command_.key);
+            keys_.tell(PartChange::Kind::quota, std::array<std::uint64_t, 2>{}, prefix);
         } else {
             parts_.quotas.set(quota_);
-            keys_.tell(PartChange::Kind::quota, numbers_, command_.key);
+            keys_.tell(PartChange::Kind::quota, std::array{keys_max, bytes_max}, prefix);
         }
         reply_.limited(revision_, quota_);
         return reply_.finish();
     }
 
-    CommandOutcome configure() {
+    CommandOutcome configure(const commands::ChangeSetting& setting) {
         std::erase_if(parts_.settings,
-                      [&](const SettingValue& old) { return old.name == command_.key; });
-        if (!numbers_.empty())
-            parts_.settings.push_back(
-                {std::string(command_.key), numbers_[0], LogIndex(revision_)});
+                      [&](const SettingValue& old) { return old.name == setting.name; });
+        std::span<const std::uint64_t> value;
+        if (setting.value) {
+            value = {&*setting.value, 1};
+            parts_.settings.push_back({std::string(setting.name), value[0], LogIndex(revision_)});
+        }
         parts_.read_settings();
-        keys_.tell(PartChange::Kind::setting, numbers_, command_.key);
+        keys_.tell(PartChange::Kind::setting, value, setting.name);
         reply_.set(revision_);
         return reply_.finish();
     }
 
-    const Command& command_;
-    const std::vector<std::uint64_t> numbers_;
+    const StoreAction action_;
     const auth::Caller caller_;
     KeyWriter& keys_;
     KvParts& parts_;
@@ -304,7 +287,7 @@ private:
     client::TxnReplyWriter reply_;
 
     Renewed renewed_;
-    std::vector<std::size_t> order_;  // places in numbers_, in the order of their renewal
+    std::vector<std::size_t> order_;  // places in the ids, in the order of their renewal
     std::size_t next_ = 0;            // in order_
 
     std::string_view checked_;  // the last key of the lease whose permission was checked
@@ -318,9 +301,9 @@ private:
 
 }  // namespace
 
-std::unique_ptr<CommandExecution> execute_on_store(const Command& command, auth::Caller caller,
+std::unique_ptr<CommandExecution> execute_on_store(StoreAction action, auth::Caller caller,
                                                    KeyWriter& keys) {
-    return std::make_unique<StoreCommand>(command, caller, keys);
+    return std::make_unique<StoreCommand>(std::move(action), caller, keys);
 }
 
 }  // namespace raftbus

@@ -6,14 +6,19 @@
 
 #include <memory>
 
-#include "storage/commands/command.hpp"
+#include "storage/commands/actions.hpp"
 #include "storage/kv/apply/key_writer.hpp"
 
 namespace raftbus {
 
-// At the writer's revision. The command is of one of these kinds, and can be read; it and the
-// writer must outlive the result.
-std::unique_ptr<CommandExecution> execute_on_store(const Command& command, auth::Caller caller,
+using StoreAction =
+    std::variant<commands::GrantLease, commands::GrantChosenLease, commands::RestoreLease,
+                 commands::RenewLeases, commands::RevokeLease, commands::SetQuota,
+                 commands::SetBackendQuota, commands::RaiseAlarm, commands::DisarmAlarms,
+                 commands::ChangeSetting, commands::CompactHistory>;
+
+// Executes the action at the writer's revision. Its command and the writer must outlive the result.
+std::unique_ptr<CommandExecution> execute_on_store(StoreAction action, auth::Caller caller,
                                                    KeyWriter& keys);
 
 }  // namespace raftbus

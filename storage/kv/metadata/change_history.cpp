@@ -4,9 +4,10 @@
 #include <algorithm>
 
 #include "base/check.hpp"
+#include "base/overloaded.hpp"
+#include "storage/commands/actions.hpp"
 #include "storage/commands/command_body.hpp"
-#include "storage/commands/transaction.hpp"
-#include "storage/machine/machine_commands.hpp"
+#include "storage/commands/numbers.hpp"
 
 namespace raftbus {
 namespace {
@@ -60,41 +61,27 @@ public:
           all_notes_(all_notes),
           groups_(groups) {}
 
-    void tell() {
+    void tell(commands::Action action) {
+        using namespace commands;
         if (!notes_.empty() && notes_.back().kind == Kind::nothing) return;
-        switch (command_.kind) {
-            case CommandKind::set:
-                return tell(KeyEvent::set, command_.key, command_.value);
-            case CommandKind::erase:
-                return tell(KeyEvent::erase, command_.key);
-            case CommandKind::transaction:
-                return tell_transaction();
-            case CommandKind::revoke:
-                return tell_erased(0);
-            case CommandKind::apply:
-                return tell_published();
-            case CommandKind::no_op:
-            case CommandKind::session:
-            case CommandKind::keys:
-            case CommandKind::lease:
-            case CommandKind::renew:
-            case CommandKind::quota:
-            case CommandKind::setting:
-            case CommandKind::compact:
-            case CommandKind::announce:
-            case CommandKind::load:
-                return;
-        }
+        const Overloaded teller{
+            [&](SetKey) { tell(KeyEvent::set, command_.key, command_.value); },
+            [&](EraseKey) { tell(KeyEvent::erase, command_.key); },
+            [&](Transaction& transaction) { tell_transaction(transaction); },
+            [&](RevokeLease) { tell_erased(0); },
+            [&](ApplyToMachine) { tell_published(); },
+            [](OneOf<NoOp, OpenSession, auth::KeyChange, GrantLease, GrantChosenLease, RestoreLease,
+                     RenewLeases, SetQuota, SetBackendQuota, RaiseAlarm, DisarmAlarms,
+                     ChangeSetting, CompactHistory, AnnounceMachine, MachinePiece> auto&) {}};
+        std::visit(teller, action);
     }
 
 private:
-    void tell_transaction() {
-        Result<Transaction> transaction = read_transaction(command_.value);
-        CHECK(transaction.ok(), "a body hands out what can be read");
+    void tell_transaction(Transaction& transaction) {
         const bool noted = !notes_.empty() && notes_.back().kind == Kind::transaction;
         const OutcomeNote note = noted ? notes_.back() : OutcomeNote();
         std::uint32_t position = 0;
-        auto& steps = note.otherwise ? transaction->otherwise : transaction->then;
+        auto& steps = note.otherwise ? transaction.otherwise : transaction.then;
         if (const OutcomeNote* verdicts = take_detail(OutcomeNote::kVerdictsStep))
             steps = path_through(steps, verdicts->key);
         for (const TransactionStep& step : steps) tell_step(step, position++, note);
@@ -123,10 +110,12 @@ private:
         }
     }
 
+    // The note on each event of the user's machine has the sized key, and then the value.
     void tell_published() {
         while (const OutcomeNote* detail = take_detail(0)) {
-            const auto [key, value] = published_in(*detail);
-            tell(KeyEvent::set, key, value);
+            VarintReader in(detail->key);
+            const std::string_view key = in.sized();
+            tell(KeyEvent::set, key, detail->key.substr(detail->key.size() - in.left()));
         }
     }
 
@@ -185,17 +174,21 @@ ChangePosition tell_changes(const Batch& batch, const OutcomeNotes& outcome_note
             wanted->on_change({KeyEvent::expire, note->key, {}, header.first.value});
     if (header.kind == BatchKind::tick && header.first >= from.revision) {
         const Command wake{.kind = CommandKind::apply};  // Its events are noted like a command's.
-        NotedCommand(wake, header.first, {note, notes.end()}, outcome_notes, groups).tell();
+        NotedCommand(wake, header.first, {note, notes.end()}, outcome_notes, groups)
+            .tell(commands::ApplyToMachine{});
     }
     CommandBody body(batch.body.view());
     const LogIndex end = header.kind == BatchKind::commands ? header.end() : header.first;
     for (LogIndex index = header.first; index < end && !groups.stopped(); index = index.next()) {
-        const std::optional<Command> command = body.next();
+        const std::optional<Command> command = body.next_without_steps();
         const auto its_own = note;
         while (note != notes.end() && note->index == index.value) ++note;
         if (!command || index < from.revision) continue;
+        std::optional<commands::Action> action = commands::decode(*command);
+        if (!action) continue;
         sort_by_step({its_own, note});
-        NotedCommand(*command, index, {its_own, note}, outcome_notes, groups).tell();
+        NotedCommand(*command, index, {its_own, note}, outcome_notes, groups)
+            .tell(*std::move(action));
     }
     return groups.stopped().value_or(ChangePosition{header.end()});
 }

@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: MPL-2.0
-#include "storage/machine/machine_commands.hpp"
+#include "storage/kv/apply/machine_commands.hpp"
 
 #include "base/crc32c.hpp"
 #include "messages/protocol/replies.hpp"
-#include "storage/commands/command.hpp"
-#include "storage/kv/apply/key_writer.hpp"
 #include "storage/kv/apply/long_deletion.hpp"
 #include "storage/kv/metadata/parts.hpp"
 
@@ -36,10 +34,12 @@ private:
         KvParts& parts = keys_.parts;
         const std::string key = std::string(MachineEvent::kKeyPrefix) + event.topic;
         const Command set{.kind = CommandKind::set, .key = key, .value = event.value};
-        if (parts.deletion && !parts.deletion->make_way_for(set, work)) return false;
+        if (parts.deletion && !parts.deletion->make_way_for(set, commands::SetKey{}, work))
+            return false;
         if (!keys_.ready(key, work)) return false;
         work.spend(Work::kCommand + event.value.size() / Work::kBytes);
         keys_.set(key, event.value, crc32c(event.value), {});
+        // The log does not contain the event, so change_history.cpp reads it from this note.
         std::string both;
         append_sized(both, key);
         both += event.value;
@@ -55,10 +55,11 @@ private:
     std::size_t stored_ = 0;  // This many events are stored.
 };
 
-MachineReply machine_reply_to(const Command& command, KvParts& parts, std::uint64_t index) {
+MachineReply machine_reply_to(const Command& command, const MachineAction& action, KvParts& parts,
+                              std::uint64_t index) {
     const WallTime clock = parts.progress.clock;
-    if (command.kind == CommandKind::load)
-        return parts.machine.restore(MachinePiece::decode(command.value).value(), index, clock,
+    if (const auto* piece = std::get_if<MachinePiece>(&action))
+        return parts.machine.restore(*piece, index, clock,
                                      /*checks_replies=*/!parts.old.unchecked_machine_restores);
     const bool acts = !parts.old.no_machine_actions;
     MachineReply reply =
@@ -80,7 +81,8 @@ CommandOutcome outcome_of_machine(const MachineReply& reply, const MachineType& 
 
 }  // namespace
 
-std::unique_ptr<CommandExecution> execute_on_machine(const Command& command, KeyWriter& keys) {
+std::unique_ptr<CommandExecution> execute_on_machine(const Command& command,
+                                                     const MachineAction& action, KeyWriter& keys) {
     KvParts& parts = keys.parts;
     MachineState& machine = parts.machine;
     const std::uint64_t index = keys.revision();
@@ -88,14 +90,12 @@ std::unique_ptr<CommandExecution> execute_on_machine(const Command& command, Key
         parts.outcome_notes.add_nothing(index);
         return std::make_unique<MachineExecution>(keys, ConditionFailed{});
     }
-    if (command.kind == CommandKind::announce) {
-        const std::vector<std::uint64_t> numbers = unpack_numbers(command.value).value();
-        machine.announce(NodeId(static_cast<NodeId::rep>(numbers[0])),
-                         static_cast<std::uint32_t>(numbers[1]));
+    if (const auto* announced = std::get_if<commands::AnnounceMachine>(&action)) {
+        machine.announce(announced->node, announced->version);
         machine.follow(parts.progress.configuration);
         return std::make_unique<MachineExecution>(keys, Written{index, false});
     }
-    MachineReply reply = machine_reply_to(command, parts, index);
+    MachineReply reply = machine_reply_to(command, action, parts, index);
     const bool changes = !reply.rejected || !reply.events.empty();
     if (!changes) parts.outcome_notes.add_nothing(index);
     CommandOutcome outcome = outcome_of_machine(reply, machine.type(), index);
@@ -112,12 +112,6 @@ std::unique_ptr<CommandExecution> wake_machine_if_due(KeyWriter& keys) {
                                             /*peers_count_calls=*/parts.old.digests_silent_wakes);
     return std::make_unique<MachineExecution>(keys, Written{keys.revision(), false},
                                               std::move(reply.events));
-}
-
-std::pair<std::string_view, std::string_view> published_in(const OutcomeNote& detail) {
-    VarintReader in(detail.key);
-    const std::string_view key = in.sized();
-    return {key, detail.key.substr(detail.key.size() - in.left())};
 }
 
 }  // namespace raftbus
