@@ -41,7 +41,7 @@ struct Node : Replica {
     Value load(const MachinePiece& piece) {
         return reply_in(run({CommandKind::load, {}, piece.encode()}));
     }
-    void announce(std::uint64_t node, std::uint64_t version) {
+    void announce(NodeId::rep node, std::uint32_t version) {
         run(testing::encoded(commands::AnnounceMachine{NodeId(node), version}));
     }
     void set_members(std::initializer_list<std::uint32_t> nodes) {

@@ -10,7 +10,9 @@
 #include <filesystem>
 #include <numeric>
 
+#include "storage/kv/history/segment.hpp"
 #include "storage/kv/metadata/expiries.hpp"
+#include "storage/kv/metadata/parts.hpp"
 #include "storage/kv/metadata/sessions.hpp"
 #include "storage/kv/records.hpp"
 #include "storage/kv/rocksdb/file_format.hpp"

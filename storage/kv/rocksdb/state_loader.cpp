@@ -8,6 +8,7 @@
 #include <optional>
 
 #include "storage/commands/numbers.hpp"
+#include "storage/kv/metadata/parts.hpp"
 #include "storage/kv/records.hpp"
 #include "storage/kv/rocksdb/failures.hpp"
 #include "storage/kv/rocksdb/file_format.hpp"
