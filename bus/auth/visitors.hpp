@@ -8,7 +8,7 @@
 
 #include <map>
 
-#include "base/budget.hpp"
+#include "base/token_bucket.hpp"
 #include "bus/auth/known_keys.hpp"
 
 namespace raftbus {
@@ -55,7 +55,7 @@ private:
     };
     struct Address {
         std::uint64_t connections = 0;
-        Budget handshakes;
+        TokenBucket handshakes;
         std::optional<Moment> stranger;  // when the last one was let in
     };
 
@@ -73,7 +73,7 @@ private:
     std::map<int, std::uint64_t> without_address_;  // the cookies of ipc:// connections
     std::set<int> suspects_;                        // those in their handshakes, and the unwelcome
     std::map<std::string, Address> addresses_;
-    Budget handshakes_;
+    TokenBucket handshakes_;
     std::string failure_;  // of a handshake, whose connection is reported as closed next
     Moment next_look_;
     std::uint64_t refused_ = 0;

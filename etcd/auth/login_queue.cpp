@@ -7,8 +7,8 @@
 #include <iterator>
 #include <utility>
 
-#include "base/budget.hpp"
 #include "base/check.hpp"
+#include "base/token_bucket.hpp"
 
 namespace raftbus::etcd {
 namespace {

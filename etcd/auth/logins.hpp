@@ -6,7 +6,7 @@
 #include <functional>
 #include <string>
 
-#include "base/budget.hpp"
+#include "base/token_bucket.hpp"
 #include "etcd/auth/login_queue.hpp"
 #include "etcd/auth/password_hasher.hpp"
 #include "etcd/auth/tokens.hpp"
@@ -47,7 +47,7 @@ private:
     const std::function<void(const std::string&)> warn_;
     Tokens tokens_;
     LoginQueue queue_;
-    Budget log_lines_;
+    TokenBucket log_lines_;
     std::uint64_t unlogged_ = 0;  // The number of failures since the last line.
     Moment next_line_on_tokens_;
     PasswordHasher hasher_;

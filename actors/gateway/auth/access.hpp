@@ -13,7 +13,7 @@
 #include "actors/gateway/options.hpp"
 #include "actors/gateway/requests/replies.hpp"
 #include "actors/timer.hpp"
-#include "base/budget.hpp"
+#include "base/token_bucket.hpp"
 #include "messages/auth/gate.hpp"
 #include "storage/commands/command.hpp"
 
@@ -79,7 +79,7 @@ public:
 
 private:
     struct Account {
-        Budget requests, bytes, lines;
+        TokenBucket requests, bytes, lines;
         LogIndex granted;  // the budgets belong to the grant of that entry
         std::uint64_t held = 0, held_bytes = 0;
         std::uint64_t unlogged = 0;  // refusals

@@ -3,9 +3,9 @@
 
 #include <limits>
 
-#include "base/budget.hpp"
 #include "base/check.hpp"
 #include "base/crc32c.hpp"
+#include "base/token_bucket.hpp"
 #include "messages/protocol/route.hpp"
 
 namespace raftbus {

@@ -4,8 +4,8 @@
 #include <algorithm>
 
 #include "actors/gateway/watches/watch_failures.hpp"
-#include "base/budget.hpp"
 #include "base/check.hpp"
+#include "base/token_bucket.hpp"
 #include "messages/protocol/route.hpp"
 
 namespace raftbus {

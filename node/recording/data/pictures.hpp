@@ -6,7 +6,7 @@
 // know: where the steps are kept.
 #pragma once
 
-#include "base/budget.hpp"
+#include "base/token_bucket.hpp"
 #include "node/recording/recorded.hpp"
 
 namespace raftbus {
@@ -43,7 +43,7 @@ private:
     Context& world_;
     const std::function<std::string()> options_;
     const Members members_;
-    Budget long_bodies_;
+    TokenBucket long_bodies_;
     Moment rests_until_;
 };
 

@@ -5,8 +5,8 @@
 #include <array>
 #include <numeric>
 
-#include "base/budget.hpp"
 #include "base/overloaded.hpp"
+#include "base/token_bucket.hpp"
 #include "storage/kv/apply/leased_sessions.hpp"
 #include "storage/kv/apply/permission.hpp"
 #include "storage/kv/apply/transaction_plan.hpp"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// budget: a rate limit that allows bursts (a token bucket). A value; it knows no clock.
+// token_bucket: a rate limit that allows bursts. A value; it knows no clock.
 #pragma once
 
 #include <algorithm>
@@ -9,7 +9,7 @@
 
 namespace raftbus {
 
-class Budget {
+class TokenBucket {
 public:
     // True if less than `burst` was spent in advance.
     bool left(Moment now, Duration burst = std::chrono::seconds(1)) const {
