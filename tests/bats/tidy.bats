@@ -169,6 +169,14 @@ includes() {
         only messages/protocol/errors.hpp clients/cpp/core/body.cpp etcd/member/flag_values.cpp # That one has RAFTBUS_TIMEOUT.
 }
 
+# Such a name would mean one type or the other, depending on the order of includes.
+@test "no type of a product hides a type of base/" {
+    local declared='^(class|struct|enum class) \K\w+(?= ?(final )?[:{])'
+    files 'base/*.hpp' ':!base/net' | xargs grep -ohP "$declared" | sort -u >"$BATS_TEST_TMPDIR/base"
+    files {etcd,observe,library}/'*.hpp' ':!library/include' | xargs grep -ohP "$declared" |
+        grep -xFf "$BATS_TEST_TMPDIR/base" | only Format # etcd/member/ uses neither type of that name.
+}
+
 @test "a message with more than five values names its fields" {
     files {messages,storage,actors,bus,etcd,node,library}/'*.?pp' | xargs python3 tests/bats/positional.py 2>&1 | none
 }
