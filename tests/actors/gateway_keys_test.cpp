@@ -12,7 +12,8 @@ const Json kWatch{{"op", "WATCH"}, {"id", 1}, {"prefix", "shop/"}};
 
 class GatewayWithKeys : public ::testing::Test, public GatewayScene {
 protected:
-    GatewayWithKeys() : GatewayScene({.keys = auth::Founding{kAdmin}, .requests_max = 12}) {
+    explicit GatewayWithKeys(std::uint32_t version = kVersions.newest)
+        : GatewayScene({.keys = auth::Founding{kAdmin}, .requests_max = 12}, version) {
         leader(1, 2);
         change({Action::add, "shop", kShop, {auth::Role::app, {}, {"shop/"}}, 60'000});
         confirm();
@@ -56,6 +57,20 @@ TEST_F(GatewayWithKeys, AKeyThatThisNodeHasNotHeardOfYetIsNotRefused) {
     change({Action::add, "new", kStranger, {auth::Role::admin}});
     const Propose proposal = sent<Propose>();
     EXPECT_EQ(CommandReader(proposal.body.view()).next()->author.name, "new");
+}
+
+class OldGatewayWithKeys : public GatewayWithKeys {
+protected:
+    OldGatewayWithKeys() : GatewayWithKeys(kVersions.oldest - 1) {}
+};
+
+// When the wait ends, this node's keyring need not be the one at the write's place in the log.
+TEST_F(OldGatewayWithKeys, TheStateMachineJudgesAWriteThatHasWaited) {
+    ask_with(kShop, set(1, "shop/k"));
+    EXPECT_EQ(count<Propose>(), 0u);
+    change({Action::grant, "shop", "", {auth::Role::app, {}, {"other/"}}});
+    speaks(kVersions.oldest);
+    EXPECT_EQ(count<Propose>(), 1u);
 }
 
 TEST_F(GatewayWithKeys, AChangeOfMembersNeedsAConfirmationThatBeganAfterIt) {

@@ -122,15 +122,6 @@ TEST(Simulation, SeedsThatOnceFailed) {
     }
 }
 
-// A new node holds the write until it has caught up, but only to an index before the permission.
-TEST(Simulation, AWriteIsNotRefusedByAKeyringThatIsOlderThanIt) {
-    RunOptions options;
-    options.seed = 930'834;
-    options.nodes = 3;
-    const RunResult result = simulate(options);
-    EXPECT_FALSE(result.failed()) << result.what;
-}
-
 // Watchers at a node that no member reaches, nodes that moved while they were away, a survivor that
 // has missed a restore.
 TEST(Simulation, SeedsWithNodesThatWereLeftBehind) {
