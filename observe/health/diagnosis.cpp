@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <ranges>
+#include <utility>
 
 #include "base/check.hpp"
 #include "base/duration.hpp"
@@ -18,6 +19,12 @@ namespace raftbus::observe {
 namespace {
 
 using namespace std::chrono_literals;
+
+constexpr std::string_view kNetworkAdvice =
+    "Check the network and firewalls between the peer addresses in `raftbus members`.";
+
+// The replies to the polls of monitors are smaller, and can be on their way in every look.
+constexpr std::uint64_t kUnreadBytesMin = 32 << 10;
 
 // Returns the leader's ID, or 0. A leader without a client port is known from its followers.
 std::uint64_t leader_id_in(const Look& look) {
@@ -54,7 +61,8 @@ public:
 
     Diagnosis diagnosis() && {
         using E = Examination;
-        for (const auto rule : {&E::state, &E::presence, &E::room, &E::disk, &E::links})
+        for (const auto rule :
+             {&E::state, &E::presence, &E::room, &E::disk, &E::links, &E::isolation})
             for (const NodeLook& node : now_.nodes) (this->*rule)(node);
         majority();
         elections();
@@ -182,7 +190,7 @@ private:
                     ? "Restart the node, and keep its data."
                     : "Restart the node, and keep its data. Only if its machine is lost: "
                       "`raftbus members remove {}`.");
-        else if (!node.reason.empty())
+        else if (lasts(node, [](const Look&, const NodeLook& it) { return !it.reason.empty(); }))
             add("crowded", node, fmt::format(" does not accept new clients ({}).", node.reason),
                 "If this persists, close idle clients, or raise `--connections-max` and `ulimit "
                 "-n`.");
@@ -225,21 +233,40 @@ private:
     }
 
     void links(const NodeLook& node) {
-        constexpr std::string_view kAdvice =
-            "Check the network and firewalls between the peer addresses in `raftbus members`.";
         if (node.health().removed) return;
         if (cut_off(node))
             return add("cut-link", node,
                        fmt::format(" is cut off from the leader, n{}, although it is running.",
                                    leader_id_),
-                       kAdvice);
+                       kNetworkAdvice);
         for (const Value& peer : node[Field::unreachable].list())
             if (const std::uint64_t id = peer[Field::node].number();
                 lasts(node, [&](const Look& look, const NodeLook&) { return look.find(id); }))
                 add_from_status("cut-link", node,
                                 fmt::format(" cannot reach n{}, which is running ({}).", id,
                                             escaped(peer[Field::reason].text())),
-                                kAdvice);
+                                kNetworkAdvice);
+    }
+
+    // Without a leader, a cut shows only in the requests for votes that no running peer answers.
+    void isolation(const NodeLook& node) {
+        if (leader_id_ != 0 || !then_ || !then_->find(node.node) || node.health().removed ||
+            longest_lease_wait(now_).count() > 0)
+            return;
+        const auto unanswered_since = [&](const Look& look) {
+            if (look.at >= then_->at) return false;
+            const Figures early = then_->find(node.node)->since(look.find(node.node));
+            const Figures all = node.since(look.find(node.node));
+            const auto was_asked = [&](const NodeLook& peer) {
+                const std::string label = fmt::format(R"(peer="{}")", peer.node);
+                return peer.status && look.find(peer.node) &&
+                       early.sum("peer_sent_messages_total", label) > 0;
+            };
+            return !all.empty() && all.sum("peer_heard_messages_total") == 0 &&
+                   std::ranges::any_of(now_.nodes, was_asked);
+        };
+        if (std::ranges::any_of(looks_, unanswered_since))
+            add("isolated", node, " is cut off from all other nodes.", kNetworkAdvice);
     }
 
     void majority() {
@@ -330,7 +357,7 @@ private:
             "that client.";
         const std::uint64_t unread = node[Field::unread_bytes].number();
         double dropped = -1;
-        if (unread > 0 && lasts(node, [&](const Look&, const NodeLook& it) {
+        if (unread >= kUnreadBytesMin && lasts(node, [&](const Look&, const NodeLook& it) {
                 return it[Field::unread_bytes].number() == unread;
             }))
             add("slow-client", node,
@@ -390,16 +417,16 @@ private:
 
     void conclude() {
         if (made_.findings.empty()) {
-            made_.state = "healthy";
-            made_.sentence = fmt::format(
-                "The cluster is healthy: n{} is the leader, and {} of {} voters agree.", leader_id_,
-                std::ranges::count_if(now_.nodes,
-                                      [&](const NodeLook& node) {
-                                          return node.kind == "voter" &&
-                                                 (node.connected ||
-                                                  node[Field::leader].number() == leader_id_);
-                                      }),
-                voters_);
+            const auto agreeing = std::ranges::count_if(now_.nodes, [&](const NodeLook& node) {
+                return node.kind == "voter" &&
+                       (node.connected || node[Field::leader].number() == leader_id_);
+            });
+            const bool all = std::cmp_equal(agreeing, voters_);
+            made_.state = all ? "healthy" : "impaired";
+            made_.sentence =
+                fmt::format("The cluster is {}: n{} is the leader, {} {} of {} voters agree.",
+                            all ? "healthy" : "changing", leader_id_, all ? "and" : "but only",
+                            agreeing, voters_);
             return;
         }
         const bool serves = leader_id_ != 0 && 2 * working_ > voters_;

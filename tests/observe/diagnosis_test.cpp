@@ -44,6 +44,25 @@ TEST(Diagnosis, AnOldLeaderIsCutOffOnlyIfThatLasts) {
     EXPECT_EQ(kinds({three(0s, 1, old), three(2s, 1, old)}), "cut-link3 quorum-one-away0 ");
 }
 
+TEST(Diagnosis, AClusterIsHealthyOnlyIfAllVotersAgree) {
+    EXPECT_EQ(diagnose({{three(0s, 1), three(2s, 1)}}).state, "healthy");
+    EXPECT_EQ(diagnose({{three(0s, 1), three(2s, 1, {{"leader", 0}})}}).state, "impaired");
+}
+
+TEST(Diagnosis, TheReplyToAPollIsNoSlowClient) {
+    const Value::Map poll{{"unread_bytes", 2'000}}, backlog{{"unread_bytes", 2'000'000}};
+    EXPECT_EQ(kinds({three(0s, 1, poll), three(2s, 1, poll)}), "");
+    EXPECT_EQ(kinds({three(0s, 1, backlog), three(2s, 1, backlog)}), "slow-client3 ");
+}
+
+TEST(Diagnosis, ANodeIsCrowdedOnlyIfThatLasts) {
+    std::deque<Look> looks{three(0s, 1), three(2s, 1)};
+    looks[1].nodes[2].reason = "no answer";
+    EXPECT_EQ(kinds(looks), "");
+    looks[0].nodes[2].reason = "no answer";
+    EXPECT_EQ(kinds(looks), "crowded3 ");
+}
+
 TEST(Diagnosis, TheObserversClockDoesNotCount) {
     Look look = three(0s, 1);
     for (NodeLook& node : look.nodes) node.vitals.clock_ahead = 1h;
