@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "cli/sim/page.hpp"
 
+#include <fmt/format.h>
+
 #include "actors/election/election.hpp"
 #include "actors/replicator/replicator.hpp"
 #include "observe/page/client_page.hpp"
@@ -74,10 +76,17 @@ void SimPage::on_news(const SimNews& news) {
 void SimPage::show(const sim::Cluster& cluster, Duration elapsed, bool last) {
     if (!last && std::chrono::steady_clock::now() < next_frame_) return;
     next_frame_ = std::chrono::steady_clock::now() + observe::page::kFrameEvery;
-    if (last) on_news({elapsed, "The run has ended."});
     if (looks_.size() > 200) looks_.pop_front();  // in slow motion
     looks_.add(look_at(cluster, elapsed));
     feed_.add(WallTime(elapsed.count()), looks_, std::exchange(happenings_, {}));
+}
+
+void SimPage::end(const sim::Cluster& cluster, Duration elapsed, const sim::RunResult& result) {
+    on_news({elapsed, result.ending == sim::Ending::passed
+                          ? "The run has ended, and has passed."
+                          : fmt::format("The run has ended with the result \"{}\": {}",
+                                        to_string(result.ending), result.what)});
+    show(cluster, elapsed, true);
 }
 
 }  // namespace raftbus::cli

@@ -5,6 +5,7 @@
 #include "cli/sim/listener.hpp"
 #include "observe/page/site.hpp"
 #include "sim/cluster.hpp"
+#include "sim/simulation.hpp"
 
 namespace raftbus::cli {
 
@@ -19,6 +20,8 @@ public:
     void on_news(const SimNews& news);
     // Makes a frame if one is due, or if it is the `last`.
     void show(const sim::Cluster& cluster, Duration elapsed, bool last = false);
+    // Makes the last frame, which reports the result.
+    void end(const sim::Cluster& cluster, Duration elapsed, const sim::RunResult& result);
 
 private:
     observe::page::Feed feed_;

@@ -69,10 +69,11 @@ public:
         if (drawn()) draw();
         while (!simulation_.done() && interrupt_pending() == 0) advance_a_frame();
         if (drawn()) draw();
-        if (page_) page_->show(simulation_.cluster(), simulation_.elapsed(), true);
         if (file_) file_->flush();
         print_diagram();
         const SimReport report = report_of(simulation_, seconds_since(start_));
+        if (page_ && report.done)
+            page_->end(simulation_.cluster(), simulation_.elapsed(), report.result);
         print(report);
         if (!report.done) throw_if_interrupted();
         return exit_of(report.result.ending);
