@@ -2,11 +2,14 @@
 #include "observe/page/calls.hpp"
 
 #include <algorithm>
+#include <ranges>
 
 #include "base/program/options.hpp"
 #include "messages/protocol/field.hpp"
+#include "messages/protocol/key_prefix.hpp"
 #include "observe/page/key_history.hpp"
 #include "observe/page/listing.hpp"
+#include "observe/page/locks.hpp"
 
 namespace raftbus::observe::page {
 namespace {
@@ -42,7 +45,8 @@ constexpr std::pair<std::string_view, blocking::Effect> kForwarded[] = {
     {"GET", blocking::Effect::reads},          {"LEASES", blocking::Effect::reads},
     {"SET", blocking::Effect::writes_once},    {"DELETE", blocking::Effect::writes_once},
     {"REVOKE", blocking::Effect::writes_once}, {"ELECT", blocking::Effect::writes},
-    {"SNAPSHOT", blocking::Effect::writes},    {"SCAN", blocking::Effect::reads}};
+    {"SNAPSHOT", blocking::Effect::writes},    {"SCAN", blocking::Effect::reads},
+    {"STATUS", blocking::Effect::reads}};
 
 Value::Map forwarded_fields(const Value& request) {
     Value::Map fields;
@@ -57,8 +61,12 @@ Value::Map forwarded_fields(const Value& request) {
         if (!request[name].empty()) fields.emplace_back(name, lease_from_text(request[name]));
     if (op == "REVOKE") return fields;
     fields.insert(fields.end(), {{"all_ids", true}, {"limit", 50}});
-    if (!request[Field::start].empty())
-        fields.insert(fields.end(), {{"start", request[Field::start]}, {"no_end", true}});
+    if (request[Field::start].empty()) return fields;
+    fields.emplace_back("start", request[Field::start]);
+    if (const auto end = client::end_of_prefix(request[Field::prefix].text()))
+        fields.emplace_back("end", Blob{*end});
+    else
+        fields.emplace_back("no_end", true);
     return fields;
 }
 
@@ -74,6 +82,9 @@ Value Calls::call(const Value& request) {
         faults_->cause(request["line"].text());
         return Value::Map{{"ok", true}};
     }
+    if (request[Field::op].text() == "faults" && faults_)
+        return Value::Map{{"ok", true},
+                          {"faults", std::ranges::to<Value::List>(faults_->active())}};
     Value reply = ask_cluster(request);
     leases_to_text(reply);
     return reply;
@@ -85,6 +96,7 @@ Value Calls::ask_cluster(const Value& request) {
     const std::scoped_lock lock(mutex_);
     if (op == "list") return list_keys(read, request);
     if (op == "count") return count_keys(read, request);
+    if (op == "locks") return list_locks(read, request);
     if (op == "history") return key_history(client_, request);
     for (const auto& [name, effect] : kForwarded) {
         if (name != op) continue;

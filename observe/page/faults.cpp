@@ -2,19 +2,30 @@
 #include "observe/page/faults.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
+#include <ranges>
 
+#include "base/duration.hpp"
 #include "base/program/options.hpp"
+#include "clients/cpp/core/endpoints.hpp"
 
 namespace raftbus::observe::page {
 
 using namespace std::chrono_literals;
 
+namespace {
+
+// The number of bits in a node's mask of peers.
+constexpr std::uint64_t kCutNodesEnd = 64;
+
+}  // namespace
+
 Faults::Faults(const blocking::Client& like, Control control)
-    : client_(like.endpoints(), like.timeout(), like.key()),
-      control_(std::move(control)),
-      nodes_(blocking::survey(client_, like.timeout())) {}
+    : like_(like.endpoints(), like.timeout(), like.key()), control_(std::move(control)) {
+    survey_members();
+}
 
 bool Faults::knows(std::string_view command) {
     constexpr std::string_view kNames[] = {"kill", "start",     "pause", "resume",
@@ -34,55 +45,135 @@ void Faults::cause(std::string_view line) {
                                                                      : 2U))
         refuse("the fault", line, "is not valid",
                "use kill 2, cut 1|2,3, slow-disk 3 300ms, or heal");
+    survey_members();
     if (command == "heal") return heal();
     if (command == "cut") return cut(words[1]);
-    for (const blocking::NodeView& node : nodes_named(nodes_, words[1], command)) {
-        if (command == "slow-disk") {
-            const auto delay = duration_from(words[2], 1ms);
-            if (!delay || *delay > 10s)
-                refuse(command, words[2], "is not a duration of at most 10s",
-                       "use a duration such as 300ms");
-            tell(node, {{"sync_us", delay->count()}});
+    for (const std::uint64_t node : members_named(words[1])) {
+        if (command != "slow-disk") {
+            control(command, node);
             continue;
         }
-        control_(command, node.node);
-        if ((command == "start" || command == "resume") && deaf_to_.contains(node.node))
-            tell(node, {{"deaf_to", deaf_to_[node.node]}});
+        const auto delay = duration_from(words[2], 1ms);
+        if (!delay || *delay > 10s)
+            refuse(command, words[2], "is not a duration of at most 10s",
+                   "use a duration such as 300ms");
+        Injected faults = injected_[node];
+        faults.sync_delay = *delay;
+        tell(node, faults);
     }
+}
+
+std::vector<std::string> Faults::active() const {
+    const std::scoped_lock lock(mutex_);
+    std::vector<std::string> sentences;
+    for (const auto& [node, faults] : injected_) {
+        if (!faults.process.empty())
+            sentences.push_back(fmt::format("n{} was {}.", node, faults.process));
+        std::vector<std::uint64_t> unheard;
+        for (const std::uint64_t peer : std::views::keys(members_))
+            if (peer < kCutNodesEnd && (faults.deaf_to >> peer & 1) != 0) unheard.push_back(peer);
+        if (!unheard.empty())
+            sentences.push_back(
+                fmt::format("n{} is cut off from n{}.", node, fmt::join(unheard, ", n")));
+        if (faults.sync_delay.count() > 0)
+            sentences.push_back(fmt::format("Each disk sync of n{} takes {} ms longer.", node,
+                                            milliseconds_of(faults.sync_delay)));
+    }
+    return sentences;
+}
+
+// If no node answers, the known members stay, so that they can be started again.
+void Faults::survey_members() {
+    std::set<std::string> endpoints(like_.endpoints().begin(), like_.endpoints().end());
+    for (blocking::NodeView& member : std::views::values(members_)) {
+        if (is_connectable(member.client)) endpoints.insert(member.client);
+        member.status.reset();
+        member.reason = "no answer";
+    }
+    try {
+        blocking::Client client(std::ranges::to<std::vector>(endpoints), like_.timeout(),
+                                like_.key());
+        const std::vector<blocking::NodeView> nodes = blocking::survey(client, 2s);
+        members_.clear();
+        for (const blocking::NodeView& node : nodes)
+            if (!node.kind.empty()) members_[node.node] = node;
+    } catch (const Failure& failure) {
+        if (members_.empty() || !failure.transient()) throw;
+    }
+    std::erase_if(injected_, [&](const auto& entry) { return !members_.contains(entry.first); });
+}
+
+std::set<std::uint64_t> Faults::members_named(std::string_view list) const {
+    std::set<std::uint64_t> named;
+    for (const blocking::NodeView& node :
+         nodes_named(std::ranges::to<std::vector>(std::views::values(members_)), list, "node"))
+        named.insert(node.node);
+    return named;
+}
+
+void Faults::control(const std::string& action, std::uint64_t node) {
+    control_(action, node);
+    Injected& faults = injected_[node];
+    faults.process = action == "kill" ? "killed" : action == "pause" ? "paused" : "";
+    if (!faults.process.empty() || (faults.deaf_to == 0 && faults.sync_delay.count() == 0)) return;
+    const Injected remembered = faults;
+    survey_members();
+    tell(node, remembered);
 }
 
 void Faults::cut(std::string_view groups) {
+    if (!members_.empty() && members_.rbegin()->first >= kCutNodesEnd)
+        throw Failure(Exit::refused,
+                      fmt::format("a cut requires all node IDs to be below {}", kCutNodesEnd));
     std::map<std::uint64_t, std::string> group_of;  // those that are not named form one more
     for (const std::string& group : split(groups, '|'))
-        for (const blocking::NodeView& node : nodes_named(nodes_, group, "cut"))
-            group_of[node.node] = group;
-    for (const blocking::NodeView& node : nodes_)
-        for (const blocking::NodeView& peer : nodes_)
-            if (peer.node < 64 && group_of[node.node] != group_of[peer.node])
-                deaf_to_[node.node] |= 1ULL << peer.node;
-    for (const blocking::NodeView& node : blocking::survey(client_, 2s))
-        if (node.status) tell(node, {{"deaf_to", deaf_to_[node.node]}});
-}
-
-void Faults::heal() {
-    deaf_to_.clear();
-    for (const blocking::NodeView& node : nodes_) {
-        try {
-            control_("resume", node.node);
-        } catch (const Failure&) {  // it does not run
-            control_("start", node.node);
-        }
+        for (const std::uint64_t node : members_named(group)) group_of[node] = group;
+    for (const auto& [node, member] : members_) {
+        Injected faults = injected_[node];
+        for (const std::uint64_t peer : std::views::keys(members_))
+            if (group_of[node] != group_of[peer]) faults.deaf_to |= 1ULL << peer;
+        if (!member.status && (member.refused || !faults.process.empty()))
+            injected_[node] = faults;  // The node is told when it runs again.
+        else
+            tell(node, faults);
     }
-    for (const blocking::NodeView& node : nodes_) tell(node, {{"deaf_to", 0}, {"sync_us", 0}});
 }
 
-void Faults::tell(const blocking::NodeView& node, Value::Map faults) {
-    faults.emplace_back("ask", "faults");
-    const std::vector<blocking::NodeView> one =
-        node.status ? std::vector{node}
-                    : nodes_named(blocking::survey(client_, 2s), std::to_string(node.node), "node");
-    const std::string error = ask_nodes(client_, one, faults, client_.timeout())[node.node].error;
-    if (!error.empty()) throw Failure(Exit::refused, fmt::format("n{}: {}", node.node, error));
+// A node that cannot be healed does not keep the others from being healed.
+void Faults::heal() {
+    std::vector<std::string> failures;
+    const auto for_each_member = [&](const std::function<void(std::uint64_t)>& step) {
+        for (const std::uint64_t node : std::views::keys(members_)) {
+            try {
+                step(node);
+            } catch (const Failure& failure) {
+                failures.emplace_back(failure.what());
+            }
+        }
+    };
+    for_each_member([&](std::uint64_t node) {
+        try {
+            control_("resume", node);
+        } catch (const Failure&) {  // it does not run
+            control_("start", node);
+        }
+        injected_[node].process = {};
+    });
+    survey_members();
+    for_each_member([&](std::uint64_t node) { tell(node, {}); });
+    if (!failures.empty()) throw Failure(Exit::refused, fmt::to_string(fmt::join(failures, "; ")));
+}
+
+void Faults::tell(std::uint64_t node, const Injected& faults) {
+    const auto member = members_.find(node);
+    if (member == members_.end()) return;  // The node was removed meanwhile.
+    const Value::Map question{
+        {"ask", "faults"}, {"deaf_to", faults.deaf_to}, {"sync_us", faults.sync_delay.count()}};
+    const std::string error =
+        ask_nodes(like_, {member->second}, question, like_.timeout())[node].error;
+    if (!error.empty())
+        throw Failure(Exit::refused, fmt::format("cannot set the faults of n{}: {}", node, error));
+    injected_[node] = faults;
 }
 
 }  // namespace raftbus::observe::page

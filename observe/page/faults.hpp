@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: MPL-2.0
 // faults: the commands that break a cluster on purpose, and heal it. Thread-safe.
 //
-// Must not know: how its processes are started.
+// Owns: the record of the injected faults. Each command applies to the members that the cluster has
+// at that moment. Must not know: how its processes are started.
 #pragma once
 
 #include <functional>
 #include <mutex>
+#include <set>
 
 #include "observe/health/questions.hpp"
 
@@ -30,17 +32,30 @@ public:
     static bool knows(std::string_view command);
     // One of kFaultCommands. Throws Failure.
     void cause(std::string_view line);
+    // Returns a sentence for each fault that was injected and not yet undone.
+    std::vector<std::string> active() const;
 
 private:
+    // The faults of one node. A restarted node has forgotten them, and is told again.
+    struct Injected {
+        std::string_view process;   // "killed" or "paused"; empty if the node should run.
+        std::uint64_t deaf_to = 0;  // A bit for each peer whose messages the node drops.
+        Duration sync_delay{};
+    };
+
+    void survey_members();
+    std::set<std::uint64_t> members_named(std::string_view list) const;
+    void control(const std::string& action, std::uint64_t node);
     void cut(std::string_view groups);
     void heal();
-    void tell(const blocking::NodeView& node, Value::Map faults);
+    // Sends a node its faults. The record changes only if the node accepts them.
+    void tell(std::uint64_t node, const Injected& faults);
 
-    std::mutex mutex_;
-    blocking::Client client_;
+    mutable std::mutex mutex_;
+    const blocking::Client like_;
     const Control control_;
-    const std::vector<blocking::NodeView> nodes_;     // as at the start
-    std::map<std::uint64_t, std::uint64_t> deaf_to_;  // by node, a bit for each peer
+    std::map<std::uint64_t, blocking::NodeView> members_;  // As of the last survey with an answer.
+    std::map<std::uint64_t, Injected> injected_;           // Its keys are members.
 };
 
 }  // namespace raftbus::observe::page

@@ -73,7 +73,8 @@ Value event_row(const TraceEvent& event) {
                        message_name(event.message),
                        message_name(event.cause),
                        with_readable_utf8(whole_text(event)),
-                       event.request ? short_request_text(event.request) : ""};
+                       event.request ? short_request_text(event.request) : "",
+                       event.facts.error};
 }
 
 }  // namespace

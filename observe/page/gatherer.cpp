@@ -14,10 +14,13 @@
 namespace raftbus::observe::page {
 namespace {
 
-// The events of elections, or all others: each has a rate of its own.
+// Each class of events has a rate of its own, so that no class crowds out another.
+enum class EventClass : std::uint8_t { elections, requests, others };
+
+// The events of one class, from all nodes.
 class Tap {
 public:
-    Tap(const blocking::Client& like, bool elections) : like_(like), query_(query(elections)) {}
+    Tap(const blocking::Client& like, EventClass wanted) : like_(like), query_(query(wanted)) {}
 
     void drain(const Look& look, Happenings& into) {
         if (!source_ || std::exchange(refused_, false)) source_.emplace(like_, query_);
@@ -51,14 +54,18 @@ private:
         std::string refusal;
     };
 
-    static TraceQuery query(bool elections) {
-        TraceQuery query{.rate = 200};
+    static TraceQuery query(EventClass wanted) {
+        const bool elections = wanted == EventClass::elections;
+        TraceQuery query{.rate = elections ? 200U : 400U};
+        if (wanted == EventClass::requests) {
+            query.types.emplace_back(kMarkEventType);
+            return query;
+        }
         for (MessageType type = 0; type < kMessageCount; ++type) {
             const std::string_view name = name_of(type);
             if (tells_of_elections(name) == elections && !serves_only_polling(name))
                 query.types.emplace_back(name);
         }
-        if (!elections) query.types.emplace_back(kMarkEventType);
         return query;
     }
 
@@ -113,15 +120,16 @@ void Gatherer::sample(Looker& looker) {
 }
 
 void Gatherer::gather(Looker& looker, const std::stop_token& stop) {
-    Tap elections(client_, true), others(client_, false);
+    Tap taps[] = {{client_, EventClass::elections},
+                  {client_, EventClass::requests},
+                  {client_, EventClass::others}};
     Housekeeping polls;
     while (feed_.is_read() && !stop.stop_requested()) {
         const Moment next = steady_now() + kFrameEvery;
         const WallTime at = wall_now();
         const Looks& looks = looker.look();
         Happenings happenings;
-        elections.drain(looks.back(), happenings);
-        others.drain(looks.back(), happenings);
+        for (Tap& tap : taps) tap.drain(looks.back(), happenings);
         std::erase_if(happenings.events, [&](const TraceEvent& event) {
             return event.kind == TraceKind::mark && polls.includes(event);
         });

@@ -6,23 +6,18 @@
 
 #include "base/os/clock.hpp"
 #include "messages/protocol/field.hpp"
+#include "messages/protocol/key_prefix.hpp"
 
 namespace raftbus::observe::page {
 namespace {
-
-// Returns the least key above all keys with this prefix, or nothing if there is no such key.
-std::optional<std::string> key_after_prefix(std::string prefix) {
-    while (!prefix.empty() && prefix.back() == '\xff') prefix.pop_back();
-    if (prefix.empty()) return std::nullopt;
-    prefix.back() = static_cast<char>(static_cast<unsigned char>(prefix.back()) + 1);
-    return prefix;
-}
 
 // Reads the keys with a prefix in ascending order, one SCAN at a time.
 class KeyCursor {
 public:
     KeyCursor(const Read& read, const Value& request)
-        : read_(read), prefix_(request[Field::prefix].text()), end_(key_after_prefix(prefix_)) {
+        : read_(read),
+          prefix_(request[Field::prefix].text()),
+          end_(client::end_of_prefix(prefix_)) {
         seek(std::max(prefix_, std::string(request[Field::start].text())));
     }
 
@@ -102,6 +97,7 @@ Value list_keys(const Read& read, const Value& request, const ListingLimits& lim
     KeyCursor cursor(read, request);
     std::vector<ListedRow> rows;
     std::uint64_t examined = 0;
+    bool overflows = false;  // Whether the first row of the next page was seen.
     do {
         bool in_folder = false;  // Whether the last key of this SCAN is in the last row's folder.
         for (const Value& item :
@@ -109,9 +105,10 @@ Value list_keys(const Read& read, const Value& request, const ListingLimits& lim
             const std::string_view key = item[0].text();
             if (in_folder && key.starts_with(rows.back().name)) {
                 ++rows.back().count;
-            } else if (key.find(wanted, depth) != std::string_view::npos) {
+            } else if (key.contains(wanted)) {
                 in_folder = false;
-                if (rows.size() == limits.rows) {
+                overflows = rows.size() == limits.rows;
+                if (overflows) {
                     cursor.seek(std::string(key));
                     break;
                 }
@@ -124,13 +121,19 @@ Value list_keys(const Read& read, const Value& request, const ListingLimits& lim
         }
         if (in_folder && !cursor.done()) {  // The next SCAN skips the rest of the folder.
             rows.back().exact = false;
-            cursor.seek(key_after_prefix(rows.back().name));
+            cursor.seek(client::end_of_prefix(rows.back().name));
         }
-    } while (!cursor.done() && rows.size() < limits.rows && steady_now() < deadline);
+    } while (!cursor.done() && !overflows && steady_now() < deadline);
     return Value::Map{{"ok", true},
                       {"rows", describe_rows(read, rows, limits)},
                       {"examined", examined},
                       {"next", cursor.next()}};
+}
+
+Value::List describe_keys(const Read& read, const Value::List& items, const ListingLimits& limits) {
+    std::vector<ListedRow> rows;
+    for (const Value& item : items) rows.push_back({std::string(item[0].text()), item[2].number()});
+    return describe_rows(read, rows, limits);
 }
 
 Value count_keys(const Read& read, const Value& request, const ListingLimits& limits) {

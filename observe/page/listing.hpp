@@ -27,10 +27,13 @@ struct ListingLimits {
 };
 
 // `request` has `prefix`, and optionally `start`, `flat` (no folders) and `contains` (a search in
-// the part of each key after the prefix; implies `flat`). The reply has `rows`, `examined` and
+// the whole name of each key; implies `flat`). The reply has `rows`, `examined` and
 // `next`. A row is {folder, count, exact}, or {key, revision} with the details `size`, `preview`,
 // `ttl_ms` and `lease`.
 Value list_keys(const Read& read, const Value& request, const ListingLimits& limits = {});
+
+// Returns a row as in list_keys() for each item of a SCAN.
+Value::List describe_keys(const Read& read, const Value::List& items, const ListingLimits& limits);
 
 // Counts at most `sweep_keys` keys with `prefix`, from `start` on. The reply has `count` and
 // `next`.

@@ -6,6 +6,7 @@
 #include <random>
 
 #include "base/program/json.hpp"
+#include "messages/protocol/errors.hpp"
 
 namespace raftbus::observe::page {
 
@@ -69,7 +70,11 @@ http::Response Site::answer(const http::Request& request) {
     try {
         return json(offer_.call(*call));
     } catch (const Failure& failure) {
-        return json(Value::Map{{"ok", false}, {"message", failure.text("; ")}});
+        Value::Map reply{{"ok", false}, {"message", failure.text("; ")}};
+        if (failure.exit == Exit::unknown) reply.emplace_back("executed", "unknown");
+        if (failure.exit == Exit::unauthorized)
+            reply.emplace_back("error", to_string(client::ErrorCode::unauthorized));
+        return json(reply);
     }
 }
 

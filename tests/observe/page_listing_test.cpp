@@ -67,6 +67,17 @@ TEST(PageListing, EveryRowAppearsOnceAtAnyLimit) {
             }
 }
 
+TEST(PageListing, ASearchAlsoMatchesWithinThePrefix) {
+    Store store{{"users/u19", "users/u29"}};
+    EXPECT_EQ(store.list({{"prefix", "users/u"}, {"contains", "u19"}}, {}), Names{"users/u19"});
+}
+
+TEST(PageListing, AFullLastPageHasNoNextPage) {
+    Store store{{"a/1", "a/2", "a/3"}};
+    const ListingLimits limits{.rows = 1, .browse_keys = 2, .time = 1h};
+    EXPECT_TRUE(list_keys(std::ref(store), {}, limits)["next"].empty());
+}
+
 TEST(PageListing, ALargeFolderIsSkippedAndCountedInSteps) {
     Store store{{"small/1", "small/2"}};
     for (int i = 0; i < 100; ++i) store.keys.insert("large/" + std::to_string(i));

@@ -4,6 +4,9 @@
 // A key is handled as its label, which determines its bytes: \xNN stands for a byte that is
 // invisible or not UTF-8, and for a backslash that would otherwise begin such an escape.
 
+/** The escapes that a label can contain. Any other \xNN, such as \x2d, is four ordinary characters. */
+const ESCAPE = /\\x([0189a-f][0-9a-f]|20|5c|7f)/g;
+
 const UTF8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /** @param {Bytes} data */
@@ -32,18 +35,29 @@ function fromBinary(binary) {
 }
 
 /** @param {Bytes} data */
-const labelOf = data => binaryOf(data).replace(
-  /[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3}|[^ -~]|\\(?=x[0-9a-f]{2})/g, sequence => {
+const escapedOf = data => binaryOf(data).replace(
+  /[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3}|[^ -~]|\\(?=x(?:[0189a-f][0-9a-f]|20|5c|7f))/g, sequence => {
     const text = sequence.length > 1 ? fromBinary(sequence) : null;  // A single byte that matches is never visible.
     const visible = typeof text === "string" && !/[\p{C}\p{Z}\\]/u.test(text);
     return visible ? text : Array.from(sequence, c => `\\x${hexDigits(c.charCodeAt(0))}`).join("");
   });
 
 /**
+ * A space is visible only between two other characters of a name.
+ * @param {Bytes} data
+ */
+const labelOf = data => escapedOf(data).replace(/(?<=^|[/ ]) | (?=$|[/ ])/g, "\\x20");
+
+/**
  * The reverse of labelOf().
  * @param {string} label
  */
-const keyOf = label => fromBinary(binaryOf(label).replace(/\\x([0-9a-f]{2})/g, (_, digits) => String.fromCharCode(parseInt(digits, 16))));
+const keyOf = label => fromBinary(binaryOf(label).replace(ESCAPE, (_, digits) => String.fromCharCode(parseInt(digits, 16))));
+/**
+ * Returns the label of a name that the user has typed or linked to. Text that is no label is taken literally.
+ * @param {string} text
+ */
+const labelOfTyped = text => labelOf(keyOf(text)) === text ? text : labelOf(text);
 /**
  * Returns the label up to its last "/".
  * @param {string} label
@@ -69,14 +83,14 @@ const isText = data => typeof data === "string" && !/[^\P{Cc}\t\n\r]/u.test(data
  * Returns the text within binary data. A dot replaces each byte that is invisible or not UTF-8, so the result does not determine the bytes.
  * @param {Bytes} data
  */
-const readableOf = data => labelOf(data).replace(/\\x[0-9a-f]{2}/g, escape => escape === "\\x5c" ? "\\" : "·");
+const readableOf = data => escapedOf(data).replace(ESCAPE, escape => escape === "\\x5c" ? "\\" : "·");
 /**
  * Returns whether binary data contains something like a word. Otherwise its byte values are more useful than its text.
  * @param {Bytes} data
  */
 const hasWords = data => /[\p{L}\p{N}]{2}/u.test(readableOf(data));
 /** @param {Bytes} data */
-const previewOf = data => isText(data) ? String(data) : hasWords(data) ? readableOf(data) : labelOf(data);
+const previewOf = data => isText(data) ? String(data) : hasWords(data) ? readableOf(data) : escapedOf(data);
 
 /** @param {Bytes} data */
 function isJson(data) {
@@ -145,12 +159,13 @@ function textOf(data, form) {
  * The reverse of textOf().
  * @param {string} text
  * @param {ValueForm} form
- * @param {Bytes} original The value from which the text was made. Its line endings are restored, and compact JSON stays compact.
+ * @param {Bytes} original The value from which the text was made. Compact JSON stays compact.
+ * @param {boolean} crlf Whether the lines end with CRLF.
  */
-function dataOf(text, form, original) {
+function dataOf(text, form, original, crlf = usesCrlf(original)) {
   if (form !== "Hex") {
     const laidOut = form === "JSON" && isCompactJson(original) && isJson(text) ? layOutJson(text, false) : text;
-    return usesCrlf(original) ? laidOut.replaceAll("\n", "\r\n") : laidOut;
+    return crlf ? laidOut.replaceAll("\n", "\r\n") : laidOut;
   }
   const digits = text.replace(/\s/g, "");
   if (digits.length % 2 || /[^0-9a-f]/i.test(digits)) throw new Error("Hex needs two digits for each byte, such as 00 ff.");

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: MPL-2.0
 // diff: the lines in which two values differ.
 
-const DIFF_CELLS_MAX = 1e6, DIFF_ROWS_MAX = 400, DIFF_CONTEXT = 3, DIFF_LINE_MAX = 2000;
+/** The number of added lines that are shown. Removed and unchanged lines each have the same limit. */
+const DIFF_ROWS_MAX = 200;
+const DIFF_CELLS_MAX = 1e6, DIFF_CONTEXT = 3, DIFF_LINE_MAX = 2000;
 /** The number of characters that are shown on each side of a change within a line. */
 const DIFF_LINE_CONTEXT = 120;
 /** In binary data, a string of this many characters begins a line, and a line has at most this many escaped bytes. */
@@ -90,7 +92,7 @@ function binaryLines(data) {
   const lines = [""];
   let escapes = 0;
   // The parts alternate between visible text, which may be empty, and one escape.
-  labelOf(data).split(/(\\x[0-9a-f]{2})/).forEach((part, i) => {
+  escapedOf(data).split(/(\\x[0-9a-f]{2})/).forEach((part, i) => {
     const isEscape = i % 2 === 1;
     if (isEscape ? escapes === DIFF_LINE_ESCAPES : escapes > 0 && part.length >= DIFF_STRING_MIN) {
       lines.push("");
@@ -110,10 +112,11 @@ function binaryLines(data) {
  */
 function comparableLines(before, after) {
   const values = [before, after].flatMap(value => value === null ? [] : [value]);
-  const binary = !values.every(isText), compact = values.every(isCompactJson);
+  const has = (/** @type {string} */ character) => values.some(value => String(value).includes(character));
+  const binary = !values.every(isText) || has("\r") && has("␍"), compact = values.every(isCompactJson);
   if (binary && values.some(hasWords)) return [before, after].map(value => value === null ? [] : binaryLines(value));
   return [before, after].map(value => value === null ? [] :
-    (binary ? textOf(value, "Hex") : compact ? layOutJson(String(value), true) : String(value)).replaceAll("\r", "\\r").split("\n"));
+    (binary ? textOf(value, "Hex") : compact ? layOutJson(String(value), true) : String(value)).replaceAll("\r", "␍").split("\n"));
 }
 
 /**
@@ -127,16 +130,17 @@ function diffView(before, after, ifEqual = "The value is unchanged.") {
   const [a, b] = comparableLines(before, after), lines = diffLines(a, b), partners = partnersOf(lines);
   const changed = (/** @type {string} */ line) => line[0] !== " ";
   const rows = [];
+  /** @type {Record<string, number>} The number of lines with each sign that should be shown. */
+  const counts = { "-": 0, "+": 0, " ": 0 };
   for (let i = 0, skipping = false; i < lines.length; ++i) {
-    if (rows.length === DIFF_ROWS_MAX) {
-      rows.push(html("div", { class: "hint" }, `  ${plural(lines.length - i, "more line")} not shown`));
-      break;
-    }
     const near = lines.slice(Math.max(0, i - DIFF_CONTEXT), i + DIFF_CONTEXT + 1).some(changed);
-    if (near) rows.push(diffRow(lines[i], partners.get(i)));
+    const shown = near && ++counts[lines[i][0]] <= DIFF_ROWS_MAX;
+    if (shown) rows.push(diffRow(lines[i], partners.get(i)));
     else if (!skipping) rows.push(html("div", { class: "hint" }, "  ⋯"));
-    skipping = !near;
+    skipping = !shown;
   }
+  for (const [sign, noun] of [["-", "more removed line"], ["+", "more added line"]])
+    if (counts[sign] > DIFF_ROWS_MAX) rows.push(html("div", { class: "hint" }, `  ${plural(counts[sign] - DIFF_ROWS_MAX, noun)} not shown`));
   if (typeof before === "string" && typeof after === "string" && before.endsWith("\n") !== after.endsWith("\n"))
     rows.push(html("div", { class: "hint" }, `  The final newline is ${after.endsWith("\n") ? "added" : "removed"}.`));
   return html("div", { class: "diff mono", tabindex: 0, role: "group", "aria-label": "Differences" }, ...rows);

@@ -38,7 +38,12 @@ const svg = (tag, attributes = {}, ...children) =>
 function show(id, ...children) {
   const parent = $(id), old = new Set(parent.childNodes);
   const wanted = [...html("div", {}, ...children).childNodes].map(child => {
-    for (const same of old) if (same.isEqualNode(child) && old.delete(same)) return same;
+    for (const same of old) {
+      if (!same.isEqualNode(child)) continue;
+      old.delete(same);
+      if (same instanceof HTMLElement) patch(same, ...child.childNodes);  // Equal nodes can have other handlers.
+      return same;
+    }
     return child;
   });
   old.forEach(child => child.remove());
@@ -68,6 +73,17 @@ function patch(parent, ...children) {
     target.onclick = model.onclick;
     patch(target, ...model.childNodes);
   });
+}
+
+/**
+ * Lets the browser save a value as a file.
+ * @param {string} key A label.
+ * @param {Bytes} value
+ */
+function download(key, value) {
+  const href = URL.createObjectURL(new Blob([bytesOf(value)], { type: "application/octet-stream" }));
+  html("a", { href, download: key.slice(folderOf(key).length, folderOf(key).length + 100) || "value" }).click();
+  setTimeout(() => URL.revokeObjectURL(href), 60_000);
 }
 
 /** @param {string} text Commands are between backticks. */

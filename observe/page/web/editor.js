@@ -43,10 +43,11 @@ function chosenExpiry({ found, ttl_ms, lease }) {
 }
 
 class Editor {
-  #writes;
-  #onWrite;
+  /** It is called after each successful write. */
+  onWrite = () => {};
+  #permissions;
   #reading = new Latest();
-  #history = new KeyHistory();
+  #history = new KeyHistory(value => this.#restore(value));
   #key = "";
   /** @type {KeyReply | null} The state of the key on which the next write depends. */
   #stored = null;
@@ -56,19 +57,23 @@ class Editor {
   #form = "Text";
   /** The expiry that the user has selected. While it is empty, the key keeps whichever expiry it has. */
   #expiry = "";
-  /** @type {Map<string, {stored: KeyReply, text: string, draft: Bytes, form: ValueForm, expiry: string, ttl: string}>} Unsaved edits of other keys. */
-  #unsaved = new Map();
-
+  /** Whether the text area has only the start of a large value, which must never become a draft. */
+  #partial = false;
   /**
-   * @param {boolean} writes
-   * @param {() => void} onWrite
+   * @type {Map<string, {stored: KeyReply, text: string, draft: Bytes, form: ValueForm, ending: string, expiry: string, ttl: string}>}
+   * Unsaved edits of other keys.
    */
-  constructor(writes, onWrite) {
-    this.#writes = writes;
-    this.#onWrite = onWrite;
+  #unsaved = new Map();
+  /** @type {Set<string>} The keys with a write in progress. They cannot be edited meanwhile. */
+  #pending = new Set();
+
+  /** @param {UserPermissions} permissions */
+  constructor(permissions) {
+    this.#permissions = permissions;
     $("set").onclick = guarded(() => this.#save());
     $("delete").onclick = guarded(() => this.#delete());
-    $("download").onclick = () => this.#download();
+    $("download").onclick = () => download(this.#key, this.#stored?.value ?? "");
+    $("value").onpaste = event => this.#pasting(event.clipboardData?.getData("text/plain") ?? "");
     $("value").oninput = () => this.#showReadable();
     $("reload").onclick = guarded(async () => {
       if (!this.#edited() || await confirmed("Discard your edit?", "Discard", ["The editor then shows the stored value."])) await this.#load();
@@ -77,14 +82,22 @@ class Editor {
       this.#expiry = control("expiry").value;
       $("ttl").hidden = this.#expiry !== "ttl";
     };
-    addEventListener("beforeunload", event => { if (this.#edited() || this.#unsaved.size) event.preventDefault(); });
+    addEventListener("beforeunload", event => { if (this.unsavedKeys().length) event.preventDefault(); });
+  }
+
+  unsavedKeys() { return [...this.#unsaved.keys(), ...this.#edited() ? [this.#key] : []]; }
+
+  discardAll() {
+    this.#stored = null;
+    this.#unsaved.clear();
   }
 
   /** @param {string} key A label, or empty to close the editor. */
   open(key) {
     if (this.#stored && this.#edited())
       this.#unsaved.set(this.#key, {
-        stored: this.#stored, text: control("value").value, draft: this.#draft, form: this.#form, expiry: this.#expiry, ttl: control("ttl").value,
+        stored: this.#stored, text: control("value").value, draft: this.#draft, form: this.#form, ending: control("ending").value,
+        expiry: this.#expiry, ttl: control("ttl").value,
       });
     this.#key = key;
     this.#stored = null;
@@ -97,23 +110,37 @@ class Editor {
       this.#unsaved.delete(key);
       this.#expiry = unsaved.expiry;
       control("ttl").value = unsaved.ttl;
+      this.#partial = false;
       this.#describe(unsaved.stored);
       this.#showAs(unsaved.form, unsaved.draft);
       control("value").value = unsaved.text;
+      control("ending").value = unsaved.ending;
       this.#showReadable();
       show("value-note", "This is your unsaved edit. Reload discards it.");
     } else if (key) this.#load();
+    this.#showProgress();
+  }
+
+  #showProgress() {
+    $("editor").inert = $("past").inert = this.#pending.has(this.#key);
+    show("progress", ...$("editor").inert ? ["The write is in progress …"] : []);
+    const links = [...this.#unsaved.keys()].flatMap(key => [" ", html("a", { class: "mono", href: addressOfKey(key) }, shortened(key, 80))]);
+    show("drafts", ...links.length ? ["Unsaved edits:", ...links] : []);
   }
 
   /** @returns {Promise<KeyReply>} */
-  #read() { return call({ op: "GET", key: keyOf(this.#key), with_ttl: true }, this.#reading.renew()); }
+  async #read() {
+    const key = keyOf(this.#key), signal = this.#reading.renew();
+    await this.#permissions.known().finally(() => signal.throwIfAborted());
+    return call({ op: "GET", key, with_ttl: true }, signal);
+  }
 
   async #load() {
     try {
       this.#showStored(await this.#read());
       show("key-problem");
     } catch (error) {
-      if (!wasCancelled(error)) show("key-problem", problem(error));
+      if (!wasCancelled(error)) show("key-problem", problem(error), this.#stored ? "" : html("button", { onclick: () => this.#load() }, "Reload"));
     }
   }
 
@@ -124,21 +151,22 @@ class Editor {
   #showStored(stored) {
     const value = stored.value ?? "", shown = isEditable(value) ? value : startOf(value, SHOWN_BYTES);
     this.#expiry = "";
+    this.#partial = !isEditable(value);
     this.#describe(stored);
     this.#showAs(formOf(shown), shown);
   }
 
   /** @param {KeyReply} stored */
   #describe(stored) {
-    const { found, value, revision, ttl_ms, lease } = this.#stored = stored, editable = isEditable(value ?? "");
+    const { found, value, revision, ttl_ms, lease } = this.#stored = stored, editable = !this.#partial, { writes } = this.#permissions;
     $("editor").hidden = $("past").hidden = false;
     control("delete").disabled = control("download").disabled = !found;
     control("set").disabled = !editable;
-    control("value").readOnly = !this.#writes || !editable;
+    control("value").readOnly = !writes || !editable;
     show("value-note", editable ? "" : "The value is too large to edit here, so only its start is shown. Download contains all of it.");
-    $("revision").replaceChildren(...!found ? [`There is no such key.${this.#writes ? " Saving creates it." : ""}`] : [
+    $("revision").replaceChildren(...!found ? [`There is no such key.${writes ? " Saving creates it." : ""}`] : [
       hint(`Revision ${revision}`), hint(sizeText(byteCount(value ?? ""))),
-      ...ttl_ms ? [hint("Expires in ", countdown(ttl_ms))] : [], ...lease ? [leaseLink(lease, `Lease ${lease}`)] : []]);
+      ...ttl_ms ? [hint("Expires in ", keyCountdown(this.#key, ttl_ms))] : [], ...lease ? [leaseLink(lease, `Lease ${lease}`)] : []]);
     const choices = [...ttl_ms ? [["keep", lease ? "Keep the lease" : "Keep the TTL"]] : [], ["never", "No expiry"], ["ttl", "TTL in seconds"]];
     $("expiry").replaceChildren(...choices.map(([choice, text]) => html("option", { value: choice }, text)));
     if (choices.some(([choice]) => choice === this.#expiry)) control("expiry").value = this.#expiry;
@@ -149,13 +177,35 @@ class Editor {
     const stored = this.#stored?.value ?? "";
     if (!this.#stored || control("value").readOnly) return false;
     if (control("expiry").value !== (this.#stored.ttl_ms ? "keep" : "never")) return true;
-    return control("value").value !== textOf(this.#draft, this.#form) || JSON.stringify(this.#draft) !== JSON.stringify(stored);
+    try {
+      return JSON.stringify(this.#typed()) !== JSON.stringify(stored);
+    } catch {
+      return true;  // The text is not valid hex.
+    }
+  }
+
+  get #crlf() { return control("ending").value === "CRLF"; }
+
+  #showsDraft() {
+    const text = control("value").value;
+    return text === textOf(this.#draft, this.#form) && (this.#crlf === usesCrlf(this.#draft) || !text.includes("\n"));
   }
 
   /** Returns the value in the text area. */
-  #typed() {
-    const text = control("value").value;
-    return text === textOf(this.#draft, this.#form) ? this.#draft : dataOf(text, this.#form, this.#draft);
+  #typed() { return this.#showsDraft() ? this.#draft : dataOf(control("value").value, this.#form, this.#draft, this.#crlf); }
+
+  /**
+   * A text area forgets the line endings of pasted text. They become those of the value, unless other lines remain.
+   * @param {string} pasted
+   */
+  #pasting(pasted) {
+    const { value, selectionStart, selectionEnd, readOnly } = control("value");
+    if (readOnly || this.#form === "Hex" || !/[\r\n]/.test(pasted)) return;
+    const ending = usesCrlf(pasted) ? "CRLF" : pasted.includes("\r") ? "mixed" : "LF";
+    const rest = value.slice(0, selectionStart ?? 0) + value.slice(selectionEnd ?? 0);
+    if (ending !== "mixed" && !rest.includes("\n")) control("ending").value = ending;
+    if (ending !== control("ending").value)
+      notice(`The pasted text has ${ending} line endings, but they will be saved as ${control("ending").value}. Hex can store any bytes.`);
   }
 
   /**
@@ -165,6 +215,8 @@ class Editor {
   #showAs(form, data) {
     control("value").value = textOf(data, form);
     [this.#draft, this.#form] = [data, form];
+    control("ending").value = usesCrlf(data) ? "CRLF" : "LF";
+    $("ending").hidden = form === "Hex";
     patch($("forms"), ...segments(["Text", "JSON", "Hex"], form, other => this.#switchTo(other)));
     this.#showReadable();
   }
@@ -193,7 +245,14 @@ class Editor {
     if (!this.#stored) return;
     const value = this.#typed(), [expiry, effect] = chosenExpiry(this.#stored);
     const warnings = this.#form === "JSON" && !isJson(value) ? [html("p", { class: "banner impaired" }, "The new value is not valid JSON.")] : [];
-    await this.#write("Save", { op: "SET", value, ...expiry }, [...warnings, diffView(this.#stored.value, value), effect]);
+    await this.#write("Save", { op: "SET", value, ...expiry }, [...warnings, ...boundedDiff(this.#stored.value, value), effect]);
+  }
+
+  /** @param {Bytes} value An earlier value of the key. */
+  async #restore(value) {
+    if (!this.#stored) return;
+    const [expiry, effect] = chosenExpiry(this.#stored), loss = this.#edited() ? ["Your unsaved edit is discarded."] : [];
+    await this.#write("Restore", { op: "SET", value, ...expiry }, [...boundedDiff(this.#stored.value, value), effect, ...loss]);
   }
 
   async #delete() {
@@ -207,13 +266,31 @@ class Editor {
    */
   async #write(verb, request, consequences) {
     const key = this.#key, seen = /** @type {KeyReply} */ (this.#stored);
-    const safety = html("p", { class: "hint" }, "Nothing changes if somebody else has written the key since you opened it.");
+    const safety = html("p", { class: "hint" }, "Nothing changes if the key has been written since you opened it.");
     if (!await confirmed(`${verb} ${shortened(key, 80)}?`, verb, [...consequences, safety], request.op === "DELETE")) return;
+    this.#pending.add(key);
+    show("key-problem");
+    this.#showProgress();
+    try {
+      await this.#send(key, request, seen);
+    } finally {
+      this.#pending.delete(key);
+      this.#showProgress();
+    }
+  }
+
+  /**
+   * The user may open another key before the reply arrives.
+   * @param {string} key
+   * @param {Record<string, unknown>} request
+   * @param {KeyReply} seen
+   */
+  async #send(key, request, seen) {
     try {
       notice(`Done, at revision ${(await call({ ...request, key: keyOf(key), if_revision: seen.revision })).revision}.`);
     } catch (error) {
-      if (key !== this.#key) throw error;
-      if (refusedWith(error, "CONDITION_FAILED")) return this.#showConflict(seen);
+      if (key !== this.#key) return notice(`${shortened(key, 80)}: ${messageOf(error)}`);
+      if (refusedWith(error, "CONDITION_FAILED")) return this.#showConflict(seen, request.value ?? null);
       return show("key-problem", problem(error));
     }
     this.#unsaved.delete(key);
@@ -221,26 +298,24 @@ class Editor {
       this.#history.open(key);
       await this.#load();
     }
-    this.#onWrite();
+    this.onWrite();
   }
 
   /**
-   * Keeps the user's text and expiry, and makes the next write depend on the change that is shown.
+   * Keeps the user's edit, and makes the next write depend on the change that is shown.
+   * The writer is unknown: it can be this page, if the reply to an earlier attempt was lost.
    * @param {KeyReply} seen
+   * @param {unknown} wanted The value that the write would have left.
    */
-  async #showConflict(seen) {
-    const stored = await this.#read(), keepsText = !control("value").readOnly;
-    if (keepsText) this.#describe(stored);
-    else this.#showStored(stored);  // The start of a large value must not become a draft.
+  async #showConflict(seen, wanted) {
+    const stored = await this.#read(), edited = this.#edited();
+    if (edited) this.#describe(stored);
+    else this.#showStored(stored);
+    const advice = JSON.stringify(stored.value ?? null) === JSON.stringify(wanted) ?
+      "That is the change that you asked for, so an earlier attempt may have succeeded." :
+      `${edited ? "Your text is still in the editor. " : ""}Repeat the action to overwrite this change, or reload the key.`;
     show("key-problem", html("div", { class: "banner impaired", role: "alert" },
-      html("b", {}, `Nothing was changed: ${stored.found ? "somebody else has written this key" : "the key was deleted or has expired"}.`),
-      ...boundedDiff(seen.value, stored.value), seen.ttl_ms && !stored.ttl_ms ? "The key's earlier TTL or lease no longer applies. " : "",
-      keepsText ? "Your text is still in the editor. " : "", "Repeat the action to overwrite this change, or reload the key."));
-  }
-
-  #download() {
-    const href = URL.createObjectURL(new Blob([bytesOf(this.#stored?.value ?? "")], { type: "application/octet-stream" }));
-    html("a", { href, download: this.#key.slice(folderOf(this.#key).length, folderOf(this.#key).length + 100) || "value" }).click();
-    setTimeout(() => URL.revokeObjectURL(href), 60_000);
+      html("b", {}, `The key ${stored.found ? "has been written" : "was deleted or has expired"} since you opened it.`),
+      ...boundedDiff(seen.value, stored.value), seen.ttl_ms && !stored.ttl_ms ? "The key's earlier TTL or lease no longer applies. " : "", advice));
   }
 }

@@ -2,10 +2,12 @@
 file(READ ${CMAKE_CURRENT_LIST_DIR}/style.css style)
 set(script "")
 # The scripts share one scope. A script runs after those whose names it uses at its top level.
-foreach(name dom dialogs theme format bytes diff server router login cluster actions
+foreach(name dom dialogs theme format bytes diff server router login permissions cluster actions
              chart charts overview pager history editor keys leases
-             timeline recording pictures listing panels player main)
+             timeline recording pictures listing requests panels player main)
     file(READ ${CMAKE_CURRENT_LIST_DIR}/${name}.js part)
+    # The browser needs no JSDoc comments.
+    string(REGEX REPLACE "/\\*\\*[^*]*\\*+([^*/][^*]*\\*+)*/" "" part "${part}")
     string(APPEND script "${part}")
 endforeach()
 file(READ ${CMAKE_CURRENT_LIST_DIR}/index.html html)

@@ -4,8 +4,13 @@
 class KeyHistory {
   #key = "";
   #reading = new Latest();
+  #restore;
 
-  constructor() { $("history").onclick = () => this.#load([]); }
+  /** @param {(value: Bytes) => Promise<void>} restore Writes an earlier value to the open key. */
+  constructor(restore) {
+    this.#restore = restore;
+    $("history").onclick = () => this.#load([]);
+  }
 
   /**
    * Clears the list. The user must ask for the history, because a node may have to read its whole log.
@@ -51,8 +56,32 @@ class KeyHistory {
         ` The size changed from ${plural(older.size, "byte")} to ${plural(change.size, "byte")}.` : "";
       const note = cut ? `Only the first 128 KiB are compared.${sizes}` : older ? "" : "No earlier value is loaded.";
       const ifEqual = cut ? "The values begin alike, but may differ after the compared part." : undefined;
-      entry.append(before === null && after === null ? "" : diffView(before, after, ifEqual), hint(note));
+      entry.append(before === null && after === null ? "" : diffView(before, after, ifEqual), hint(note), after === null ? "" : this.#actions(change));
     }, { once: true });
     return entry;
+  }
+
+  /** @param {KeyChange} change */
+  #actions(change) {
+    const whole = html("div");
+    const showWhole = (/** @type {Bytes} */ value) => whole.replaceChildren(
+      html("pre", { class: "diff", tabindex: 0 }, isText(value) ? String(value) : binaryLines(value).join("\n")));
+    /** @type {(name: string, use: (value: Bytes) => unknown, style?: string) => HTMLElement} */
+    const button = (name, use, style) => html("button", { class: style, onclick: guarded(async () => use(await this.#valueOf(change))) }, name);
+    return html("div", {}, html("p", { class: "row" }, button("Show the whole value", showWhole),
+      button("Download this value", value => download(this.#key, value)), button("Restore …", this.#restore, "writes")), whole);
+  }
+
+  /**
+   * Returns the value without the cut of the list. Throws if the user opens another key meanwhile.
+   * @param {KeyChange} change
+   */
+  async #valueOf({ value, size, revision }) {
+    if (byteCount(value) === size) return value;
+    /** @type {KeyChange | undefined} */
+    const again = (await call({ op: "history", key: keyOf(this.#key), at: revision }, this.#reading.signal)).changes[0];
+    if (again?.revision !== revision) throw new Error(`Revision ${revision} is no longer in the history.`);
+    if (byteCount(again.value) < size) throw new Error("A login provides at most 1 MiB of an earlier value. Use raftbus page for this value.");
+    return again.value;
   }
 }

@@ -4,9 +4,27 @@
 /** A search pauses after this time, and the user decides whether it continues. */
 const SEARCH_MS = 3_000;
 
-/** @param {Expiry} expiry */
-function expiryCell({ ttl_ms, lease }) {
-  return html("span", {}, ...ttl_ms ? [countdown(ttl_ms)] : [], ...lease ? [" ", leaseLink(lease, "lease")] : []);
+/**
+ * Returns a countdown that reads the key's TTL again when it ends, because the TTL may have been renewed.
+ * @param {string} key A label.
+ * @param {number} ms
+ */
+const keyCountdown = (key, ms) => fill(countdown(ms), { "data-expiring": key }, []);
+
+async function refreshEndedCountdowns() {
+  for (; ; await delay(1000))
+    for (const element of document.querySelectorAll("[data-expiring][data-until]")) {
+      if (Number(element.getAttribute("data-until")) > Date.now() || document.hidden || !element.checkVisibility()) continue;
+      const key = element.getAttribute("data-expiring") ?? "";
+      /** @type {KeyReply | null} */
+      const reply = await call({ op: "GET", key: keyOf(key), with_ttl: true }).catch(() => null);
+      element.replaceWith(reply?.ttl_ms != null ? keyCountdown(key, reply.ttl_ms) : !reply ? "unknown" : reply.found ? "never" : "0s (the key is gone)");
+    }
+}
+
+/** @param {KeyRow} row */
+function expiryCell({ key, ttl_ms, lease }) {
+  return html("span", {}, ...ttl_ms ? [keyCountdown(labelOf(key), ttl_ms)] : [], ...lease ? [" ", leaseLink(lease, "lease")] : []);
 }
 
 /** The number of keys in a folder. One step counts at most 10,000 keys. */
@@ -54,6 +72,7 @@ class FolderCount {
 
 /** @implements {View} */
 class KeysView {
+  #permissions;
   #editor;
   #pager = new Pager("keys-pager");
   #listing = new Latest();
@@ -62,12 +81,18 @@ class KeysView {
   #listed = false;
   #key = "";
 
-  /** @param {boolean} writes */
-  constructor(writes) {
-    this.#editor = new Editor(writes, () => this.#list());
+  /**
+   * @param {UserPermissions} permissions
+   * @param {Editor} editor
+   */
+  constructor(permissions, editor) {
+    this.#permissions = permissions;
+    this.#editor = editor;
+    editor.onWrite = () => this.#listed && this.#list();
+    refreshEndedCountdowns();
     $("open").hidden = false;
     $("open").onsubmit = guarded(() => {
-      const label = control("key").value;
+      const label = labelOfTyped(control("key").value);
       control("key").value = "";
       router.go(label.endsWith("/") ? addressOf("keys", { prefix: label }) : addressOfKey(label));
     });
@@ -76,12 +101,17 @@ class KeysView {
       router.go(addressOf("keys", { prefix: control("prefix").value, contains: control("name-part").value }));
     });
     $("new-key").onclick = () => router.go(addressOf("keys", { ...this.#place, create: "1" }));
-    $("create").onsubmit = guarded(() => router.go(addressOfKey(control("new-name").value)));
+    $("create").onsubmit = guarded(async () => {
+      const key = labelOfTyped(control("new-name").value);
+      router.go(addressOfKey(key));
+      if ((await call({ op: "GET", key: keyOf(key) })).found) notice(`${shortened(key, 80)} already exists, so the editor shows its value.`);
+    });
   }
 
   /** @param {URLSearchParams} parameters */
   enter(parameters) {
-    const [prefix, contains, start, key, create] = ["prefix", "contains", "start", "key", "create"].map(name => parameters.get(name) ?? "");
+    const [prefix, contains, key] = ["prefix", "contains", "key"].map(name => labelOfTyped(parameters.get(name) ?? ""));
+    const [start, create] = ["start", "create"].map(name => parameters.get(name) ?? "");
     const sameList = prefix === this.#place.prefix && contains === this.#place.contains;
     this.#listed &&= sameList && start === this.#place.start;
     this.#place = { prefix, contains, start };
@@ -112,6 +142,9 @@ class KeysView {
     this.#drawCrumbs();
     $("keys").setAttribute("aria-busy", "true");
     try {
+      await this.#permissions.known();
+      if (!this.#permissions.covers(prefix)) await this.#permissions.learn(prefix);
+      signal.throwIfAborted();
       const request = { op: "list", prefix: keyOf(prefix), contains: keyOf(contains) }, began = Date.now();
       /** @type {Listing} */
       let page = { rows: [], examined: 0, next: keyOf(start) };
@@ -123,11 +156,17 @@ class KeysView {
       this.#drawPage(page, signal);
     } catch (error) {
       if (signal.aborted) return;
-      const denied = messageOf(error).startsWith("Permission denied");
-      $("keys").replaceChildren(problem(error), denied ? hint("Enter a prefix that your role may read.") : "");
+      $("keys").replaceChildren(...refusedWith(error, "UNAUTHORIZED") ? this.#readablePrefixes() : [problem(error)]);
       patch($("keys-pager"));
     }
     $("keys").removeAttribute("aria-busy");
+  }
+
+  #readablePrefixes() {
+    const rows = this.#permissions.prefixes.filter(Boolean).map(prefix =>
+      ({ cells: [html("a", { class: "mono folder", href: addressOf("keys", { prefix }) }, prefix)] }));
+    return [html("p", { class: "hint" }, "Your role may not list all of these keys. Enter a prefix that your role may read."),
+      rows.length ? table([["Known prefixes of your role"]], rows, "records") : ""];
   }
 
   #drawCrumbs() {
@@ -141,7 +180,7 @@ class KeysView {
    * @param {AbortSignal} signal
    */
   #drawPage({ rows, examined, next }, signal) {
-    const { prefix, contains, start } = this.#place, depth = folderOf(labelOf(keyOf(prefix))).length;
+    const { prefix, contains, start } = this.#place, depth = folderOf(prefix).length;
     /** @type {FolderCount[]} */
     const counts = [];
     const records = rows.map(row => {
@@ -155,7 +194,8 @@ class KeysView {
       return { cells: [link, html("span", { class: "mono" }, previewOf(row.preview ?? "")), row.size == null ? "–" : sizeText(row.size), expiryCell(row), String(row.revision)] };
     });
     const columns = [["Name"], ["Value", "preview"], ["Size", "number"], ["Expires in", "expiry"], ["Revision", "number extra"]];
-    const nothing = contains ? `No match${next === null ? "" : " so far"}.` : prefix || start ? "No key has this prefix." : "The store has no keys.";
+    const nothing = contains ? `No match${next === null ? "" : " so far"}.` :
+      start ? "There are no further keys." : prefix ? "No key has this prefix." : "The store has no keys.";
     $("keys").replaceChildren(rows.length ? table(columns, records, "records") : html("p", { class: "empty" }, nothing));
     this.#markOpenKey();
 

@@ -6,20 +6,49 @@ const LOCK_PREFIX = "lock/", LEASES_EVERY_MS = 2_000;
 /** @type {(lease: string, text: string) => HTMLElement} */
 const leaseLink = (lease, text) => html("a", { href: addressOf("leases", { lease }), title: `Lease ${lease}` }, text);
 
+/**
+ * Returns a lease ID as etcdctl prints it.
+ * @param {string} lease
+ */
+const leaseHex = lease => BigInt(lease).toString(16).padStart(16, "0");
+
+/**
+ * Returns the decimal form of an ID. An ID with a letter or a leading zero is hex.
+ * @param {string} text
+ */
+const decimalLease = text => /^(0x)?[0-9a-f]{1,16}$/i.test(text) && /^0|[a-f]/i.test(text) ? String(BigInt(`0x${text.replace(/^0x/i, "")}`)) : text;
+
+/**
+ * Returns the value of a contender's key, or its lease if the value is empty.
+ * @param {{preview?: Bytes, lease?: string | null}} row
+ */
+const contenderName = ({ preview, lease }) => previewOf(preview ?? "") || (lease ? `lease ${leaseHex(lease)}` : "unnamed");
+
 /** @implements {View} */
 class LeasesView {
-  #writes;
+  #permissions;
   #reading = new Latest();
   #pagers = { locks: new Pager("locks-pager"), leases: new Pager("leases-pager") };
   /** The starts of the pages of locks, of leases and of the selected lease's keys; and that lease. */
   #place = { locks: "", after: "", start: "", lease: "" };
 
-  /** @param {boolean} writes */
-  constructor(writes) { this.#writes = writes; }
+  /** @param {UserPermissions} permissions */
+  constructor(permissions) {
+    this.#permissions = permissions;
+    $("scope").onsubmit = guarded(async () => {
+      const name = labelOfTyped(control("scope-prefix").value);
+      if (!await permissions.learn(name)) throw new Error(`Your role may not read the prefix ${shortened(name, 80)}.`);
+      control("scope-prefix").value = "";
+      if (router.current === "leases") this.#poll();
+    });
+  }
+
+  get #writes() { return this.#permissions.writes; }
 
   /** @param {URLSearchParams} parameters */
   enter(parameters) {
-    const [locks, after, start, lease] = ["locks", "after", "start", "lease"].map(name => parameters.get(name) ?? "");
+    const [locks, after, start] = ["locks", "after", "start"].map(name => parameters.get(name) ?? "");
+    const lease = decimalLease(parameters.get("lease") ?? "");
     if (lease !== this.#place.lease) patch($("lease"));
     this.#place = { locks, after, start, lease };
     $("lease").hidden = !lease;
@@ -33,7 +62,7 @@ class LeasesView {
     const signal = this.#reading.renew();
     /** @type {(id: string, read: () => Promise<Child[]>) => Promise<void>} */
     const refresh = async (id, read) => {
-      const parts = await read().catch(error => [problem(error)]);
+      const parts = await this.#permissions.known().then(read).catch(error => [problem(error)]);
       if (!signal.aborted) patch($(id), ...parts);
     };
     for (; !signal.aborted; await delay(LEASES_EVERY_MS)) {
@@ -55,17 +84,27 @@ class LeasesView {
 
   /** @param {AbortSignal} signal */
   async #locks(signal) {
-    /** @type {Listing<KeyRow>} */
-    const { rows, next } = await call({ op: "list", prefix: LOCK_PREFIX, flat: true, start: keyOf(this.#place.locks) }, signal);
-    this.#pagers.locks.draw([], this.#place.locks, next === null ? null : labelOf(next), locks => this.#address({ locks }));
-    if (!rows.length) return [html("p", { class: "empty" }, "No lock is held.")];
-    const columns = [["Lock"], ["Holder"], ["Expires in", "expiry"], ...this.#writes ? [["Action", "action"]] : []];
-    return [table(columns, rows.map(row => {
-      const key = labelOf(row.key), holder = previewOf(row.preview ?? "");
-      return { cells: [html("a", { class: "mono", href: addressOfKey(key) }, shortened(key.slice(LOCK_PREFIX.length), 300) || key),
-        html("span", { class: "mono", title: holder }, holder), row.ttl_ms === null ? "never" : expiryCell(row),
-        this.#button("Release …", () => this.#release(key))].slice(0, columns.length) };
-    }), "records")];
+    const { prefixes, readsAll } = this.#permissions;
+    $("scope").hidden = readsAll;
+    show("scope-note", `Your role may read only some prefixes. Locks and keys are shown for: ${prefixes.join(", ") || "none yet"}.`);
+    /** @type {{locks: LockRow[], next: Bytes | null, complete: boolean}} */
+    const { locks, next, complete } = await call({ op: "locks", prefixes: prefixes.map(keyOf), start: keyOf(this.#place.locks) }, signal);
+    this.#pagers.locks.draw(complete ? [] : ["Not all leases could be searched, so queued locks outside lock/ may be missing."],
+      this.#place.locks, next === null ? null : labelOf(next), start => this.#address({ locks: start }));
+    if (!locks.length) return [html("p", { class: "empty" }, complete && readsAll && !this.#place.locks ? "No lock is held." : "No lock was found.")];
+    const columns = [["Lock"], ["Holder"], ["Waiters"], ["Expires in", "expiry"], ...this.#writes ? [["Action", "action"]] : []];
+    return [table(columns, locks.map(lock => ({ cells: this.#lockCells(lock).slice(0, columns.length) })), "records")];
+  }
+
+  /** @param {LockRow} lock */
+  #lockCells({ name, queued, contenders: [holder, ...waiters], more }) {
+    const label = labelOf(name), shown = label.startsWith(LOCK_PREFIX) && !queued ? label.slice(LOCK_PREFIX.length) || label : label;
+    /** @type {(row: KeyRow) => HTMLElement} */
+    const link = row => html("a", { class: "mono", href: addressOfKey(labelOf(row.key)) }, contenderName(row));
+    const queue = html("div", {}, ...waiters.map(row => html("div", {}, link(row))), more ? hint("and more") : waiters.length ? "" : hint("none"));
+    return [html("a", { class: "mono", href: queued ? addressOf("keys", { prefix: label }) : addressOfKey(label) }, shortened(shown, 300)),
+      link(holder), queued ? queue : hint("not recorded"), holder.ttl_ms === null ? "never" : expiryCell(holder),
+      this.#button("Release …", () => this.#release(label, labelOf(holder.key)))];
   }
 
   /** @param {AbortSignal} signal */
@@ -74,11 +113,11 @@ class LeasesView {
     const { leases, more } = await call({ op: "LEASES", after: this.#place.after || undefined }, signal);
     this.#pagers.leases.draw([], this.#place.after, more ? leases[leases.length - 1].lease : null, after => this.#address({ after }));
     if (!leases.length) return [html("p", { class: "empty" }, "No lease is visible to you.")];
-    const columns = [["Lease"], ["Owner", "extra"], ["Keys", "number"], ["TTL", "number extra"], ["Expires in", "expiry"], ...this.#writes ? [["Action", "action"]] : []];
+    const columns = [["Lease"], ["In hex", "extra"], ["Owner", "extra"], ["Keys", "number"], ["TTL", "number extra"], ["Expires in", "expiry"], ...this.#writes ? [["Action", "action"]] : []];
     return [table(columns, leases.map(row => ({
       current: row.lease === this.#place.lease,
-      cells: [html("a", { class: "mono", href: this.#address({ lease: row.lease, start: "" }) }, row.lease), row.owner ?? "–", figure(row.keys),
-        durationText(row.ttl_ms), countdown(row.left_ms), this.#button("Revoke …", () => this.#revoke(row))].slice(0, columns.length),
+      cells: [html("a", { class: "mono", href: this.#address({ lease: row.lease, start: "" }) }, row.lease), html("span", { class: "mono" }, leaseHex(row.lease)),
+        row.owner ?? "–", figure(row.keys), durationText(row.ttl_ms), countdown(row.left_ms), this.#button("Revoke …", () => this.#revoke(row))].slice(0, columns.length),
     })), "records")];
   }
 
@@ -93,10 +132,10 @@ class LeasesView {
     const facts = html("p", { class: "row" }, hint(`The lease has ${plural(row.keys, "key")} and a TTL of ${durationText(row.ttl_ms)}. `,
       "It expires in ", countdown(row.left_ms), "."), this.#button("Revoke …", () => this.#revoke(row)));
     try {
-      /** @type {{keys?: Bytes[], more: boolean}} */
-      const { keys = [], more } = await call({ op: "LEASES", lease, start: keyOf(start) }, signal), labels = keys.map(labelOf);
+      const { labels, more } = await this.#keysOf(lease, start, signal);
       const links = labels.map(key => ({ cells: [html("a", { class: "mono", href: addressOfKey(key) }, shortened(key, 300))] }));
       return [title, facts, links.length ? table([["Key"]], links, "records") : "",
+        !start && !more && labels.length < row.keys && !this.#permissions.readsAll ? hint("The other keys are outside the prefixes that are shown.") : "",
         more ? html("p", {}, html("a", { class: "button", href: this.#address({ start: `${labels.at(-1)}\\x00` }) }, "Next keys")) : ""];
     } catch (error) {
       return [title, facts, problem(error)];
@@ -104,14 +143,32 @@ class LeasesView {
   }
 
   /**
-   * A holder renews its lock by writing the key, so the condition is the value and not the revision.
-   * @param {string} label
+   * Returns a page of a lease's keys, among the readable prefixes.
+   * @param {string} lease
+   * @param {string} start
+   * @param {AbortSignal} signal
    */
-  async #release(label) {
+  async #keysOf(lease, start, signal) {
+    const { prefixes } = this.#permissions, labels = [];
+    for (const prefix of prefixes.slice(Math.max(0, prefixes.findIndex(each => start.startsWith(each))))) {
+      /** @type {{keys?: Bytes[], more: boolean}} */
+      const { keys = [], more } = await call({ op: "LEASES", lease, prefix: keyOf(prefix), start: keyOf(start.startsWith(prefix) ? start : prefix) }, signal);
+      labels.push(...keys.map(labelOf));
+      if (more) return { labels, more };
+    }
+    return { labels, more: false };
+  }
+
+  /**
+   * A holder renews its lock by writing the key, so the condition is the value and not the revision.
+   * @param {string} name
+   * @param {string} label The holder's key.
+   */
+  async #release(name, label) {
     /** @type {KeyReply} */
-    const { value } = await call({ op: "GET", key: keyOf(label) });
-    if (value === null) return notice("The lock is no longer held.");
-    if (!await confirmed(`Release ${shortened(label, 80)}?`, "Release", [html("p", {}, "The holder is ", html("code", {}, shortened(previewOf(value), 300)), "."),
+    const { value, lease } = await call({ op: "GET", key: keyOf(label), with_ttl: true });
+    if (value === null) return notice("Nothing was changed: that client no longer holds the lock.");
+    if (!await confirmed(`Release ${shortened(name, 80)}?`, "Release", [html("p", {}, "The holder is ", html("code", {}, shortened(contenderName({ preview: value, lease }), 300)), "."),
       "Another client can then acquire the lock, while the holder may still be working."])) return;
     try {
       notice(`Done, at revision ${(await call({ op: "DELETE", key: keyOf(label), if_value: value })).revision}.`);

@@ -7,15 +7,39 @@ const KEY_FILE_BYTES_MAX = 1 << 20;
 async function redeemTicket() {
   const ticket = location.hash.slice(1);
   if (!ticket || ticket.startsWith("/")) return;
-  history.replaceState(null, "", location.pathname);
+  history.replaceState(null, "", location.pathname + (sessionStorage.address ?? ""));
+  sessionStorage.removeItem("address");
   sessionStorage.token = await post("enter", "", ticket).catch(() => sessionStorage.token ?? "");
 }
 
-/** Shows the login form, and resolves when the node has accepted a key file. */
-function logIn() {
+/** Only tabs of this browser that show the same origin can use this channel. */
+const otherTabs = new BroadcastChannel("token");
+
+/** Lets in the further tabs that the user opens from this one. */
+function shareToken() {
+  otherTabs.onmessage = ({ data }) => {
+    if (data.wanted) otherTabs.postMessage({ token: sessionStorage.token });
+  };
+}
+
+/** Reloads the page if another tab has a token that the server accepts. */
+function borrowToken() {
+  otherTabs.onmessage = async ({ data: { token } }) => {
+    if (!token || !await send("offer", {}, token).catch(() => null)) return;
+    sessionStorage.token = token;
+    location.reload();
+  };
+  otherTabs.postMessage({ wanted: true });
+}
+
+/**
+ * Shows the login form, and resolves when the node has accepted a key file.
+ * @param {string} reason
+ */
+function logIn(reason) {
   router.close("login");
   $("login").hidden = false;
-  show("login-reason", ...sessionStorage.token ? ["Your session has ended. Log in again."] : []);
+  show("login-reason", ...reason ? [reason] : []);
   sessionStorage.clear();
   return new Promise(resolve => {
     const submit = async (/** @type {string} */ keyFile) => {
@@ -58,8 +82,9 @@ async function obtainOffer() {
     try {
       return await (await send("offer")).json();
     } catch (error) {
+      if (refusedWith(error, 403)) borrowToken();
       if (!refusedWith(error, 401)) throw error;
     }
-    await logIn();
+    await logIn(sessionStorage.token ? "Your session has ended. Log in again." : "");
   }
 }

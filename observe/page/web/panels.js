@@ -31,14 +31,21 @@ function drawStory(story, goTo) {
 function messageRow(message, chosen, choose, depth = 0, count = 1) {
   const route = message.mark ? message.from :
     crosses(message) ? `n${nodeOf(message.from)} → n${nodeOf(message.to)}` : `${message.from} → ${message.to.split(".")[1]}`;
-  return listRow({ onclick: () => choose(message), "aria-current": message === chosen, "data-id": message.id, style: `padding-left: ${4 + 12 * depth}px` },
+  return listRow({ onclick: () => choose(message), "aria-current": message === chosen, "data-id": message.id,
+    title: message.type + detailsOf(message), class: message.error ? "failed" : undefined, style: `padding-left: ${4 + 12 * depth}px` },
     html("time", {}, timeText(message.at)), `${route} `, html("b", {}, message.type), count > 1 ? ` (${figure(count)} times)` : "", detailsOf(message));
 }
 
-function drawCauses(tree, chosen, choose) {
-  show("cause-hint", !chosen ? "Choose a message." : "Each message caused the one below it; effects are indented. " +
-    (tree[0].message.cause ? "The cause of the first one is not shown." : "A timer, a client or a connection triggered the first message."));
+function drawCauses(timeline, chosen, choose) {
+  const path = chosen?.mark ? timeline.pathOf(chosen) : [], tree = path.length || !chosen ? path : timeline.treeOf(chosen);
+  show("cause-hint", !chosen ? "Choose a request or a message." :
+    path.length ? "This is the path of the request, in the order of time. The lines after the reply did not delay it." :
+      "Each message caused the one below it; effects are indented. " +
+      (tree[0].message.cause ? "The cause of the first one is not shown." : "A timer, a client or a connection triggered the first message."));
   show("causes", ...tree.map(({ message, depth }) => messageRow(message, chosen, choose, depth)));
+}
+
+function scrollToChosenCause() {
   const row = $("causes").querySelector("[aria-current=true]");
   if (row) $("causes").scrollTop = row.offsetTop - $("causes").offsetTop - 200;
 }

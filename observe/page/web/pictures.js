@@ -14,10 +14,11 @@ class Ring {
     this.#radius = 58 * scale;
     this.#places = new Map(nodes.map(({ node }, i) =>
       [node, [210 + reach * Math.sin(2 * Math.PI * i / count), (count === 3 ? 230 : 190) - reach * Math.cos(2 * Math.PI * i / count)]]));
-    const apart = node => isGone(node) || findings.some(each => each.kind === "cut-link" && each.node === node.node);
+    const has = (node, kind) => findings.some(each => each.kind === kind && each.node === node.node);
+    const alone = node => isGone(node) || has(node, "isolated");
     show("chords", ...nodes.flatMap((a, i) => nodes.slice(0, i).map(b => {
       const [x1, y1] = this.#places.get(a.node), [x2, y2] = this.#places.get(b.node);
-      return svg("line", { x1, y1, x2, y2, class: apart(a) !== apart(b) || isGone(a) ? "down" : "" });
+      return svg("line", { x1, y1, x2, y2, class: has(a, "cut-link") !== has(b, "cut-link") || alone(a) || alone(b) ? "down" : "" });
     })));
     show("circles", ...nodes.map(node => {
       const facts = isGone(node) ? [] : Object.entries({ term: node.term, commit: node.commit, lag: lagOf(node, nodes), syncing: node.disk_age > 0.02 ? diskAgeOf(node) : null })

@@ -3,12 +3,14 @@
 
 /** @type {Record<string, (message: RaftMessage) => boolean>} */
 const FILTERS = {
-  peers: message => !!message.mark || crosses(message) && kindOf(message) !== "beats",
+  peers: message => crosses(message) && kindOf(message) !== "beats",
   votes: message => kindOf(message) === "votes" || message.type === "Lead",
   all: () => true,
 };
 // A message takes a fraction of a millisecond, so its flight is drawn much longer.
 const FLIGHT_MS = 400;
+const LATE_EVENTS_US = 10e6;
+const TIME_GONE = "That time is gone, because the web UI keeps only the last minute.";
 
 /** @implements {View} */
 class Player {
@@ -16,8 +18,8 @@ class Player {
   #live = new Timeline();
   /** @type {Timeline | null} A recording that is shown instead. */
   #file = null;
-  /** @type {Frame[]} Frames that came while the past was shown. */
-  #held = [];
+  /** @type {Timeline | null} While the past is shown: a copy of the live timeline, which goes on meanwhile. */
+  #past = null;
   /** @type {"follows" | "plays" | "paused"} */
   #mode = "follows";
   #at = 0;
@@ -32,14 +34,17 @@ class Player {
   constructor(cluster) {
     this.#cluster = cluster;
     cluster.onChange(frames => this.#add(frames));
-    $("play").onclick = () => this.#go(this.#mode === "paused" ? "plays" : "paused", this.#shownAt);
+    $("play").onclick = () => {
+      const rewinds = this.#file && this.#at >= this.#file.end;
+      this.#go(this.#mode === "paused" ? "plays" : "paused", rewinds ? this.#timeline.begin : this.#shownAt);
+    };
     $("now").onclick = () => this.#follow();
     $("back").onclick = () => this.#step(-1);
     $("forward").onclick = () => this.#step(1);
     $("speed").onchange = () => this.#go("plays", this.#at);
     $("slider").oninput = () => this.#ready &&
       this.#goTo(this.#timeline.begin + (this.#timeline.end - this.#timeline.begin) * +control("slider").value / +control("slider").max);
-    $("filter").onchange = () => this.#draw();
+    $("filter").onchange = $("request-search").oninput = () => this.#draw();
     addEventListener("resize", () => this.#draw());
     addEventListener("keydown", ({ key, altKey, target }) => {
       const way = { ArrowLeft: -1, ArrowRight: 1 }[key];
@@ -48,7 +53,7 @@ class Player {
     });
   }
 
-  get #timeline() { return this.#file ?? this.#live; }
+  get #timeline() { return this.#file ?? this.#past ?? this.#live; }
   get #ready() { return this.#timeline.frames.length > 0; }
   // While the view follows the cluster, only the flights are a frame behind.
   get #shownAt() { return this.#mode === "follows" && this.#ready ? this.#live.end : this.#at; }
@@ -71,26 +76,32 @@ class Player {
   /** @param {Frame[]} frames */
   #add(frames) {
     for (const frame of frames) {
-      this.#held = [...this.#held.slice(-120), frame];
-      if (this.#mode !== "follows") continue;
-      this.#at = this.#ready ? this.#live.end : frame.at;
-      if (this.#cluster.simulated) this.#pace = (frame.at - this.#at) / 5e5;
-      this.#catchUp();
+      if (this.#mode === "follows") {
+        this.#at = this.#ready ? this.#live.end : frame.at;
+        if (this.#cluster.simulated) this.#pace = (frame.at - this.#at) / 5e5;
+      }
+      this.#live.addFrame(frame);
+    }
+    // The nodes' events arrive separately, so some effects of a recent message may have been missing.
+    if (frames.length && this.#chosen && !this.#file && this.#live.end - this.#at < LATE_EVENTS_US) {
+      this.#past = this.#live.copy();
+      drawCauses(this.#past, this.#chosen, this.#choose);
     }
     this.#draw();
   }
 
   /** @type {(at: number, message?: RaftMessage) => void} */
-  #goTo = (at, message) => at < this.#timeline.begin - 1e6 ? notice("That was more than a minute ago.") : this.#go("paused", at, message);
+  #goTo = (at, message) => {
+    const kept = at >= (at > this.#timeline.end && !this.#file ? this.#live : this.#timeline).begin - 1e6;
+    if (kept) this.#go("paused", at, message);
+    else notice(TIME_GONE);
+  };
   /** @param {RaftMessage} message */
   #choose = message => this.#go("paused", message.at, message);
 
-  #catchUp() { for (const frame of this.#held.splice(0)) this.#live.addFrame(frame); }
-
   #follow() {
     if (!this.#cluster.frame) return location.reload();
-    this.#file = null;
-    this.#catchUp();
+    this.#file = this.#past = null;
     control("speed").value = "1";
     this.#go("follows", this.#live.end);
   }
@@ -103,7 +114,9 @@ class Player {
   #go(mode, at, chosen = null) {
     if (!this.#ready) return;
     [this.#mode, this.#at, this.#chosen] = [mode, at, chosen];
-    drawCauses(chosen ? this.#timeline.treeOf(chosen) : [], chosen, this.#choose);
+    if (mode !== "follows" && !this.#file && (!this.#past || at > this.#past.end)) this.#past = this.#live.copy();
+    drawCauses(this.#timeline, chosen, this.#choose);
+    scrollToChosenCause();
     this.#draw();
   }
 
@@ -132,9 +145,10 @@ class Player {
     this.#at = Math.min(this.#at + passed * this.#speed(), this.#timeline.end);
     if (this.#mode === "follows") return this.#fly();
     if (this.#at < this.#timeline.end) return this.#draw();
-    if (this.#file) this.#goTo(this.#at);
-    else if (this.#held.length) this.#catchUp();
-    else this.#follow();
+    if (this.#file) return this.#goTo(this.#at);
+    if (this.#at < this.#live.begin) notice(`${TIME_GONE} The view continues at the present.`);
+    if (this.#at < this.#live.begin || this.#at >= this.#live.end) this.#follow();
+    else this.#past = this.#live.copy();
   };
 
   #speed() { return this.#mode === "follows" ? this.#pace : +control("speed").value; }
@@ -166,16 +180,29 @@ class Player {
     this.#fly();
     drawLogs(nodes);
     drawMembers(nodes);
-    drawStory(timeline.story, this.#goTo);
+    drawStory((this.#file ?? this.#live).story, this.#goTo);
     this.#drawMessages();
   }
 
   #drawMessages() {
-    const { messages, frames } = this.#timeline, wanted = FILTERS[control("filter").value];
-    show("hidden", this.#file ? "" : `${figure(frames.reduce((sum, frame) => sum + frame.not_shown, 0))} not shown`);
-    // A list that moves could not be clicked.
-    if (this.#mode === "follows" && $("messages").matches(":hover, :focus-within")) return;
-    const lines = foldedLines(messages.slice(0, this.#passed()).filter(wanted), 40, this.#chosen);
-    showNewestLast("messages", lines.map(({ message, count }) => messageRow(message, this.#chosen, this.#choose, 0, count)));
+    const { messages, requests, frames, begin } = this.#timeline, wanted = FILTERS[control("filter").value];
+    const lost = frames.reduce((sum, frame) => sum + (frame.not_shown ?? 0), 0);
+    show("hidden", ...lost ? [`${plural(lost, "event")} exceeded the rate limit, so some lines are missing.`] : []);
+    show("requests-note", this.#file ? "The recording's requests." : this.#past ? "The list is paused. Press Now to see new requests." :
+      `Requests since ${timeText(begin)}. The nodes are traced only while the web UI is in use.`);
+    this.#drawList("requests", () => requestRows(requests, this.#chosen, this.#choose));
+    this.#drawList("messages", () => foldedLines(messages.slice(0, this.#passed()).filter(wanted), 40, this.#chosen)
+      .map(({ message, count }) => messageRow(message, this.#chosen, this.#choose, 0, count)));
+  }
+
+  /**
+   * A list that scrolls could not be clicked, so a full list stands still while the user points at it.
+   * @param {string} id
+   * @param {() => HTMLElement[]} rows
+   */
+  #drawList(id, rows) {
+    const list = $(id), held = this.#mode === "follows" && list.matches(":hover, :focus-within") && list.scrollHeight > list.clientHeight;
+    $(`${id}-held`).style.visibility = held ? "visible" : "";
+    if (!held) showNewestLast(id, rows());
   }
 }

@@ -26,8 +26,7 @@ function* msgpackValues(buffer) {
 }
 
 // What follows a mark's text, as fact_words() in observe/trace/draw.cpp has it.
-function factsText(json) {
-  const { protocol, client, user, subject, explanation } = JSON.parse(json);
+function factsText({ protocol, client, user, subject, explanation }) {
   return [subject && `to ${subject}`, protocol === "internal" && "from this node", client && `from ${client}`, user && `user=${user}`,
     protocol === "etcd" && "via etcd", explanation && `"${explanation}"`].filter(Boolean).map(word => ` ${word}`).join("");
 }
@@ -40,16 +39,16 @@ function readRecording(buffer) {
     if (format !== "raftbus-trace" || version > 3) return { events, gaps };
     const address = ([node, actor]) => `n${+node}.${actors[actor]}`;
     const name = ([sender, number]) => number ? `${address(sender)}#${number}` : "";
-    let facts = "";
+    let facts = {};
     for (const value of values) {
       if (!Array.isArray(value)) continue;  // for raftbus replay
       const [node, sequence, at, , kind, actor, other, type, , id, cause, [origin, number], , , text] = value;
       if (type === "Gap") gaps.push(`n${node}: ${text}.`);
       else if (type !== "MarkKeys") {
         const request = number ? `n${+origin}-${number % 2 ** 32}` : "";
-        events.push([+at, kind, address([node, actor]), address(other), name(id), name(cause), text + facts, request]);
-        facts = "";
-      } else if (sequence === 1) facts = factsText(text);
+        events.push([+at, kind, address([node, actor]), address(other), name(id), name(cause), text + factsText(facts), request, facts.error]);
+        facts = {};
+      } else if (sequence === 1) facts = JSON.parse(text);
     }
   } catch {
     gaps.unshift("The file is truncated; the rest cannot be read.");
@@ -57,10 +56,21 @@ function readRecording(buffer) {
   return { events, gaps };
 }
 
+// Leaves out the polls of monitors and their successful replies, as observe/trace/housekeeping.cpp does for the live view.
+function withoutPolls(events) {
+  const polls = new Set();
+  return events.filter(([, kind, , , , , text, request, error]) => {
+    if (kind !== MARK) return true;
+    if (!/^(Status|KeepAlive)\b/.test(text)) return !polls.delete(request) || error;
+    polls.add(request);
+    return false;
+  });
+}
+
 async function timelineOfFile(file) {
   if (file.size > 64 << 20) throw new Error(`${file.name} is larger than 64 MiB. Create a smaller file with raftbus trace read FILE -n 500000 -w PART.`);
   const { events, gaps } = readRecording(await file.arrayBuffer()), timeline = new Timeline();
-  timeline.addEvents(events);
+  timeline.addEvents(withoutPolls(events));
   const { messages } = timeline;
   if (!messages.length) throw new Error(`${file.name} has no messages that this release can read: raftbus trace record -w FILE makes a recording, and a bundle has one inside.`);
   const ids = new Set(messages.flatMap(message => [nodeOf(message.from), nodeOf(message.to)]));

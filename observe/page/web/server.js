@@ -2,6 +2,8 @@
 // server: the connection to the program that serves the page. Must not know: the views.
 
 const SERVER_GONE = "The server of this web UI does not respond.";
+const MAY_BE_APPLIED = "The request may still have been applied.";
+const CHANGING_OPS = ["SET", "DELETE", "REVOKE", "ELECT", "SNAPSHOT", "fault"];
 
 /** An HTTP status other than 200, or a request that the cluster refused. */
 class Refusal extends Error {
@@ -43,11 +45,15 @@ const post = async (path, body, secret) => (await send(path, { method: "POST", b
  * @param {Record<string, unknown>} request
  */
 async function callNow(request) {
-  const reply = await post("call", JSON.stringify(request));
+  const changes = CHANGING_OPS.includes(String(request.op));
+  const reply = await post("call", JSON.stringify(request)).catch(error => {
+    const lost = !(error instanceof Refusal && error.code);
+    throw lost && changes ? new Refusal(`${SERVER_GONE} ${MAY_BE_APPLIED}`) : error;
+  });
   if (reply.ok) return reply;
-  const text = reply.message.replace(/^UNAUTHORIZED: /, "Permission denied: ");
-  const message = reply.error === "UNAUTHORIZED" ? `Permission denied: ${text}` : text[0].toUpperCase() + text.slice(1);
-  throw new Refusal(`${message}.${reply.executed === "unknown" ? " The request may still have been applied." : ""}`, reply.error);
+  const text = reply.message.replace(/^UNAUTHORIZED: /, "");
+  if (changes && reply.executed === "unknown") throw new Refusal(`The outcome is unknown: ${text}. ${MAY_BE_APPLIED}`, reply.error);
+  throw new Refusal(`${reply.error === "UNAUTHORIZED" ? "Permission denied" : "The request failed"}: ${text}.`, reply.error);
 }
 
 /** @type {Promise<unknown>} */

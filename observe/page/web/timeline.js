@@ -77,12 +77,20 @@ function sentenceOf(message) {
 class Timeline {
   frames = [];
   messages = [];  // {at, id, from, to, cause, type, text}, oldest first
+  requests = [];  // the marks with which requests begin, oldest first
   story = [];     // {at, text, message}
   #byId = new Map();
+  #byRequest = new Map();
   #told = new Map();  // when each sentence was last true
 
   get begin() { return this.frames[0].at; }
   get end() { return this.frames.at(-1).at; }
+
+  // The copy stays as it is when this timeline forgets its beginning.
+  copy() {
+    const { frames, messages, requests, story } = this;
+    return Object.assign(new Timeline(), { frames: [...frames], messages: [...messages], requests: [...requests], story: [...story] });
+  }
 
   // Keeps a minute.
   addFrame({ events, news, ...frame }) {
@@ -102,9 +110,10 @@ class Timeline {
   // A message is sent, and then handled; either event may be missing. A restarted node reuses ids.
   addEvents(events) {
     const fresh = [];
-    for (const [at, kind, actor, other, id, cause, text, request = ""] of events) {
+    for (const [at, kind, actor, other, id, cause, text, request = "", error = ""] of events) {
       if (kind === MARK) {
-        fresh.push({ at, id: `${request}@${at}`, from: actor, to: actor, cause, text, request, type: text.split(" ", 1)[0], mark: true });
+        fresh.push({ at, id: `${request}@${at}`, from: actor, to: actor, cause, text, request, error, type: text.split(" ", 1)[0], mark: true });
+        this.#addToRequest(fresh.at(-1));
         continue;
       }
       const known = this.#byId.get(id);
@@ -118,12 +127,24 @@ class Timeline {
     }
     const byTime = (a, b) => a.at - b.at;
     this.messages = this.messages.concat(fresh.sort(byTime)).sort(byTime);
+    this.requests.sort(byTime);
     for (const message of fresh) {
       const text = sentenceOf(message);
       if (!text) continue;
       if (!(message.at - this.#told.get(text) < 2e6)) this.#tell(message.at, text, message);
       this.#told.set(text, message.at);
     }
+  }
+
+  // A failure is listed even if the arrival of its request is missing, because the reply names that request.
+  #addToRequest(mark) {
+    if (!mark.request || !mark.from.endsWith(".gateway")) return;
+    const begun = this.#byRequest.get(mark.request);
+    if (mark.type !== "Reply") {
+      this.#byRequest.set(mark.request, mark);
+      this.requests.push(mark);
+    } else if (begun) begun.reply = mark;
+    else if (mark.error) this.requests.push({ ...mark, type: "Request", text: "Request", reply: mark });
   }
 
   frameAt(at) { return this.frames[Math.max(countUntil(this.frames, at) - 1, 0)]; }
@@ -138,11 +159,27 @@ class Timeline {
     return nodes;
   }
 
+  // Returns the messages around a time, and a function that finds the cause of one of them.
+  #around(from, to) {
+    const near = this.messages.slice(Math.max(countUntil(this.messages, from) - 20_000, 0), countUntil(this.messages, to) + 20_000);
+    return { near, causeOf: ({ cause, at }) => near.findLast(each => each.id === cause && each.at < at + 1e5) };
+  }
+
+  // The messages of the request that a mark belongs to, in order: [{message, depth}]. Empty if that request is unknown.
+  // A batch has the name of only one of its requests, so the path also includes the causes of the reply.
+  pathOf(mark) {
+    const begun = this.requests.findLast(each => each.request === mark.request && each.at <= mark.at);
+    if (!begun) return [];
+    const { near, causeOf } = this.#around(begun.at, begun.reply?.at ?? begun.at);
+    const path = new Set(near.filter(each => each.request === begun.request && each.at >= begun.at - 1e6).slice(0, 200));
+    for (let step = begun.reply, steps = 0; step?.at >= begun.at && steps < 30; step = causeOf(step), ++steps) path.add(step);
+    path.delete(begun);
+    return [begun, ...[...path].sort((a, b) => a.at - b.at)].map(message => ({ message, depth: message.mark ? 0 : 1 }));
+  }
+
   // Its causes, the first one first; it; and its effects: [{message, depth}].
   treeOf(chosen) {
-    const place = this.messages.indexOf(chosen), chain = [chosen];
-    const near = this.messages.slice(Math.max(place - 20_000, 0), place + 20_000);
-    const causeOf = ({ cause, at }) => near.findLast(each => each.id === cause && each.at < at + 1e5);
+    const { near, causeOf } = this.#around(chosen.at, chosen.at), chain = [chosen];
     for (let cause; chain.length < 30 && (cause = causeOf(chain[0]));) chain.unshift(cause);
     const tree = chain.map(message => ({ message, depth: 0 }));
     const descend = (cause, depth) => {
@@ -158,7 +195,8 @@ class Timeline {
   #keep(wanted) {
     this.frames = this.frames.filter(wanted);
     this.messages = this.messages.filter(wanted);
-    for (const [id, message] of this.#byId) if (!wanted(message)) this.#byId.delete(id);
+    this.requests = this.requests.filter(wanted);
+    for (const index of [this.#byId, this.#byRequest]) for (const [id, message] of index) if (!wanted(message)) index.delete(id);
     for (const [text, at] of this.#told) if (!wanted({ at })) this.#told.delete(text);
   }
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// The data that the server sends. observe/page/{feed,trends,listing,key_history}.cpp produce it.
+// The data that the server sends. observe/page/{feed,trends,listing,locks,key_history}.cpp produce it.
 
 /** Bytes in JSON: a string if they are UTF-8. */
 type Bytes = string | { base64: string };
@@ -79,6 +79,10 @@ interface RaftMessage {
   request: string;
   /** It is true for the arrival of a request, for its reply, and for other notes of an actor. */
   mark?: boolean;
+  /** The error code of a reply; an empty string after a success. */
+  error?: string;
+  /** Of the arrival of a request: its reply, once that is known. */
+  reply?: RaftMessage;
 }
 
 /** `ttl_ms` is null for a permanent key, and absent if the node is too old to report it. */
@@ -110,6 +114,14 @@ interface Listing<Row = KeyRow | FolderRow> {
   rows: Row[];
   examined: number;
   next: Bytes | null;
+}
+
+interface LockRow {
+  name: Bytes;
+  queued?: boolean;
+  /** The holder is first. */
+  contenders: KeyRow[];
+  more?: boolean;
 }
 
 interface KeyChange {

@@ -1,20 +1,22 @@
 // SPDX-License-Identifier: MPL-2.0
 // The browser that the web UI's scenes drive. Arguments of the process: CHROMIUM RAFTBUS SCENE LINK [ENDPOINT [MORE…]].
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawn } from "node:child_process";
 import axe from "axe-core";
 import { chromium } from "playwright-core";
 
 export const [executablePath, program, scene, link, endpoint, ...more] = process.argv.slice(2);
 const run = (words, input) => execFileSync(program, [...words, "-e", endpoint, "-t", "20s"], { encoding: "latin1", stdio: "pipe", input });
 export const raftbus = (...words) => run(words);
+export const startRaftbus = (...words) => spawn(program, [...words, "-e", endpoint, "-t", "20s"], { stdio: "ignore" });
 export const importKeys = records => run(["import", "--notes", "none"], Buffer.from(records.map(each => JSON.stringify(each)).join("\n")));
 
 export const browser = await chromium.launch({ executablePath, args: ["--disable-gpu"] });
 export const complaints = [];
 
 export async function open(address) {
-  const tab = await browser.newPage({ viewport: { width: 1280, height: 900 }, reducedMotion: "reduce", ignoreHTTPSErrors: true });
+  const context = await browser.newContext({ viewport: { width: 1280, height: 900 }, reducedMotion: "reduce", ignoreHTTPSErrors: true });
+  const tab = await context.newPage();
   tab.setDefaultTimeout(Number(process.env.RAFTBUS_PAGE_PATIENCE_MS ?? 60_000));
   // Chromium logs every refused login and every request to a dead node.
   tab.on("console", line => line.type() === "error" && !line.text().startsWith("Failed to load resource") && complaints.push(line.text()));
@@ -29,6 +31,13 @@ export const sees = (selector, hasText) => page.locator(selector, { hasText }).f
 export const press = (name, tab = page) => tab.locator(`button:text-is("${name}"):visible`).first().click();
 export const follow = (name, within = "body") => page.locator(within).locator(`a:text-is(${JSON.stringify(name)}):visible`).first().click();
 export const confirm = (tab = page) => tab.click("#confirm");
+
+export async function fault(name, command, node, tab = page) {
+  if (node) await tab.selectOption("#target", node);
+  await press(name, tab);
+  if (/^(kill|pause|cut|slow-disk)/.test(command)) await confirm(tab);
+  await tab.locator("#notice", { hasText: `Done: ${command}` }).waitFor();
+}
 
 export async function enter(selector, text) {
   await page.fill(selector, text);

@@ -67,7 +67,7 @@ export async function editing() {
   const lease = raftbus("lease", "grant", "1h").trim();
   raftbus("set", key, json(3), "--lease", lease);
   await save(shown.replace(": 2,", ": 5,"));
-  await sees("#key-problem", /somebody else has written.*- +"replicas": 2,\+ +"replicas": 3/);
+  await sees("#key-problem", /has been written.*- +"replicas": 2,\+ +"replicas": 3/);
   assert.equal(raftbus("get", key), json(3));
   await follow("Overview");
   await page.goBack();
@@ -112,7 +112,7 @@ export async function keepingTheExpiry() {
   await page.fill("#ttl", "600");
   raftbus("set", "edit/ttl", "second");
   await save("mine");
-  await sees("#key-problem", "somebody else has written");
+  await sees("#key-problem", "has been written");
   assert.equal(await page.inputValue("#expiry"), "ttl");
   await page.fill("#value", "second");  // Only the expiry now differs from the stored key.
   await follow("Overview");

@@ -3,18 +3,16 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import {
-  browser, chooseFile, complaints, confirm, enter, examine, follow, more, open, page, press, raftbus, scene, sees, until,
+  browser, chooseFile, complaints, confirm, enter, examine, fault, follow, more, open, page, press, raftbus, scene, sees, until,
 } from "./page_browser.mjs";
 import {
   binaryValues, browsing, compactedHistory, editing, keepingTheBytes, keepingTheExpiry, leasesAndLocks, longValues, openKey, save,
 } from "./page_data_scenes.mjs";
-
-async function fault(name, command, node, tab = page) {
-  if (node) await tab.selectOption("#target", node);
-  await press(name, tab);
-  if (/^(kill|pause|cut|slow-disk)/.test(command)) await confirm(tab);
-  await tab.locator("#notice", { hasText: `Done: ${command}` }).waitFor();
-}
+import {
+  aLinkInANewTab, conflictsAndEarlierValues, faultsAfterAChangeOfMembers, namesWithEscapes, pastingCrlf, queuedLocks,
+  searchingWithinThePrefix, slowAndLostReplies,
+} from "./page_naming_scenes.mjs";
+import { followingARequest, playingARecording } from "./page_request_scenes.mjs";
 
 /** Waits until every node that responds has run long enough to have a sample for the charts. */
 const untilSampled = () => until("the nodes have taken a sample", async () =>
@@ -116,6 +114,24 @@ const scenes = {
     await sees("#notice", "took a snapshot");
   },
 
+  async requests() {
+    await followingARequest();
+    await playingARecording();
+  },
+
+  async names() {
+    await searchingWithinThePrefix();
+    await namesWithEscapes();
+    await pastingCrlf();
+    await slowAndLostReplies();
+    await conflictsAndEarlierValues();
+    await aLinkInANewTab();
+  },
+
+  locks: () => queuedLocks(more[0]),
+
+  members: () => faultsAfterAChangeOfMembers(more[0]),
+
   async busiest() {
     await sees("#busiest tr", /<b>hot<\/b>\/.*\*.*\d.*B/);
     await sees("#busiest tr", /127\.0\.0\.1:\d+ · native/);
@@ -144,7 +160,7 @@ const scenes = {
     await follow("Raft");
     await page.selectOption("#filter", "all");
     await sees("#messages", "Heartbeat");
-    await sees("#hidden", /^[1-9][\d,]+ not shown/);
+    await sees("#hidden", /^[1-9][\d,]+ events exceeded/);
     await follow("Overview");
     await untilSampled();
 
@@ -182,8 +198,10 @@ const scenes = {
     await sees("#totals", "Keys–Leases–");
     await sees("#chart-keys", "No measurements");
     await follow("Keys");
-    await sees("#keys", /Permission denied.*Enter a prefix/);
-    await enter("#prefix", "shop/");
+    await sees("#keys", /Enter a prefix.*lock\/shop\/shop\//);
+    await enter("#prefix", "config");
+    await sees("#keys", "config/");
+    await follow("shop/", "#keys");
     await sees("#keys", "No key has this prefix");
     await openKey("shop/price");
     await save("12");
@@ -196,13 +214,30 @@ const scenes = {
     await press("Older changes");
     await sees("#changes", /value 24.*value 0.*The history begins/);
     await follow("Leases and locks");
-    await sees("#locks", "Permission denied");
     await sees("#leases", "No lease is visible");
+    const lease = raftbus("lease", "grant", "1h", "--key-file", appKey).trim();
+    for (const key of ["shop/svc", "lock/shop/job"]) raftbus("set", key, "worker", "--lease", lease, "--key-file", appKey);
+    await sees("#locks tr", /shop\/job.*worker/);
+    await follow(lease, "#leases");
+    await sees("#lease", /lock\/shop\/job.*shop\/svc/);
 
-    page.on("dialog", dialog => dialog.accept());  // The refused edit is still unsaved.
+    // The refused edit is still unsaved, and outlasts the session.
+    await press("Log out");
+    await sees("#compare", "config/flag");
+    await press("Cancel");
+    await page.evaluate(() => fetch(`logout?${globalThis.sessionStorage.token}`, { method: "POST", body: "" }));
+    await sees("#login-reason", "keep your unsaved edits");
+    await chooseFile("#key-file", appKey);
+    await follow("Keys");
+    await follow("config/flag", "#drafts");
+    await sees("#value-note", "unsaved edit");
+    assert.equal(await page.inputValue("#value"), "off");
+
+    await follow("Leases and locks");
     raftbus("keys", "revoke", "shop", "--key-file", adminKey);
     await sees("#login-reason", "session has ended");
     await chooseFile("#key-file", adminKey);
+    await sees("#mode", "admin");
     await follow("18446744073709551615", "#leases");
     await sees("#lease", "0 keys");
     await follow("Overview");
@@ -221,7 +256,7 @@ const scenes = {
   },
 
   async sim() {
-    await sees("#story", /is the leader.*The run has ended/);
+    await sees("#story", /is the leader.*The run has ended, and has passed/);
     await sees("#logs .applied");
     await press("Step back");
     await sees("#causes button");
@@ -233,7 +268,7 @@ try {
   await scenes[scene]();
   assert.deepEqual(complaints, []);
 } catch (error) {
-  console.log(complaints, await page.locator("#verdict, #notice, #story, #causes, #browser, #login, #stale").allInnerTexts());
+  console.log(complaints, await page.locator("#verdict, #notice, #story, #causes, #locks, #browser, #login, #stale").allInnerTexts());
   throw error;
 } finally {
   await browser.close();

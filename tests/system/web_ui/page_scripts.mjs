@@ -8,15 +8,16 @@ import { runInThisContext } from "node:vm";
 const source = ["bytes", "diff"].map(name => readFileSync(new URL(`../../../observe/page/web/${name}.js`, import.meta.url), "utf8")).join("");
 const { labelOf, keyOf, fromBinary, layOutJson, formOf, textOf, dataOf, diffLines, comparableLines, splitAtChange } = runInThisContext(
   `${source}; ({ labelOf, keyOf, fromBinary, layOutJson, formOf, textOf, dataOf, diffLines, comparableLines, splitAtChange })`);
-const { previewOf, readableOf, binaryLines } = runInThisContext("({ previewOf, readableOf, binaryLines })");
+const { previewOf, readableOf, binaryLines, labelOfTyped } = runInThisContext("({ previewOf, readableOf, binaryLines, labelOfTyped })");
 
 /** Returns all sequences of at most `length` parts. */
 const sequences = (parts, length) => length ? [[], ...sequences(parts, length - 1).flatMap(rest => parts.map(part => [part, ...rest]))] : [[]];
 
 test("a label determines its key", () => {
-  for (const parts of sequences(["\\", "x", "5c", "\n", "\xc3", "\xa9", "\xff", "\xef\xbb\xbf", "\xed\xa0\x80"], 4)) {
+  for (const parts of sequences(["\\", "x", "5c", "2d", " ", "\n", "\xc3", "\xa9", "\xff", "\xef\xbb\xbf", "\xed\xa0\x80"], 4)) {
     const key = fromBinary(parts.join(""));
     assert.deepEqual(keyOf(labelOf(key)), key);
+    assert.equal(labelOfTyped(labelOf(key)), labelOf(key));
   }
 });
 
@@ -24,6 +25,10 @@ test("a label escapes only what a reader could not see", () => {
   assert.equal(labelOf("café/C:\\dir 日本"), "café/C:\\dir 日本");
   assert.equal(labelOf("a\u202eb\t"), "a\\xe2\\x80\\xaeb\\x09");
   assert.equal(labelOf(fromBinary("\xc3\xa9/\xff")), "é/\\xff");
+});
+
+test("a typed name is literal unless it is a label", () => {
+  for (const name of ["a\\x2db", "C:\\x64\\app", "caf\\xc3\\xa9", "a\\x20b", "a "]) assert.equal(keyOf(labelOfTyped(name)), name);
 });
 
 test("binary data shows its text, or its bytes if it has no words", () => {
@@ -60,7 +65,7 @@ test("the form in which a value opens preserves its bytes", () => {
 });
 
 test("a diff hides no change of white space", () => {
-  const values = ["[1]", "[1]\n", "[1]\r\n", "[ 1]", " [1]", "[\n  1\n]", "[\n\t1\n]"];
+  const values = ["[1]", "[1]\n", "[1]\r\n", "[1]\\r\n", "[1]␍\n", "[ 1]", " [1]", "[\n  1\n]", "[\n\t1\n]"];
   for (const before of values)
     for (const after of values.filter(value => value !== before)) assert.notDeepEqual(...comparableLines(before, after));
 });

@@ -17,6 +17,8 @@ from harness.cluster import PROGRAM, ROOT, Cluster, free_ports
 from observability.metrics_test import run
 from harness.secure import SecureCluster
 
+LAUNCHER = ROOT / "launch/cluster.sh"
+
 
 def with_packages(tests, script, *packages):
     """A folder with the script, Playwright and these packages, for as long as that class of tests runs."""
@@ -30,7 +32,7 @@ class Page(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.folder = with_packages(cls, "web_ui/page_scenes.mjs", "axe-core")
-        for module in ("page_browser.mjs", "page_data_scenes.mjs"):
+        for module in ("page_browser.mjs", "page_data_scenes.mjs", "page_naming_scenes.mjs", "page_request_scenes.mjs"):
             shutil.copy(ROOT / "tests/system/web_ui" / module, cls.folder)
 
     def serve(self, *command, **more):
@@ -44,9 +46,9 @@ class Page(unittest.TestCase):
                 return server, link[0]
         self.fail(said)
 
-    def play(self, scene, *arguments):
+    def play(self, scene, *arguments, **more):
         code, said = run("node", "page_scenes.mjs", shutil.which("chromium"), PROGRAM, scene, *arguments,
-                         cwd=self.folder)
+                         cwd=self.folder, **more)
         self.assertEqual(code, 0, said)
 
     def test_a_demo(self):
@@ -61,14 +63,28 @@ class Page(unittest.TestCase):
         self.assertIn("is not a member", said)
         self.assertFalse(data.exists())
 
-    def test_the_launcher_and_a_node_under_load(self):
-        port, launcher = free_ports(30), ROOT / "launch/cluster.sh"
-        environment = {**os.environ, "RAFTBUS_HOME": str(self.folder / "home"), "RAFTBUS_PORT": str(port),
+    def launch(self, *options):
+        """The first port of a new cluster of the launcher, and the launcher's environment."""
+        port = free_ports(40)
+        environment = {**os.environ, "RAFTBUS_HOME": str(self.folder / f"home-{port}"), "RAFTBUS_PORT": str(port),
                        "RAFTBUS_BIN": PROGRAM}
-        self.addCleanup(run, launcher, "down", env=environment)
-        self.assertEqual(run(launcher, "up", env=environment)[0], 0)
-        controls, link = self.serve(launcher, "page", env=environment)
+        self.addCleanup(run, LAUNCHER, "down", env=environment)
+        code, said = run(LAUNCHER, "up", *options, env=environment)
+        self.assertEqual(code, 0, said)
+        return port, environment
+
+    def test_the_launcher_and_a_node_under_load(self):
+        port, environment = self.launch()
+        controls, link = self.serve(LAUNCHER, "page", env=environment)
         self.play("node", f"http://127.0.0.1:{port + 2}/", f":{port}", link, str(controls.pid))
+
+    def test_requests_are_followed_and_actions_hit_what_they_name(self):
+        port, environment = self.launch("--etcd")
+        for scene, *arguments in ["requests"], ["names"], ["locks", f"127.0.0.1:{port + 4}"], ["members", LAUNCHER]:
+            with self.subTest(scene):
+                server, link = self.serve(LAUNCHER, "page", env=environment)
+                self.play(scene, link, f":{port}", *arguments, env=environment)
+                server.terminate()
 
     def test_the_login_of_a_secured_node(self):
         cluster = SecureCluster(options=["--history", "1h"])
@@ -77,7 +93,7 @@ class Page(unittest.TestCase):
         for node in cluster.nodes.values():
             node.options += ["--http", node.http, "--http-cert", f"{tls}/web.pem", "--http-key", f"{tls}/web-key.pem"]
         self.enterContext(cluster)
-        cluster.add("shop", "--read", "config/", "--write", "shop/")
+        cluster.add("shop", "--read", "config/", "--write", "shop/", "--write", "lock/shop/")
         for i in range(25):
             cluster.done(1, "SET", key="config/flag", value=f"value {i}")
         cluster.done(1, "LEASE", ttl_ms=3_600_000, lease_id=2**64 - 1)

@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: MPL-2.0
+#include "observe/page/locks.hpp"
+
+#include <fmt/format.h>
+
+#include <set>
+
+#include "base/program/failure.hpp"
+#include "messages/protocol/field.hpp"
+
+namespace raftbus::observe::page {
+namespace {
+
+constexpr std::string_view kLockFolder = "lock/";
+constexpr std::uint64_t kLeasesSearched = 100;
+constexpr std::uint64_t kKeysSearchedPerLease = 100;
+constexpr std::size_t kQueuesShown = 50;
+constexpr std::uint64_t kContendersShown = 10;
+// A key's form depends on its lease, so a slow cluster must not leave the details out.
+constexpr ListingLimits kLockLimits{.time = std::chrono::seconds(5)};
+
+struct LockQueue {
+    std::string prefix;    // All keys with this prefix are contenders.
+    bool of_etcd = false;  // The keys are ordered by their creation, and not by their names.
+
+    auto operator<=>(const LockQueue&) const = default;
+};
+
+// Returns the queue in which the key is a contender. `lease` is 0 for a key without one.
+std::optional<LockQueue> queue_of(std::string_view key, std::uint64_t lease) {
+    constexpr std::size_t kSequenceDigits = 16;
+    if (const std::string id = fmt::format("{:x}", lease); lease != 0 && key.ends_with("/" + id))
+        return LockQueue{std::string(key.substr(0, key.size() - id.size())), true};
+    if (key.size() < kSequenceDigits) return std::nullopt;
+    // A sequence number is a revision. Unlike a timestamp of 16 digits, it begins with a zero.
+    const std::string_view number = key.substr(key.size() - kSequenceDigits);
+    if (!number.starts_with('0') || number.find_first_not_of("0123456789") != std::string::npos)
+        return std::nullopt;
+    return LockQueue{std::string(key.substr(0, key.size() - kSequenceDigits))};
+}
+
+// One page of locks. Invariant: a key is either a plain lock or a contender, and never both.
+class LockSearch {
+public:
+    explicit LockSearch(const Read& read) : read_(read) {}
+
+    // Returns the start of the next page, or nothing at the end of the prefix.
+    Value search_folder(std::string_view prefix, const Value& start) {
+        const Value page = list_keys(
+            read_, Value::Map{{"prefix", prefix}, {"start", start}, {"flat", true}}, kLockLimits);
+        for (const Value& row : page["rows"].list()) {
+            const Value& key = row[Field::key];
+            if (!add_contender(key.text(), row[Field::lease].number()))
+                locks_.emplace_back(Value::Map{{"name", key}, {"contenders", Value::List{row}}});
+        }
+        return page["next"];
+    }
+
+    void search_leases(const Value::List& prefixes) {
+        const Value all = read_(client::ListLeases{.limit = kLeasesSearched, .all_ids = true});
+        complete_ &= !all[Field::more].is_true();
+        for (const Value& lease : all[Field::leases].list()) {
+            if (lease[Field::keys].number() == 0) continue;
+            for (const Value& prefix : prefixes)
+                search_lease(lease[Field::lease].number(), prefix.text());
+        }
+    }
+
+    // Runs a part of the search that the user's role may forbid.
+    void unless_refused(const std::function<void()>& part) {
+        try {
+            part();
+        } catch (const Failure& failure) {
+            if (failure.exit != Exit::refused && failure.exit != Exit::unauthorized) throw;
+            complete_ = false;
+        }
+    }
+
+    Value page(const Value& next) && {
+        for (const LockQueue& queue : queues_) unless_refused([&] { read_queue(queue); });
+        return Value::Map{{"ok", true}, {"locks", locks_}, {"next", next}, {"complete", complete_}};
+    }
+
+private:
+    // Returns false if the key is no contender of a queue.
+    bool add_contender(std::string_view key, std::uint64_t lease) {
+        const std::optional<LockQueue> queue = queue_of(key, lease);
+        if (!queue) return false;
+        if (queues_.size() < kQueuesShown) queues_.insert(*queue);
+        complete_ &= queues_.contains(*queue);
+        return true;
+    }
+
+    void search_lease(std::uint64_t lease, std::string_view prefix) {
+        const Value reply = read_(client::ListLeases{.lease = lease,
+                                                     .limit = kKeysSearchedPerLease,
+                                                     .all_ids = true,
+                                                     .span = client::Prefix{prefix},
+                                                     .consistency = client::Consistency::local});
+        complete_ &= !reply[Field::more].is_true();
+        for (const Value& key : reply[Field::keys].list()) add_contender(key.text(), lease);
+    }
+
+    void read_queue(const LockQueue& queue) {
+        client::Scan scan{
+            .keys = client::Prefix{queue.prefix}, .limit = kContendersShown, .keys_only = true};
+        if (queue.of_etcd) {
+            scan.with_version = true;
+            scan.sort = SortBy::created;
+        }
+        const Value reply = read_(scan);
+        const Value::List& items = reply[Field::items].list();
+        if (items.empty()) return;  // The last contender has left meanwhile.
+        locks_.emplace_back(Value::Map{{"name", Blob{queue.prefix}},
+                                       {"queued", true},
+                                       {"contenders", describe_keys(read_, items, kLockLimits)},
+                                       {"more", reply[Field::more].is_true()}});
+    }
+
+    const Read& read_;
+    Value::List locks_;
+    std::set<LockQueue> queues_;
+    bool complete_ = true;
+};
+
+}  // namespace
+
+Value list_locks(const Read& read, const Value& request) {
+    const Value::List& prefixes = request["prefixes"].list();
+    const Value& start = request[Field::start];
+    LockSearch search(read);
+    Value next;
+    for (const Value& readable : prefixes) {
+        const std::string_view prefix =
+            kLockFolder.starts_with(readable.text()) ? kLockFolder : readable.text();
+        if (next.empty() && prefix.starts_with(kLockFolder))
+            next = search.search_folder(prefix, start);
+    }
+    if (start.text().empty()) search.unless_refused([&] { search.search_leases(prefixes); });
+    return std::move(search).page(next);
+}
+
+}  // namespace raftbus::observe::page

@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: MPL-2.0
+// Scenes in which the web UI must act on, and report, exactly what it names.
+import assert from "node:assert/strict";
+import { execFileSync, spawn } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { complaints, confirm, enter, examine, fault, follow, importKeys, page, press, raftbus, sees, until } from "./page_browser.mjs";
+import { openKey, save } from "./page_data_scenes.mjs";
+
+const isWrite = request => /"op":"SET"/.test(request.postData() ?? "");
+const isCall = url => url.pathname === "/call";
+
+export async function namesWithEscapes() {
+  importKeys(["units/a-b", "units/a\\x2db", "units/a", "units/a ", "units/ a", "units/u19876"].map(key => ({ key, value: key })));
+  await openKey("units/a\\x2db");
+  await sees("#revision", "Revision");
+  assert.equal(await page.inputValue("#value"), "units/a\\x2db");
+  await press("Delete …");
+  await confirm();
+  await sees("#revision", "no such key");
+  assert.equal(raftbus("get", "units/a-b"), "units/a-b");
+  assert.throws(() => raftbus("get", "units/a\\x2db"));
+  await follow("\\x20a", "#keys");
+  await follow("a\\x20", "#keys");
+  await sees("#key-name", "units/a\\x20");
+  await until("the key with the space is open", async () => await page.inputValue("#value") === "units/a ");
+
+  await press("New key");
+  await enter("#new-name", "units/a-b");
+  await sees("#notice", "already exists");
+}
+
+export async function searchingWithinThePrefix() {
+  raftbus("set", "users/u19876", "v");
+  await follow("Keys");
+  await sees("#keys", "users/");
+  await page.fill("#prefix", "users/u1");
+  await enter("#name-part", "u19876");
+  await sees("#keys-pager", "1 found");
+}
+
+export async function pastingCrlf() {
+  await openKey("edit/crlf");
+  await sees("#revision", "no such key");
+  await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
+  await page.evaluate(() => navigator.clipboard.writeText("a=1\r\nb=2\r\n"));
+  await page.press("#value", "Control+V");
+  await until("the text is pasted", async () => await page.inputValue("#value") !== "");
+  await press("Save …");
+  await confirm();
+  await sees("#revision", "Revision");
+  assert.equal(raftbus("get", "edit/crlf"), "a=1\r\nb=2\r\n");
+}
+
+export async function slowAndLostReplies() {
+  await openKey("edit/slow");
+  await sees("#revision", "no such key");
+  const { promise: released, resolve: release } = Promise.withResolvers();
+  await page.route(isCall, async route => {
+    if (isWrite(route.request())) await released;
+    await route.continue();
+  });
+  await save("first");
+  await sees("#progress", "in progress");
+  assert(await page.locator("#editor[inert]").count(), "nothing can be typed or saved meanwhile");
+  release();
+  await sees("#editor:not([inert]) #revision", "5 B");
+  await page.unrouteAll({ behavior: "wait" });
+
+  await page.route(isCall, async route => {
+    if (!isWrite(route.request())) return route.continue();
+    await route.fetch();
+    await route.abort();
+  });
+  await save("second");
+  await sees("#key-problem", "may still have been applied");
+  await page.unrouteAll({ behavior: "wait" });
+  await save("second");
+  await sees("#key-problem", "an earlier attempt may have succeeded");
+  assert.equal(raftbus("get", "edit/slow"), "second");
+}
+
+export async function conflictsAndEarlierValues() {
+  const lines = count => Array.from({ length: count }, (_, i) => `line ${i} of the file\n`).join("");
+  raftbus("set", "edit/conflict", "old");
+  await openKey("edit/conflict");
+  await sees("#revision", "3 B");
+  raftbus("set", "edit/conflict", "theirs");
+  await press("Delete …");
+  await confirm();
+  await sees("#key-problem", "has been written");
+  assert.equal(await page.inputValue("#value"), "theirs");
+
+  importKeys([{ key: "edit/conflict", value: lines(11_000) }]);
+  await save("oops");
+  await sees("#key-problem", "Your text is still in the editor");
+  await press("Save …");
+  await sees("#compare .added", "oops");
+  await confirm();
+  await sees("#editor:not([inert]) #revision", "4 B");
+
+  await press("Load the history");
+  const earlier = page.locator("#changes details").nth(1);
+  await earlier.locator("summary").click();
+  const [download] = await Promise.all([page.waitForEvent("download"), earlier.getByText("Download this value").click()]);
+  assert.equal(readFileSync(await download.path(), "utf8"), lines(11_000));
+  await earlier.getByText("Show the whole value").click();
+  await sees("#changes pre", "line 10999 of");
+  await earlier.getByText("Restore …").click();
+  await confirm();
+  await sees("#value-note", "too large to edit");
+  assert.equal(raftbus("get", "edit/conflict"), lines(11_000));
+}
+
+export async function aLinkInANewTab() {
+  raftbus("set", "links/tab", "v");
+  await enter("#key", "links/");
+  const [tab] = await Promise.all([page.context().waitForEvent("page"), page.click("#keys a:text-is('tab')", { modifiers: ["Control"] })]);
+  tab.on("pageerror", error => complaints.push(error.stack));
+  await tab.locator("#revision", { hasText: "Revision" }).waitFor({ timeout: 60_000 });
+  await tab.close();
+}
+
+export async function queuedLocks(etcdAddress) {
+  const lock = name => page.locator("#locks tr", { hasText: name });
+  const contenders = [];
+  try {
+    await follow("Leases and locks");
+    for (const count of [1, 2]) {
+      contenders.push(spawn("etcdctl", ["--endpoints", etcdAddress, "lock", "deploy"]));
+      await until("the contender is listed", async () => await lock("deploy/").locator("a", { hasText: /^lease \w+/ }).count() === count);
+    }
+    const held = (await contenders[0].stdout[Symbol.asyncIterator]().next()).value.toString().trim();
+    const lease = held.replace("deploy/", "").padStart(16, "0");
+    assert.equal(await lock("deploy/").locator("td").nth(1).textContent(), `lease ${lease}`);
+    await page.evaluate(address => { globalThis.location.hash = address; }, `#/leases?lease=${lease}`);
+    await sees("#lease", held);
+  } finally {
+    for (const contender of contenders) contender.kill();
+  }
+
+  const lease = raftbus("lease", "grant", "1h").trim();
+  for (const worker of "CAB") raftbus("set", "lock/report/", `worker-${worker}`, "--sequence", "--lease", lease);
+  await sees("#locks tr", /report\/worker-Cworker-Aworker-B/);
+  assert.equal(await lock("worker-").count(), 1);
+  await examine("locks");
+  await lock("report/").locator("button").click();
+  await sees("#compare", "The holder is worker-C");
+  await confirm();
+  await sees("#locks tr", /report\/worker-Aworker-B/);
+}
+
+/** The cluster has the nodes 1, 2 and 3 at first. */
+export async function faultsAfterAChangeOfMembers(launcher) {
+  const launch = (...words) => execFileSync(launcher, words, { stdio: "pipe" });
+  await follow("Overview");
+  launch("add");
+  launch("remove", "3");
+  await sees("#node-4", /follower|leader/);
+  await fault("Slow its disk", "slow-disk 4", "4");
+  await fault("Cut off", "cut 1", "1");
+  await sees("#injected", "n1 is cut off from n2, n4. n2 is cut off from n1. n4 is cut off from n1. Each disk sync of n4");
+  await sees("#findings", /n1 is cut off from the leader, n[24]/);
+
+  await fault("Cut off", "cut 2", "2");
+  await follow("Raft");
+  await until("the ring shows no link", async () => await page.locator("#chords line.down").count() === 3);
+  await sees("#findings", "n4 is cut off from all other nodes");
+  await fault("Kill", "kill 4", "4");
+  await sees("#findings", "n4 does not respond");
+  await press("Make it the leader");
+  await sees("#notice", "cannot become the leader");
+  await fault("Heal all", "heal");
+  await sees("#sentence", /healthy.*3 of 3/);
+  await page.locator("#injected").waitFor({ state: "hidden" });
+}

@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: MPL-2.0
+// What a person does to follow a request in the web UI, live and in a recording.
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { chooseFile, examine, follow, page, press, raftbus, sees, startRaftbus, until } from "./page_browser.mjs";
+
+const request = text => page.locator("#requests button", { hasText: text });
+const WHOLE_PATH = /Set path\/.*Propose.*AppendEntries .*Appended .*Apply .*Reply revision=\d+/;
+
+/** The nodes are traced only after the page has asked for frames, so the first writes may be missing. */
+const untilTraced = () => until("a request is listed", async () => {
+  raftbus("set", "path/first", "v");
+  return await request("Set path/first").count() > 0;
+});
+
+export async function followingARequest() {
+  await follow("Raft");
+  await untilTraced();
+  const keys = ["path/a", "path/b", "path/<b id=bold>c</b>"];
+  for (const key of keys) raftbus("set", key, "blue");
+  assert.throws(() => raftbus("set", "path/a", "red", "--if-revision", "1"));
+  for (const key of keys) await request(`Set ${key}`).filter({ hasText: /→ revision=\d+/ }).waitFor();
+  assert.equal(await page.locator("#bold").count(), 0);
+  assert.equal(await request("Status").count(), 0);
+
+  const failure = page.locator("#requests .failed", { hasText: /Set path\/a.*CONDITION_FAILED.*the condition did not hold/ });
+  assert(await failure.evaluate(line => line.scrollWidth <= line.clientWidth), "the whole failure is visible");
+
+  await page.fill("#request-search", "path/b");
+  assert.equal(await request("").count(), 1);
+  await request("Set path/b").click();
+  await sees("#causes", WHOLE_PATH);
+  assert.doesNotMatch(await page.textContent("#causes"), /Session/);
+  await page.fill("#request-search", "");
+  await sees("#requests .failed");
+  await examine("request");
+
+  // The story goes on during a pause, and the moment that is shown stays.
+  const clock = await page.textContent("#clock"), victories = page.locator("#story button", { hasText: "majority of the votes" });
+  const before = await victories.count();
+  raftbus("elect", "1", "--new-term");
+  await until("the election is listed", async () => await victories.count() > before);
+  assert.equal(await page.textContent("#clock"), clock);
+  await press("Now");
+}
+
+export async function playingARecording() {
+  const recorder = startRaftbus("trace", "record", "-n", "1500", "-w", "polled.rbt");
+  const ended = once(recorder, "exit");
+  await until("the recording is complete", () => {
+    raftbus("set", "path/recorded", "v");
+    return recorder.exitCode !== null;
+  });
+  assert.deepEqual(await ended, [0, null]);
+  await follow("Raft");
+  for (let times = 0; times < 2; ++times) {
+    await chooseFile("#file", "polled.rbt");
+    await until("the file is open", async () => await page.inputValue("#file") === "");
+  }
+  await sees("#sentence", "polled.rbt");
+  assert.equal(await request("Status").count(), 0);
+
+  const end = await page.textContent("#clock");
+  await page.selectOption("#speed", "0.001");
+  await sees("#play", "Play");
+  await press("Play");
+  assert.notEqual(await page.textContent("#clock"), end);
+  await request("Set path/recorded").filter({ hasText: "revision=" }).last().click();
+  await sees("#causes", WHOLE_PATH);
+  await sees("#requests [aria-current=true]", "Set path/recorded");
+  await press("Now");
+}
