@@ -196,7 +196,7 @@ class Player {
   }
 
   /**
-   * A list that scrolls could not be clicked, so a full list stands still while the user points at it.
+   * A list that scrolls could not be clicked, so a full list is not updated while the user points at it.
    * @param {string} id
    * @param {() => HTMLElement[]} rows
    */
