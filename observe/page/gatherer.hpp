@@ -13,8 +13,8 @@ namespace raftbus::observe::page {
 
 class Gatherer {
 public:
-    // That it has open at a time.
-    static constexpr std::uint64_t files_max(std::uint64_t members) { return 48 + 8 * members; }
+    // Returns the maximum number of open files. Each member takes a client and three subscriptions.
+    static constexpr std::uint64_t files_max(std::uint64_t members) { return 48 + 12 * members; }
 
     // Whether the feed's readers may see the keys of requests.
     enum class Keys : std::uint8_t { hidden, shown };
