@@ -1,17 +1,15 @@
 // SPDX-License-Identifier: MPL-2.0
 // local_calls: the commands and queries of a program that embeds a node, from call to result.
 //
-// Owns: the session, deadlines, retries, and whether an outcome is unknown. Must not know: threads.
+// Owns: the link to the gateway, and the form of results. Must not know: threads, sessions,
+// retries.
 #pragma once
 
-#include <map>
 #include <raftbus/node.hpp>
 #include <string>
 
 #include "bus/client_port/local_clients.hpp"
-#include "clients/cpp/core/body.hpp"
-#include "clients/cpp/core/window.hpp"
-#include "messages/protocol/errors.hpp"
+#include "clients/cpp/core/calls.hpp"
 
 namespace raftbus::embedded {
 
@@ -27,13 +25,13 @@ struct LocalCall {
 
 // Returns the result of a call that has changed nothing.
 LocalCall::Result not_executed(std::string error, std::string message);
-LocalCall::Result not_executed(client::ErrorCode error, std::string message);
 LocalCall::Result node_has_stopped();
 
-// A client of the node's own gateway, which forwards commands to the leader. Every attempt of a
-// command has the same session and number, so the command is applied at most once.
+// A client of the node's own gateway, which forwards commands to the leader. It follows the rules
+// of every C++ client (clients/cpp/core/calls.hpp), so a command is applied at most once.
 //
-// Invariants: each started call ends exactly once. A call has at most one attempt in flight.
+// Invariants: each started call ends exactly once. No call is under way while the health has an
+// error.
 class LocalCalls {
 public:
     // Only the loop's thread may use this object. Both arguments must outlive it.
@@ -50,43 +48,11 @@ public:
     void close();
 
 private:
-    using Reply = v1::detail::Reply;
+    LocalCall::Result result_of(const v1::Failure& failure) const;
 
-    struct Pending {
-        Pending(v1::detail::Loop& loop, LocalCall asked)
-            : call(std::move(asked)), deadline(loop), retry(loop) {}
-
-        LocalCall call;
-        std::uint64_t id = 0;             // It identifies the call and all its attempts.
-        v1::detail::Window::Place place;  // Its number is also that in the session.
-        Moment sent;                      // The time of the last attempt.
-        std::uint64_t session = 0;        // The session of the last attempt.
-        bool in_flight = false;
-        bool awaits_session = false;
-        bool doubtful = false;  // An earlier attempt may have been executed.
-        Duration pause = std::chrono::milliseconds(2);  // The time before the next attempt.
-        // The result if the deadline passes now.
-        LocalCall::Result failure =
-            not_executed(client::ErrorCode::busy, "too many earlier calls are waiting");
-        v1::detail::Timer deadline, retry;
-    };
-
-    void attempt(Pending& pending);
-    void send(v1::detail::Body& body, std::uint64_t id, Duration timeout);
-    void on_session(const Reply& reply);
-    void on_reply(Pending& pending, const Reply& reply);
-    void retry_or_fail(Pending& pending, LocalCall::Result failure, bool passes);
-    void on_deadline(Pending& pending);
-    void fail(Pending& pending, LocalCall::Result failure);
-    void finish(Pending& pending, LocalCall::Result result);
-
-    v1::detail::Loop& loop_;
     LocalClients& gateway_;
-    v1::detail::Window writes_, reads_;
-    std::map<std::uint64_t, Pending> pending_;  // By ID.
-    std::uint64_t last_id_ = 0;
-    std::uint64_t session_ = 0;          // It is 0 until a session is open.
-    std::uint64_t session_request_ = 0;  // The ID of the SESSION in flight, or 0.
+    v1::detail::Nodes nodes_;  // It has only the link to the gateway.
+    v1::detail::Calls calls_;
     embedded::Node::Health health_;
     bool draining_ = false;
 };

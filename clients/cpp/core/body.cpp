@@ -25,10 +25,8 @@ std::string_view name_of(Code code) {
 }  // namespace
 
 std::string Failure::text() const {
-    std::string name(reply[Field::error].text());
-    if (name.empty()) name = name_of(code);
     const char* fate = executed == Executed::no ? "no" : "unknown";
-    return name + ": " + message + " (executed: " + fate + ")";
+    return detail::error_name(*this) + ": " + message + " (executed: " + fate + ")";
 }
 
 namespace detail {
@@ -45,6 +43,11 @@ bool is_passing(const Failure& failure) {
 
 Failure closed_failure() {
     return {Code::closed, "the client is closed"};
+}
+
+std::string error_name(const Failure& failure) {
+    const std::string_view name = failure.reply[Field::error].text();
+    return std::string(name.empty() ? name_of(failure.code) : name);
 }
 
 Failure read_failure(const Reply& reply) {

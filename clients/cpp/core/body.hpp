@@ -21,5 +21,7 @@ Failure read_failure(const Reply& reply);
 // After such a failure another node, or a later attempt, may succeed.
 bool is_passing(const Failure& failure);
 Failure closed_failure();
+// Returns a code such as NO_LEADER.
+std::string error_name(const Failure& failure);
 
 }  // namespace raftbus::v1::detail

@@ -172,8 +172,7 @@ bool Calls::in_doubt() const {
 }
 
 bool Calls::in_doubt(const Pending& call) const {
-    const bool sent = call.exchange.open() && &call != opener_;
-    return call.doubtful || (sent && !call.request.reads());
+    return call.doubtful || (in_flight(call) && !call.request.reads());
 }
 
 void Calls::close() {
@@ -187,6 +186,19 @@ void Calls::close() {
     reads_.clear();
     scans_.clear();
     renewals_.clear();
+    opener_ = nullptr;
+}
+
+// The newest calls end first, so no window admits a call meanwhile.
+void Calls::drain() {
+    draining_ = true;
+    for (auto kept = pending_.end(); kept != pending_.begin();) {
+        Pending& call = *std::prev(kept);
+        if (in_flight(call))
+            --kept;
+        else
+            give_up(call, closed_failure());
+    }
     opener_ = nullptr;
 }
 
@@ -237,8 +249,11 @@ void Calls::ask(Pending& call, Link& link, Body& body) {
         call.patience = std::max(time_left(call), Duration());
         call.asked.push_back(link.status()[Field::node].number());
     }
-    const Duration time = std::clamp(call.deadline - call.sent, {},
-                                     call.met_overload ? kLongestPatience : call.patience);
+    Duration time = std::max(call.deadline - call.sent, Duration());
+    // On a local link, the next attempt would only queue behind this one. The request for a session
+    // stays short, because other calls wait for it.
+    if (!link.local() || &call == opener_)
+        time = std::min(time, call.met_overload ? kLongestPatience : call.patience);
     if (!call.request.has_timeout_ms || &call == opener_) body.add(Field::timeout_ms, to_ms(time));
     link.set_reading(call.request.reads());
     if (call.request.timeout.outlasts_failover) link.ask_status_if_delayed();
@@ -273,9 +288,11 @@ void Calls::on_reply(Pending& call, Outcome<Reply>&& reply) {
         call.patience += (steady_now() - call.sent) / 2;  // all nodes may be slow
     }
     // After a refusal for overload, the next node gets all the remaining time, and decides.
+    // A local link has no next node.
     const bool overload = names_overload(failure);
     if (failure.executed == Executed::unknown && !opening) call.doubtful = !call.request.reads();
-    if (std::exchange(call.met_overload, overload) && overload && !call.doubtful) {
+    const bool decides = std::exchange(call.met_overload, overload) || link.local();
+    if (decides && overload && !call.doubtful) {
         if (call.window != nullptr) call.window->missed(call.in_window);
         return give_up(call, failure);
     }
@@ -303,7 +320,7 @@ void Calls::on_query_failure(Pending& call, const Link& link, Failure failure) {
 }
 
 void Calls::on_failure(Pending& call, Failure failure) {
-    if (!may_repeat(call, failure) || call.pause >= time_left(call))
+    if (!may_repeat(call, failure) || draining_ || call.pause >= time_left(call))
         return give_up(call, std::move(failure));
     call.failure = std::make_unique<Failure>(std::move(failure));
     call.search = steady_now() + call.pause;

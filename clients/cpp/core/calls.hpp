@@ -80,6 +80,9 @@ public:
     bool in_doubt() const;
     // Ends all calls with Code::closed. Further ones may be started.
     void close();
+    // Sends no further attempt. The calls whose request is not in flight end with Code::closed. No
+    // call may be started afterwards.
+    void drain();
 
 private:
     struct Pending {
@@ -115,6 +118,7 @@ private:
     void on_reply(Pending& call, Outcome<Reply>&& reply);
     void on_query_failure(Pending& call, const Link& link, Failure failure);
     void on_failure(Pending& call, Failure failure);
+    bool in_flight(const Pending& call) const { return call.exchange.open() && &call != opener_; }
     bool in_doubt(const Pending& call) const;
     bool may_repeat(Pending& call, const Failure& failure);
     void give_up(Pending& call, Failure failure);
@@ -126,6 +130,7 @@ private:
     std::pmr::list<Pending> pending_{loop_.memory()};
     std::uint64_t session_ = 0;
     const Pending* opener_ = nullptr;  // its exchange asks for a session
+    bool draining_ = false;
 };
 
 }  // namespace raftbus::v1::detail

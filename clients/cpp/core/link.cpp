@@ -103,6 +103,7 @@ Link::Link(Loop& loop, const LinkRules& rules, std::string endpoint,
       next_(loop),
       soon_(loop),
       delayed_(loop) {
+    if (local()) state_ = State::up;
     if (rules_.standing) next_.start({}, [this] { connect(); });
 }
 
@@ -136,6 +137,7 @@ const Trouble& Link::trouble() {
 void Link::send(const Body& request) {
     if (!up()) return;
     const std::string_view body = request.bytes();
+    if (local()) return rules_.send_locally(body);
     if (!parcel_.has_room(body, kParcelBytesMax)) close_parcel();
     if (takes_parcels_ && parcel_.has_room(body, kParcelBytesMax))
         parcel_.add(body);
@@ -350,7 +352,7 @@ void Link::read_replies(std::size_t enough) {
         const std::string_view body = frame.to_string_view();
         const bool parcel = open_parcel(body, opened);
         for (const std::string_view one : parcel ? opened : std::span(&body, 1)) {
-            on_reply(ParsedReply(one).root());
+            receive(one);
             ++count;
         }
     }
@@ -359,6 +361,7 @@ void Link::read_replies(std::size_t enough) {
 
 void Link::on_reply(const Reply& reply) {
     const ValueView& id = reply[Field::id];
+    if (id.empty() && local()) return;
     // A node's port for peers refuses without an id.
     if (id.empty() && exchanges_.size() > 1) return fail("the address is not a node's client port");
     auto found = exchanges_.begin();  // most replies come in the order of their requests

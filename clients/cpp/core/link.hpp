@@ -32,6 +32,9 @@ struct LinkRules {
     bool paced = false;
     // Looks up host names, and may block the loop. Empty: another thread does it.
     Resolver::Resolve resolve = {};
+    // If it is set, the link leads to a node of this process, has no socket, and is always up. This
+    // function takes the requests, and Link::receive() the replies. The link must not be standing.
+    std::function<void(std::string_view request)> send_locally = {};
 };
 
 // Why a link is not up.
@@ -99,7 +102,11 @@ public:
     // A standing link asks for the status now, instead of within a second.
     void refresh_status();
 
+    // Passes a reply to its exchange.
+    void receive(std::string_view reply) { on_reply(ParsedReply(reply).root()); }
+
     const std::string& endpoint() const { return endpoint_; }
+    bool local() const { return rules_.send_locally != nullptr; }
     bool up() const { return state_ == State::up; }
     bool down() const { return state_ == State::down; }
     // When it last began to connect; nullopt: never.
