@@ -15,20 +15,28 @@ constexpr int kBuffersPerTurn = 4;
 }  // namespace
 
 Connection::Connection(int socket, SSL_CTX* tls, OpenSession open, Moment now, std::size_t listener)
-    : stream_(socket, tls, listener), open_(std::move(open)), progress_at_(now) {}
+    : stream_(std::make_unique<Stream>(socket, tls, listener)),
+      open_(std::move(open)),
+      progress_at_(now) {}
 
 bool Connection::read() {
+    if (only_shakes_hands_) {
+        const std::ptrdiff_t result = stream_->shake_hands();
+        wants_write_ = stream_->awaits_writable();
+        has_shaken_hands_ = result > 0;
+        return result >= 0;
+    }
     std::array<char, Stream::kBufferBytes> buffer;
     // With TLS, each call returns one record, which may be short.
     constexpr std::size_t kCallsPerTurn = 64;
     std::size_t bytes = 0;
     for (std::size_t calls = 0; calls < kCallsPerTurn && bytes < kBuffersPerTurn * buffer.size();
          ++calls) {
-        const std::ptrdiff_t size = stream_.receive(buffer);
-        wants_write_ |= stream_.awaits_writable();
-        has_input_ = size > 0 && stream_.has_read_ahead();
+        const std::ptrdiff_t size = stream_->receive(buffer);
+        wants_write_ |= stream_->awaits_writable();
+        has_input_ = size > 0 && stream_->has_read_ahead();
         if (size < 0)
-            stream_.answer_plain_http(
+            stream_->answer_plain_http(
                 "HTTP/1.0 400 Bad Request\r\nContent-Type: text/plain\r\n\r\n"
                 "This port requires TLS. Use https:// instead of http://.\n");
         if (size <= 0) return size == 0;
@@ -51,7 +59,7 @@ bool Connection::take(std::string_view bytes) {
     }
     greeting_ += bytes;
     if (!is_admitted_ || greeting_.size() < kGreetingBytes) return true;
-    session_ = open_(stream_, greeting_);
+    session_ = open_(*stream_, greeting_);
     if (session_) session_->receive(std::exchange(greeting_, {}));
     return session_ != nullptr;
 }
@@ -84,16 +92,16 @@ bool Connection::write(Moment now, std::string& buffer) {
 // TLS writes each record by itself, and the client would be woken for each of them.
 bool Connection::send_output(Moment now) {
     constexpr std::size_t kCorkedFromBytes = 32 << 10;
-    const bool corks = stream_.tls() != nullptr && output_.size() - written_ >= kCorkedFromBytes;
-    if (corks) set_corked(stream_.socket(), true);
+    const bool corks = stream_->tls() != nullptr && output_.size() - written_ >= kCorkedFromBytes;
+    if (corks) set_corked(stream_->socket(), true);
     std::ptrdiff_t size = 0;
     while (written_ < output_.size()) {
-        size = stream_.send(std::string_view(output_).substr(written_));
+        size = stream_->send(std::string_view(output_).substr(written_));
         if (size <= 0) break;
         written_ += static_cast<std::size_t>(size);
         progress_at_ = now;
     }
-    if (corks) set_corked(stream_.socket(), false);
+    if (corks) set_corked(stream_->socket(), false);
     return size >= 0;
 }
 

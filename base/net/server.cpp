@@ -10,6 +10,7 @@
 #include <system_error>
 #include <utility>
 
+#include "base/check.hpp"
 #include "base/net/sockets.hpp"
 #include "base/os/clock.hpp"
 #include "base/os/thread.hpp"
@@ -30,16 +31,13 @@ Server::Server(Service& service, ServerOptions options)
     : service_(service), options_(std::move(options)), epoll_(::epoll_create1(EPOLL_CLOEXEC)) {}
 
 Server::~Server() {
-    if (thread_.joinable()) {
-        thread_.request_stop();
-        stop_.wake();
-        thread_.join();
-    }
+    stop();
     clients_.clear();
     if (epoll_ >= 0) ::close(epoll_);
 }
 
 Status Server::listen(const SocketAddress& address, TlsUse tls, bool checks_source) {
+    CHECK(!options_.hands_over || (options_.tls != nullptr && tls == TlsUse::required));
     addresses_.emplace_back().tls = tls;
     addresses_.back().checks_source = checks_source;
     if (checks_source && !sources_) sources_.emplace();
@@ -54,6 +52,13 @@ void Server::start() {
     poll(EPOLL_CTL_ADD, stop_.fd(), kStopTag, EPOLLIN);
     if (sources_) poll(EPOLL_CTL_ADD, sources_->descriptor(), kNamesTag, EPOLLIN);
     thread_ = std::jthread([this](const std::stop_token& stop) { run(stop); });
+}
+
+void Server::stop() {
+    if (!thread_.joinable()) return;
+    thread_.request_stop();
+    stop_.wake();
+    thread_.join();
 }
 
 void Server::poll(int operation, int descriptor, std::uint64_t tag, std::uint32_t events) const {
@@ -115,7 +120,8 @@ void Server::on_event(std::uint64_t tag, std::uint32_t events) {
         Connection& connection = *client->second.connection;
         const bool lives = connection.wants_input() ? events == EPOLLOUT || connection.read()
                                                     : (events & (EPOLLERR | EPOLLHUP)) == 0;
-        if (!lives || (connection.awaits_admission() && !check_source(connection))) close(client);
+        if (!lives) return close(client);
+        if (connection.awaits_admission()) check_source(client);
     }
 }
 
@@ -127,11 +133,7 @@ void Server::accept_all(int listener, std::size_t address) {
         const bool replaces = evicts && clients_.size() >= options_.connections_max;
         const auto evicted = replaces ? oldest_uncommitted() : clients_.end();
         if (replaces && evicted == clients_.end()) return set_accepting(false);
-        const int socket = ::accept4(listener, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
-        if (socket < 0 && (errno == EMFILE || errno == ENFILE)) {
-            complain("no file descriptor is free for a connection; raise the limit with ulimit -n");
-            return set_accepting(false);
-        }
+        const int socket = accept_from(listener);
         if (socket < 0) return;
         if (replaces) close(evicted);
         if (clients_.size() < options_.connections_max) {
@@ -142,6 +144,14 @@ void Server::accept_all(int listener, std::size_t address) {
                      " are open (" + options_.limit_name + ")");
         }
     }
+}
+
+int Server::accept_from(int listener) {
+    const int socket = ::accept4(listener, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
+    if (socket >= 0 || (errno != EMFILE && errno != ENFILE)) return socket;
+    complain("no file descriptor is free for a connection; raise the limit with ulimit -n");
+    set_accepting(false);
+    return -1;
 }
 
 Server::Clients::iterator Server::oldest_uncommitted() {
@@ -162,23 +172,25 @@ void Server::admit(int socket, std::size_t address) {
     clients_[number] = {std::make_unique<Connection>(socket, tls, open, now_, address), EPOLLIN};
     if (use == TlsUse::optional) clients_[number].connection->make_tls_optional();
     if (addresses_[address].checks_source) clients_[number].connection->require_admission();
+    if (options_.hands_over) clients_[number].connection->only_shake_hands();
     poll(EPOLL_CTL_ADD, socket, number, EPOLLIN);
 }
 
-// Returns false if the connection is to be closed.
-bool Server::check_source(Connection& connection) {
-    switch (sources_.value().judge(connection.stream(), now_)) {
-        case SourceCheck::Verdict::pending:
-            return true;
-        case SourceCheck::Verdict::passed:
-            return connection.admit();
-        case SourceCheck::Verdict::failed:
-            break;
+// It may remove the client.
+void Server::check_source(Clients::iterator client) {
+    using Verdict = SourceCheck::Verdict;
+    const Stream& stream = client->second.connection->stream();
+    const Verdict verdict = addresses_[stream.listener()].checks_source
+                                ? sources_.value().judge(stream, now_, service_.known_hosts())
+                                : Verdict::passed;
+    if (verdict == Verdict::pending) return;
+    if (verdict == Verdict::failed) {
+        complain("refused a connection from " + stream.peer() +
+                 ": its certificate does not name that address; " + options_.advice_on_sources);
+        return close(client);
     }
-    complain("refused a connection from " + connection.stream().peer() +
-             ": its certificate does not name that address; use a certificate that names it, or "
-             "one that names no host");
-    return false;
+    if (options_.hands_over) return service_.take_over(remove(client)->release_stream());
+    if (!client->second.connection->admit()) close(client);
 }
 
 void Server::check_waiting_sources() {
@@ -187,7 +199,7 @@ void Server::check_waiting_sources() {
         const auto client = next++;
         if (!client->second.connection->awaits_admission()) continue;
         with_output_.insert(client->first);
-        if (!check_source(*client->second.connection)) close(client);
+        check_source(client);
     }
 }
 
@@ -196,11 +208,14 @@ void Server::flush() {
         const auto client = clients_.find(number);
         if (client == clients_.end()) continue;
         Connection& connection = *client->second.connection;
+        const bool awaited = connection.awaits_admission();
         if (!connection.write(now_, output_buffer_)) {
             close(client);
             continue;
         }
-        if (connection.has_input()) with_input_.push_back(number);
+        // A write may complete the handshake, after which no event asks for the admission.
+        if (connection.has_input() || connection.awaits_admission() != awaited)
+            with_input_.push_back(number);
         const std::uint32_t events = (connection.wants_input() ? std::uint32_t{EPOLLIN} : 0) |
                                      (connection.wants_write() ? std::uint32_t{EPOLLOUT} : 0);
         if (std::exchange(client->second.events, events) != events)
@@ -212,10 +227,16 @@ void Server::close(Clients::iterator client) {
     const Stream& stream = client->second.connection->stream();
     if (!stream.handshake_error().empty())
         complain("refused a TLS handshake from " + stream.peer() + ": " + stream.handshake_error());
+    remove(client);
+}
+
+std::unique_ptr<Connection> Server::remove(Clients::iterator client) {
+    std::unique_ptr<Connection> connection =
+        std::move(clients_.extract(client).mapped().connection);
     // A child process may hold a copy of the socket, which would keep it in the epoll set.
-    ::epoll_ctl(epoll_, EPOLL_CTL_DEL, stream.socket(), nullptr);
-    clients_.erase(client);
+    ::epoll_ctl(epoll_, EPOLL_CTL_DEL, connection->stream().socket(), nullptr);
     set_accepting(true);
+    return connection;
 }
 
 void Server::check_all() {
@@ -225,8 +246,12 @@ void Server::check_all() {
         const auto client = next++;
         if (!client->second.connection->check_progress(now_, options_.stall_max)) close(client);
     }
-    if (options_.tls == nullptr) return;
-    const Result<bool> reloaded = options_.tls->reload();
+    service_.on_check();
+    Result<bool> reloaded = false;  // It becomes the first error, or else true after any change.
+    for (TlsContext* const tls : {options_.tls, options_.client_tls}) {
+        if (tls == nullptr) continue;
+        if (const Result<bool> one = tls->reload(); reloaded && (!one || *one)) reloaded = one;
+    }
     if (!reloaded || *reloaded) service_.on_reload(reloaded);
 }
 

@@ -29,8 +29,14 @@ public:
 
     // Returns the session for a new client, or null to refuse it. The session must call `on_output`
     // when it has new output, or has ended.
-    virtual std::unique_ptr<Session> open_session(const Stream& stream, std::string_view greeting,
-                                                  std::function<void()> on_output) = 0;
+    virtual std::unique_ptr<Session> open_session(const Stream&, std::string_view /*greeting*/,
+                                                  std::function<void()> /*on_output*/) {
+        return nullptr;
+    }
+    // With ServerOptions::hands_over, this method gets each admitted client instead.
+    virtual void take_over(std::unique_ptr<Stream>) {}
+    // Returns the hosts that a wildcard stands for in the SourceCheck.
+    virtual std::set<std::string> known_hosts() { return {}; }
 
     // Other threads make this descriptor readable when on_woken() has work to do.
     virtual int wake_descriptor() const = 0;
@@ -39,6 +45,8 @@ public:
     virtual void begin_turn(Moment) {}
     virtual void end_turn(Moment) {}
     virtual void on_flushed() {}
+    // A server with TLS calls this method once a second.
+    virtual void on_check() {}
     // Returns when the next turn must begin at the latest.
     virtual std::optional<Moment> next_due() const { return std::nullopt; }
 
@@ -56,11 +64,17 @@ struct ServerOptions {
 
     std::string thread_name;
     TlsContext* tls = nullptr;  // It must be loaded, and outlive the server. Null means no TLS.
+    TlsContext* client_tls = nullptr;  // The service's own context is reloaded along with `tls`.
+    // The server performs only the TLS handshake and the SourceCheck, so its limits apply only to
+    // those. Every address must require TLS.
+    bool hands_over = false;
     std::size_t connections_max = 0;
     AtLimit at_limit = AtLimit::refuse_newest;
     // A client must greet within this time, and must not leave its output unread for longer.
     Duration stall_max{};
     std::string limit_name = "--connections-max";  // Complaints name this source of the limit.
+    // The next step for an operator after a client has failed the SourceCheck.
+    std::string advice_on_sources = "use a certificate that names it, or one that names no host";
 };
 
 // Whether the clients of one address use TLS, provided that the server has a certificate.
@@ -79,6 +93,8 @@ public:
     Status listen(const SocketAddress& address, TlsUse tls, bool checks_source = false);
     Status listen(const Endpoint& address) { return listen({address}, TlsUse::required); }
     void start();
+    // Ends the thread before the destructor does.
+    void stop();
 
     // Returns the port of the address with this number.
     std::uint16_t port(std::size_t address = 0) const {
@@ -87,6 +103,8 @@ public:
     // Passes the text to the service, unless there was a recent complaint. Only for the server's
     // thread.
     void complain(const std::string& text);
+    // Returns a non-blocking socket, or -1. Only for the server's thread.
+    int accept_from(int listener);
 
 private:
     struct Client {
@@ -107,10 +125,11 @@ private:
     void accept_all(int listener, std::size_t address);
     Clients::iterator oldest_uncommitted();
     void admit(int socket, std::size_t address);
-    bool check_source(Connection& connection);
+    void check_source(Clients::iterator client);
     void check_waiting_sources();
     void flush();
     void close(Clients::iterator client);
+    std::unique_ptr<Connection> remove(Clients::iterator client);
     void check_all();
     void poll(int operation, int descriptor, std::uint64_t tag, std::uint32_t events) const;
     void set_accepting(bool accepting);

@@ -2,21 +2,16 @@
 // relay: carries connections between Unix sockets of different machines over TLS, for programs
 // that have no TLS of their own.
 //
-// Owns: one thread, the listeners, the Unix sockets that lead to other machines, and the
-// reloading of certificates. Must not know: the protocol that it carries.
+// Owns: the carried connections, and the Unix sockets that lead to other machines. A net::Server
+// admits the incoming connections, and lends its thread. Must not know: the carried protocol.
 #pragma once
 
-#include <deque>
 #include <functional>
 #include <map>
 #include <mutex>
 #include <set>
-#include <thread>
 
-#include "base/net/listener.hpp"
-#include "base/net/source_check.hpp"
-#include "base/net/tls_context.hpp"
-#include "base/os/wakeup.hpp"
+#include "base/net/server.hpp"
 #include "base/types.hpp"
 #include "etcd/member/splice.hpp"
 
@@ -44,7 +39,7 @@ struct RelayOptions {
     std::function<void(const std::string& text)> on_complaint;
 };
 
-class Relay {
+class Relay final : private net::Service {
 public:
     // Where the connections of an entrance lead.
     struct Route {
@@ -56,11 +51,11 @@ public:
 
     explicit Relay(RelayOptions options);
     Relay(Relay&&) = delete;
-    ~Relay();
+    ~Relay() override;
 
     // Call listen() for each address, and then start(). The first error gives only the reason.
     Status listen(const net::SocketAddress& address) {
-        return listeners_.emplace_back().listen(address);
+        return sockets_.listen(address, net::TlsUse::required, options_.checks_hosts);
     }
     Status start();
     const net::TlsContext& tls() const { return server_tls_; }
@@ -87,55 +82,46 @@ private:
         Moment begun;
         bool confirmed = false;  // The entrance knows that the connection works.
         std::optional<std::uint32_t> events[2] = {};  // What epoll reports, for each side.
-
-        // True between the handshake of an incoming connection and the verdict on its source.
-        bool awaits_admission() const {
-            return splice->established() && splice->socket(Splice::Side::local) < 0;
-        }
     };
     using Connections = std::map<std::uint64_t, Carried>;  // The keys grow with each connection.
     // A tag of epoll has a source in its lowest bits, and a number in the others.
-    enum class Source : std::uint8_t { secure, local, listener, entrance, names, stop };
+    enum class Source : std::uint8_t { secure, local, entrance };
 
-    void run(const std::stop_token& stop);
-    void on_event(std::uint64_t tag, std::uint32_t events);
-    int accept_from(int listener);
-    void take_incoming(int listener);
+    void take_over(std::unique_ptr<net::Stream> stream) override;
+    std::set<std::string> known_hosts() override;
+    int wake_descriptor() const override { return epoll_; }
+    void on_woken() override;
+    void begin_turn(Moment now) override;
+    void on_check() override;
+    std::optional<Moment> next_due() const override;
+    void on_complaint(const std::string& text) override { options_.on_complaint(text); }
+    void on_reload(const Result<bool>& reloaded) override { options_.on_reload(reloaded); }
+
     void take_outgoing(EntranceId id);
     void advance(std::uint64_t number, Splice::Side side, std::uint32_t events);
-    void admit(Connections::iterator connection);
-    void admit_waiting();
-    bool attach_target(Splice& splice, bool is_from_its_host);
     bool is_of_known_host(const net::Stream& stream);
-    std::set<std::string> hosts();
     void watch(Connections::iterator connection);
     void close(Connections::iterator connection);
     void note_trouble(EntranceId id, std::string trouble);
-    void check_all();
-    void complain(const std::string& text);
     bool poll(int operation, int socket, Source source, std::uint64_t number,
               std::uint32_t events) const;
 
     const RelayOptions options_;
     net::TlsContext server_tls_, client_tls_;
-    const int epoll_;
-    Wakeup stop_{[] {}};
-    std::deque<net::Listener> listeners_;
+    const int epoll_;  // It polls the entrances and the carried connections.
 
     // Only the relay's thread uses these members.
     Connections connections_;
-    net::SourceCheck sources_;
-    std::set<std::uint64_t> handshakes_;  // The incoming connections that have no target yet.
-    std::set<std::uint64_t> backlog_;     // These connections continue without an event.
+    std::set<std::uint64_t> backlog_;  // These connections continue without an event.
     std::uint64_t last_connection_ = 0;
-    Moment now_, check_at_, complain_at_;
+    Moment now_;
 
     std::mutex mutex_;  // It guards the next three members.
     std::map<EntranceId, Entrance> entrances_;
     EntranceId last_entrance_ = 0;
     std::set<std::string> hosts_;  // The hosts of all entrances, including the closed ones.
 
-    std::jthread thread_;
+    net::Server sockets_;
 };
 
 }  // namespace raftbus::etcd::member

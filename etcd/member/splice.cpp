@@ -13,19 +13,19 @@ bool Splice::advance(Side side, std::uint32_t events) {
     const bool writable = (events & EPOLLOUT) != 0;
     // A socket that is not read would report its end again in every turn.
     if (broken && !(side == Side::secure ? inbound_ : outbound_).empty()) return false;
-    if ((side == Side::local || writable) && !pump(*local_, outbound_, secure_)) return false;
-    if ((side == Side::secure || writable) && !pump(secure_, inbound_, *local_)) return false;
+    if ((side == Side::local || writable) && !pump(local_, outbound_, *secure_)) return false;
+    if ((side == Side::secure || writable) && !pump(*secure_, inbound_, local_)) return false;
     has_backlog_ = inbound_.empty() && !inbound_.drained;
     return true;
 }
 
 bool Splice::establish() {
     if (phase_ == Phase::connecting) {
-        connect_error_ = net::connect_error(secure_.socket());
+        connect_error_ = net::connect_error(secure_->socket());
         if (!connect_error_.empty()) return false;
         phase_ = Phase::shaking_hands;
     }
-    const std::ptrdiff_t result = secure_.shake_hands();
+    const std::ptrdiff_t result = secure_->shake_hands();
     if (result <= 0) return result == 0;
     phase_ = Phase::established;
     has_backlog_ = true;  // Data may have arrived together with the end of the handshake.
@@ -71,16 +71,16 @@ std::uint32_t Splice::awaited(Side side) const {
     constexpr std::uint32_t kIn = EPOLLIN, kOut = EPOLLOUT;
     if (!established() && side == Side::local) return 0;
     if (!established())
-        return phase_ == Phase::connecting || secure_.awaits_writable() ? kOut : kIn;
+        return phase_ == Phase::connecting || secure_->awaits_writable() ? kOut : kIn;
     if (side == Side::local) return (outbound_.empty() ? kIn : 0) | (inbound_.empty() ? 0 : kOut);
     return (inbound_.empty() ? kIn : 0) |
-           (outbound_.empty() && !secure_.awaits_writable() ? 0 : kOut);
+           (outbound_.empty() && !secure_->awaits_writable() ? 0 : kOut);
 }
 
 std::string Splice::failure() const {
     if (!connect_error_.empty()) return connect_error_;
-    if (!secure_.handshake_error().empty())
-        return "the TLS handshake has failed: " + secure_.handshake_error();
+    if (!secure_->handshake_error().empty())
+        return "the TLS handshake has failed: " + secure_->handshake_error();
     switch (phase_) {
         case Phase::connecting:
             return "no answer: the host is down or unreachable";
@@ -90,11 +90,6 @@ std::string Splice::failure() const {
             break;
     }
     return "the peer closes the connection: it is starting, or rejects this node's certificate";
-}
-
-int Splice::socket(Side side) const {
-    if (side == Side::secure) return secure_.socket();
-    return local_ ? local_->socket() : -1;
 }
 
 }  // namespace raftbus::etcd::member

@@ -7,7 +7,7 @@
 
 #include <cstdint>
 #include <memory>
-#include <optional>
+#include <utility>
 
 #include "base/net/stream.hpp"
 
@@ -18,12 +18,13 @@ class Splice {
 public:
     enum class Side : std::uint8_t { secure, local };
 
-    // Takes the TCP socket. `connecting`: the socket waits for the end of its connect().
-    Splice(int socket, SSL_CTX* tls, bool connecting)
-        : secure_(socket, tls), phase_(connecting ? Phase::connecting : Phase::shaking_hands) {}
+    // Takes the local socket. `connecting`: the secure side waits for the end of its connect();
+    // otherwise its handshake is complete.
+    Splice(std::unique_ptr<net::Stream> secure, int local, bool connecting)
+        : secure_(std::move(secure)),
+          local_(local, nullptr),
+          phase_(connecting ? Phase::connecting : Phase::established) {}
 
-    // Takes the local socket. Call it once, at the latest when established() has become true.
-    void attach(int socket) { local_.emplace(socket, nullptr); }
     // Handles events of epoll, with a bounded amount of work. Returns false at the end of either
     // connection.
     bool advance(Side side, std::uint32_t events);
@@ -39,9 +40,7 @@ public:
     bool has_received() const { return inbound_.used; }
     // Returns why the connection has ended before it received data.
     std::string failure() const;
-    net::Stream& secure() { return secure_; }
-    // Returns -1 for a local socket that is not attached yet.
-    int socket(Side side) const;
+    int socket(Side side) const { return (side == Side::secure ? *secure_ : local_).socket(); }
 
 private:
     enum class Phase : std::uint8_t { connecting, shaking_hands, established };
@@ -60,8 +59,8 @@ private:
     static void fill(net::Stream& source, Buffer& buffer);
     static bool pump(net::Stream& source, Buffer& buffer, net::Stream& destination);
 
-    net::Stream secure_;
-    std::optional<net::Stream> local_;
+    const std::unique_ptr<net::Stream> secure_;
+    net::Stream local_;
     Phase phase_;
     Buffer inbound_, outbound_;  // The secure side is the source of the inbound bytes.
     bool has_backlog_ = false;
