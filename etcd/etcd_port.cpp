@@ -2,7 +2,6 @@
 #include "etcd/etcd_port.hpp"
 
 #include <filesystem>
-#include <thread>
 
 #include "base/os/clock.hpp"
 #include "base/program/failure.hpp"
@@ -91,10 +90,9 @@ public:
     void start(const node::Observed& node, std::function<void()> on_drained) override {
         server_->start(std::move(on_drained));
         if (!options_.member) return;
-        scraping_ =
-            server_->scrapes().start([this, &node, size = DirectorySize(node.data)]() mutable {
-                return etcd_metrics_text(node, server_->meters(), size());
-            });
+        server_->scrapes().start([this, &node, size = DirectorySize(node.data)]() mutable {
+            return etcd_metrics_text(node, server_->meters(), size());
+        });
     }
 
     bool drain() noexcept override {
@@ -102,7 +100,9 @@ public:
         return true;
     }
 
-    void stop() override { scraping_ = {}; }
+    void stop() override {
+        if (server_) server_->scrapes().stop();
+    }
 
     const net::TlsContext* tls() const override { return server_->tls(); }
 
@@ -129,7 +129,6 @@ private:
     const std::string advertised_;
     std::unique_ptr<LocalClients> clients_;
     std::unique_ptr<Server> server_;
-    std::jthread scraping_;
 };
 
 }  // namespace

@@ -7,7 +7,6 @@
 
 #include "base/check.hpp"
 #include "base/net/http_session.hpp"
-#include "base/os/thread.hpp"
 #include "base/program/failure.hpp"
 
 namespace raftbus::http {
@@ -105,8 +104,7 @@ Server::Server(const Endpoint& endpoint, Handler handler, ServerOptions options)
                       fmt::format("check that this machine has the address, and that no other "
                                   "process uses the port: ss -ltnp 'sport = :{}'",
                                   endpoint.port));
-    for (int i = 0; i < kWorkers; ++i)
-        workers_.emplace_back([this](const std::stop_token& stop) { work(stop); });
+    workers_.start("raftbus-http", kWorkers);
     sockets_.start();
 }
 
@@ -122,25 +120,24 @@ std::unique_ptr<net::Session> Server::open_session(const net::Stream&, std::stri
 }
 
 void Server::submit(Job job) {
-    const std::scoped_lock lock(mutex_);
-    jobs_.push_back(std::move(job));
-    has_job_.notify_one();
+    const std::uint64_t number = job.visit;
+    auto work = [this, number, job = std::move(job)] {
+        responses_.post([this, number, response = answer(job)]() mutable {
+            if (const auto visit = visits_.find(number); visit != visits_.end())
+                visit->second->send(std::move(response));
+        });
+    };
+    workers_.post(std::move(work), number);
 }
 
 void Server::forget(std::uint64_t visit) {
     visits_.erase(visit);
-    const std::scoped_lock lock(mutex_);
-    std::erase_if(jobs_, [visit](const Job& job) { return job.visit == visit; });
+    workers_.cancel(visit);
 }
 
 void Server::on_woken() {
     wakeup_.take(1);
-    std::unique_lock lock(mutex_);
-    auto responses = std::exchange(responses_, {});
-    lock.unlock();
-    for (auto& [number, response] : responses)
-        if (const auto visit = visits_.find(number); visit != visits_.end())
-            visit->second->send(std::move(response));
+    responses_.run_tasks();
 }
 
 // Drops the oldest incomplete bodies until all bodies together are within their limit.
@@ -160,20 +157,6 @@ void Server::on_reload(const Result<bool>& reloaded) {
 }
 
 // ---- the workers
-
-void Server::work(const std::stop_token& stop) {
-    enter_thread("raftbus-http");
-    std::unique_lock lock(mutex_);
-    while (has_job_.wait(lock, stop, [this] { return !jobs_.empty(); }) && !stop.stop_requested()) {
-        const Job job = std::move(jobs_.front());
-        jobs_.pop_front();
-        lock.unlock();
-        Response response = answer(job);
-        lock.lock();
-        responses_.emplace_back(job.visit, std::move(response));
-        wakeup_.wake();
-    }
-}
 
 Response Server::answer(const Job& job) const {
     const std::string_view host = job.head.header("host"), origin = job.head.header("origin");

@@ -6,13 +6,10 @@
 // through a browser. Must not know: which paths there are.
 #pragma once
 
-#include <condition_variable>
-#include <deque>
-#include <mutex>
-#include <thread>
-
 #include "base/net/http_parser.hpp"
 #include "base/net/server.hpp"
+#include "base/os/inbox.hpp"
+#include "base/os/task_threads.hpp"
 
 namespace raftbus::http {
 
@@ -77,7 +74,6 @@ private:
 
     void submit(Job job);
     void forget(std::uint64_t visit);
-    void work(const std::stop_token& stop);
     Response answer(const Job& job) const;
 
     const Handler handler_;
@@ -87,14 +83,8 @@ private:
     std::map<std::uint64_t, Visit*> visits_;
     std::uint64_t last_visit_ = 0;
     Wakeup wakeup_{[] {}};
-
-    std::mutex mutex_;  // It guards the two queues.
-    std::condition_variable_any has_job_;
-    std::deque<Job> jobs_;
-    std::vector<std::pair<std::uint64_t, Response>>
-        responses_;  // Each has the number of its visit.
-
-    std::vector<std::jthread> workers_;
+    Inbox responses_{[this] { wakeup_.wake(); }};
+    TaskThreads workers_;  // The tag of a task is the number of its visit.
     net::Server sockets_;  // Its thread uses the other members, so it comes last.
 };
 

@@ -7,8 +7,6 @@
 #include <memory>
 #include <utility>
 
-#include "base/os/thread.hpp"
-
 namespace raftbus::etcd {
 namespace {
 
@@ -37,41 +35,15 @@ std::string PasswordHasher::new_setting(unsigned cost) {
 }
 
 void PasswordHasher::add(std::string password, std::string setting, OnHash then) {
-    callbacks_.push_back(std::move(then));
-    {
-        const std::lock_guard lock(mutex_);
-        jobs_.push_back({std::move(password), std::move(setting)});
-    }
-    job_added_.notify_one();
-    if (!thread_.joinable())
-        thread_ = std::jthread([this](const std::stop_token& stop) { run(stop); });
-}
-
-void PasswordHasher::finish_jobs() {
-    if (callbacks_.empty()) return;
-    std::unique_lock lock(mutex_);
-    std::deque<std::string> hashes = std::exchange(hashes_, {});
-    lock.unlock();
-    for (std::string& hash : hashes) {
-        const OnHash then = std::move(callbacks_.front());
-        callbacks_.pop_front();
-        then(std::move(hash));
-    }
-}
-
-void PasswordHasher::run(const std::stop_token& stop) {
-    enter_thread("raftbus-bcrypt");
-    std::unique_lock lock(mutex_);
-    while (job_added_.wait(lock, stop, [this] { return !jobs_.empty(); }) &&
-           !stop.stop_requested()) {
-        const Job job = std::move(jobs_.front());
-        jobs_.pop_front();
-        lock.unlock();
-        std::string hash = bcrypt_of(job.password, job.setting);
-        lock.lock();
-        hashes_.push_back(std::move(hash));
-        wake_owner_();
-    }
+    if (!thread_.running()) thread_.start("raftbus-bcrypt");
+    ++unfinished_;
+    thread_.post([this, password = std::move(password), setting = std::move(setting),
+                  then = std::move(then)]() mutable {
+        hashed_.post([this, hash = bcrypt_of(password, setting), then = std::move(then)]() mutable {
+            --unfinished_;
+            then(std::move(hash));
+        });
+    });
 }
 
 }  // namespace raftbus::etcd

@@ -2,14 +2,12 @@
 // password_hasher: computes bcrypt hashes on a thread of its own, so that no request waits for one.
 #pragma once
 
-#include <condition_variable>
 #include <cstddef>
-#include <deque>
 #include <functional>
-#include <mutex>
-#include <stop_token>
 #include <string>
-#include <thread>
+
+#include "base/os/inbox.hpp"
+#include "base/os/task_threads.hpp"
 
 namespace raftbus::etcd {
 
@@ -21,32 +19,23 @@ public:
     using OnHash = std::function<void(std::string hash)>;
 
     // The hashing thread calls `wake_owner` when finish_jobs() has something to do.
-    explicit PasswordHasher(std::function<void()> wake_owner)
-        : wake_owner_(std::move(wake_owner)) {}
+    explicit PasswordHasher(std::function<void()> wake_owner) : hashed_(std::move(wake_owner)) {}
 
     // Returns a setting with a random salt. The work doubles with each step of the cost.
     static std::string new_setting(unsigned cost);
     // An existing hash can be the setting; the result equals it if the password is correct.
     void add(std::string password, std::string setting, OnHash then);
     // The owner must bound this number of jobs.
-    std::size_t unfinished() const { return callbacks_.size(); }
+    std::size_t unfinished() const { return unfinished_; }
     // Calls the functions of the jobs that are done.
-    void finish_jobs();
+    void finish_jobs() {
+        if (unfinished_ > 0) hashed_.run_tasks();
+    }
 
 private:
-    struct Job {
-        std::string password, setting;
-    };
-    void run(const std::stop_token& stop);
-
-    const std::function<void()> wake_owner_;
-    std::deque<OnHash> callbacks_;  // Each unfinished job has one. Only the owner uses them.
-
-    std::mutex mutex_;  // It guards the two queues.
-    std::condition_variable_any job_added_;
-    std::deque<Job> jobs_;
-    std::deque<std::string> hashes_;
-    std::jthread thread_;  // It uses the other members, so it comes last.
+    std::size_t unfinished_ = 0;
+    Inbox hashed_;
+    TaskThreads thread_;  // It uses the other members, so it comes last.
 };
 
 }  // namespace raftbus::etcd

@@ -3,23 +3,11 @@
 
 #include <utility>
 
-#include "base/os/thread.hpp"
-
 namespace raftbus::etcd {
 
-std::jthread Scrapes::start(std::function<std::string()> collect) {
-    return std::jthread([this, collect = std::move(collect)](const std::stop_token& stop) {
-        enter_thread("raftbus-metrics");
-        std::unique_lock lock(mutex_);
-        while (asked_.wait(lock, stop, [this] { return wanted_; }) && !stop.stop_requested()) {
-            wanted_ = false;
-            lock.unlock();
-            std::string text = collect();
-            lock.lock();
-            text_ = std::move(text);
-            wake_();
-        }
-    });
+void Scrapes::start(std::function<std::string()> collect) {
+    collect_ = std::move(collect);
+    thread_.start("raftbus-metrics");
 }
 
 bool Scrapes::ask(OnText then) {
@@ -33,19 +21,12 @@ bool Scrapes::ask(OnText then) {
 void Scrapes::begin_collection() {
     if (!served_.empty() || waiting_.empty()) return;
     served_ = std::exchange(waiting_, {});
-    const std::scoped_lock lock(mutex_);
-    wanted_ = true;
-    asked_.notify_one();
-}
-
-void Scrapes::deliver() {
-    if (served_.empty()) return;
-    std::unique_lock lock(mutex_);
-    const std::optional<std::string> text = std::exchange(text_, std::nullopt);
-    lock.unlock();
-    if (!text) return;
-    for (const OnText& then : std::exchange(served_, {})) then(*text);
-    begin_collection();
+    thread_.post([this] {
+        collected_.post([this, text = collect_()] {
+            for (const OnText& then : std::exchange(served_, {})) then(text);
+            begin_collection();
+        });
+    });
 }
 
 }  // namespace raftbus::etcd

@@ -5,13 +5,12 @@
 // At most one collection runs at a time. It serves all requests that arrived before it began.
 #pragma once
 
-#include <condition_variable>
 #include <functional>
-#include <mutex>
-#include <optional>
 #include <string>
-#include <thread>
 #include <vector>
+
+#include "base/os/inbox.hpp"
+#include "base/os/task_threads.hpp"
 
 namespace raftbus::etcd {
 
@@ -20,27 +19,27 @@ public:
     using OnText = std::function<void(const std::string& text)>;
 
     // `wake` must make the port's thread call deliver().
-    explicit Scrapes(std::function<void()> wake) : wake_(std::move(wake)) {}
+    explicit Scrapes(std::function<void()> wake) : collected_(std::move(wake)) {}
 
-    // Collects until the result is destroyed, which must happen before this object is.
-    [[nodiscard]] std::jthread start(std::function<std::string()> collect);
+    // `collect` is not called after stop() has returned.
+    void start(std::function<std::string()> collect);
+    void stop() { thread_.stop(); }
 
     // ---- for the port's thread
 
     // Returns false if too many requests wait.
     bool ask(OnText then);
-    void deliver();
+    void deliver() {
+        if (!served_.empty()) collected_.run_tasks();
+    }
 
 private:
     void begin_collection();
 
-    const std::function<void()> wake_;
     std::vector<OnText> served_, waiting_;  // The running collection serves the first list.
-
-    std::mutex mutex_;  // It guards the remaining members.
-    std::condition_variable_any asked_;
-    bool wanted_ = false;
-    std::optional<std::string> text_;
+    std::function<std::string()> collect_;
+    Inbox collected_;
+    TaskThreads thread_;  // It uses the other members, so it comes last.
 };
 
 }  // namespace raftbus::etcd

@@ -3,10 +3,9 @@
 #pragma once
 
 #include <functional>
-#include <mutex>
-#include <thread>
-#include <vector>
 
+#include "base/os/inbox.hpp"
+#include "base/os/task_threads.hpp"
 #include "library/embedded/local_calls.hpp"
 
 namespace raftbus::embedded {
@@ -30,10 +29,10 @@ private:
     void run();
 
     LocalClients gateway_;
-    std::mutex mutex_;  // It guards the following two members.
-    std::vector<Task> tasks_;
-    bool closed_ = false;
-    std::thread thread_;  // It is last, because it uses the other members.
+    v1::detail::Loop loop_;
+    LocalCalls calls_{loop_, gateway_};
+    Inbox inbox_{[this] { gateway_.wake_receiver(); }};
+    TaskThreads thread_;  // Its only task is run(). It is last, because it uses the other members.
 };
 
 }  // namespace raftbus::embedded

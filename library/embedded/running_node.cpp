@@ -83,6 +83,8 @@ RunningNode::RunningNode(MachineType machine, Node::Options options)
       options_(embedded_options(given_)),
       settings_(embedded_settings(options_, machine_, given_.allow_unbounded_client_port)),
       logger_(settings_.log_level, settings_.log_format, log_output()) {
+    callbacks_.set_paused(true);
+    callbacks_.start("raftbus-user");
     std::promise<void> promise;
     std::future<void> started = promise.get_future();
     life_ = std::thread([this, promise = std::move(promise)]() mutable { live(promise); });
@@ -258,7 +260,7 @@ void RunningNode::begin_stop() {
 void RunningNode::join() {
     const std::scoped_lock lock(joining_);
     if (life_.joinable()) life_.join();
-    callbacks_.close();
+    callbacks_.finish();
 }
 
 void RunningNode::stop() {

@@ -15,8 +15,8 @@
 #include <set>
 #include <thread>
 
+#include "base/os/task_threads.hpp"
 #include "library/embedded/call_thread.hpp"
-#include "library/embedded/callback_thread.hpp"
 #include "library/embedded/exit_hook.hpp"
 #include "library/embedded/late_callbacks.hpp"
 #include "node/instance.hpp"
@@ -66,7 +66,8 @@ private:
     const node::NodeSettings settings_;
     node::NodeLogger logger_;
     LateCallbacks late_callbacks_;
-    CallbackThread callbacks_;
+    // Only the user's callbacks run here, so a callback that waits delays only later callbacks.
+    TaskThreads callbacks_;
     CallThread calls_;
 
     mutable std::mutex mutex_;  // It guards the following three members.
