@@ -8,7 +8,6 @@
 #include "base/os/this_process.hpp"
 #include "base/program/ids.hpp"
 #include "clients/cpp/blocking/client.hpp"
-#include "clients/cpp/blocking/cluster_facts.hpp"
 #include "clients/cpp/core/endpoints.hpp"
 #include "clients/cpp/core/user_files.hpp"
 #include "messages/peers/machine_cluster.hpp"
@@ -82,7 +81,7 @@ private:
         const Value status = ask(client::Status{}, blocking::Effect::reads);
         if (client::error_in(status) == client::ErrorCode::unauthorized)
             fail(Exit::unauthorized, std::string(status[Field::message].text()), "");
-        const std::string cluster(blocking::cluster_name(status));
+        const std::string cluster(status[Field::cluster_name].text());
         formed_ = status[Field::cluster].text() != cluster;
         if (!status[Field::ok].is_true() || cluster.empty())
             fail(Exit::refused, "that is not a raftbus node", "give the client address of a node");

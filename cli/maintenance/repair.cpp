@@ -12,7 +12,7 @@
 #include "cli/maintenance/offline.hpp"
 #include "cli/runner.hpp"
 #include "cli/verb.hpp"
-#include "clients/cpp/blocking/cluster_facts.hpp"
+#include "clients/cpp/blocking/client.hpp"
 #include "clients/cpp/core/endpoints.hpp"
 #include "etcd/member/damaged_member.hpp"
 #include "messages/protocol/field.hpp"
@@ -84,7 +84,7 @@ private:
 
     void ask_cluster() {
         const Value status = client_.ask(client::Status{});
-        cluster_ = blocking::cluster_name(status);
+        cluster_ = status[Field::cluster_name].text();
         node_ = node_to_repair();
         if (found_.identity && found_.identity->cluster != cluster_)
             throw Failure(Exit::refused,

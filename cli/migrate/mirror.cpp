@@ -74,7 +74,8 @@ SourceState state_of(blocking::Client& cluster, const std::string& prefix) {
         throw Failure(Exit::not_executed, "a node has stopped answering", "try again");
     return {std::string(status.body[Field::cluster].text()),
             status.body[Field::incarnation].number(), status.body[Field::applied].number(),
-            blocking::cluster_name(status.body), status.body[Field::epoch].number()};
+            std::string(status.body[Field::cluster_name].text()),
+            status.body[Field::epoch].number()};
 }
 
 Mirror::Mirror(blocking::Client& source, blocking::Client& target, MirrorSettings settings,

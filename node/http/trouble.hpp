@@ -12,7 +12,7 @@
 namespace raftbus::node {
 
 // The conditions in a STATUS that keep a node from working. Status, probes, the diagnosis and
-// backups all judge a node by these rules. A field that an older node does not send is no fault.
+// backups all judge a node by these rules. An absent field is no fault.
 struct NodeHealth {
     explicit NodeHealth(const Value& status)
         : removed(status[Field::member] == Value(false)),
@@ -32,8 +32,7 @@ struct NodeHealth {
     std::chrono::milliseconds lease_wait;
 };
 
-// One text per problem, the gravest first; empty if there is none. Fields that an older node does
-// not send are ignored.
+// One text per problem, the gravest first; empty if there is none.
 std::vector<std::string> troubles_of(const Value& status);
 
 struct HealthCheck {

@@ -95,22 +95,10 @@ const std::string& Client::preferred() const {
 
 Reply Client::call(NativeRequest request, Effect effect) {
     if (observer_ != nullptr) observer_->prepare(request);
-    Reply reply = reply_to(request, effect);
+    Reply reply = reply_from(fate_of(std::move(request), effect), effect);
     if (on_write_ && effect != Effect::reads && reply.ok()) on_write_();
     if (observer_ != nullptr) observer_->replied(reply);
     return reply;
-}
-
-Reply Client::reply_to(const NativeRequest& request, Effect effect) {
-    if (effect == Effect::writes_once && !knows_sessions_) effect = Effect::writes;
-    Fate fate = fate_of(request, effect);
-    const auto error = client::error_in(fate.body);
-    if (fate.last.for_session &&
-        (error == ErrorCode::unsupported || error == ErrorCode::bad_request)) {
-        knows_sessions_ = false;
-        return reply_to(request, effect);
-    }
-    return reply_from(std::move(fate), effect);
 }
 
 Reply Client::reply_from(Fate fate, Effect effect) const {

@@ -90,7 +90,7 @@ public:
     // Sends a request, to which it adds the id, timeout and session. Returns the reply, which
     // may be a refusal. Throws Failure: unreachable, unknown (no reply in time, or the connection
     // broke during a write), interrupted. The first call with `writes_once` opens a session for all
-    // later ones. If the cluster does not support sessions, the request is sent as with `writes`.
+    // later ones.
     Reply call(NativeRequest request, Effect effect);
     // Like call(), but returns the body of a successful reply, and throws Failure for a refusal.
     Value ask(NativeRequest request, Effect effect = Effect::reads);
@@ -122,7 +122,6 @@ public:
 private:
     friend class HeldLock;  // It sends its requests through this client's core.
     struct Fate;
-    Reply reply_to(const NativeRequest& request, Effect effect);
     Reply reply_from(Fate fate, Effect effect) const;
     Fate fate_of(NativeRequest request, Effect effect);
     [[noreturn]] void throw_unanswered(const Fate& fate, Effect effect) const;
@@ -135,7 +134,6 @@ private:
     CallObserver* observer_ = nullptr;
     std::function<void()> on_write_;
     bool outlasts_failover_ = false;
-    bool knows_sessions_ = true;  // whether the cluster has sessions, as far as is known
 };
 
 // A node closes the connection on a longer message (docs/reference/protocol.md, Limits).

@@ -40,9 +40,4 @@ std::optional<std::uint64_t> ClusterFacts::lowest(Client& client, std::string_vi
     return lowest;
 }
 
-std::string cluster_name(const Value& status) {
-    const std::string name(status[Field::cluster_name].text());
-    return name.empty() ? std::string(status[Field::cluster].text()) : name;
-}
-
 }  // namespace raftbus::blocking

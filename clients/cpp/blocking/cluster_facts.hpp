@@ -18,7 +18,8 @@ public:
     static ClusterFacts settled(Client& client);
 
     std::uint64_t revision() const { return status_[Field::applied].number(); }
-    // Returns the revision that etcd's clients see, which is at most revision().
+    // Returns the revision that etcd's clients see, which is at most revision(). A STATUS has the
+    // field only while key versions are on.
     std::uint64_t last_change() const {
         return status_[Field::last_change].empty() ? revision()
                                                    : status_[Field::last_change].number();
@@ -39,8 +40,5 @@ private:
 
     Value status_;
 };
-
-// The cluster's name in identity files, from a STATUS. Older releases show it as the cluster's id.
-std::string cluster_name(const Value& status);
 
 }  // namespace raftbus::blocking
