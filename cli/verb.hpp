@@ -5,6 +5,7 @@
 
 #include <array>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -82,6 +83,9 @@ inline constexpr OptionSpec kColor{
 const std::vector<OptionSpec>& universal_options();
 // All options that the verb takes.
 std::vector<OptionSpec> options_of(const Verb& verb);
+// Returns the value of an option if it is set, and refuses a value outside the range.
+std::optional<std::uint64_t> number_within(const Options& options, std::string_view name,
+                                           std::uint64_t least, std::uint64_t most);
 
 // Each verb is defined next to its code.
 Verb check_verb();

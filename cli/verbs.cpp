@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "cli/observe/traced_request.hpp"
@@ -99,6 +101,14 @@ std::vector<OptionSpec> options_of(const Verb& verb) {
     }
     options.append_range(universal_options());
     return options;
+}
+
+std::optional<std::uint64_t> number_within(const Options& options, std::string_view name,
+                                           std::uint64_t least, std::uint64_t most) {
+    const auto number = options.number(name);
+    if (number && (*number < least || *number > most))
+        refuse(*options.find(name), fmt::format("must be from {} to {}", least, most));
+    return number;
 }
 
 }  // namespace raftbus::cli

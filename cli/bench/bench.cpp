@@ -181,14 +181,6 @@ constexpr std::uint64_t kPrepareInFlight = 1'000;
 constexpr std::size_t kBenchPrefixBytesMax = 4'096 - bench::kKeyDigits;
 constexpr auto kBenchSurveyPatience = 2s;
 
-std::uint64_t number_within(const Options& options, std::string_view name, std::uint64_t fallback,
-                            std::uint64_t least, std::uint64_t most) {
-    const std::uint64_t number = options.number(name).value_or(fallback);
-    if (number < least || number > most)
-        refuse(*options.find(name), fmt::format("must be from {} to {}", least, most));
-    return number;
-}
-
 std::chrono::milliseconds milliseconds_of(const Options& options, std::string_view name,
                                           std::chrono::microseconds fallback) {
     return std::chrono::duration_cast<std::chrono::milliseconds>(
@@ -215,17 +207,18 @@ std::vector<std::string> targets(Session& session) {
 
 LoadOptions load_options(const Options& options) {
     LoadOptions load;
-    load.clients = number_within(options, "clients", 1, 1, kBenchClientsMax);
-    load.in_flight = number_within(options, "in-flight", 1, 1, kInFlightMax);
+    load.clients = number_within(options, "clients", 1, kBenchClientsMax).value_or(1);
+    load.in_flight = number_within(options, "in-flight", 1, kInFlightMax).value_or(1);
     if (load.clients * load.in_flight > kInFlightMax)
         throw Failure(Exit::refused,
                       fmt::format("{} clients with {} requests each are too many", load.clients,
                                   load.in_flight),
                       fmt::format("use at most {} requests in flight in total", kInFlightMax));
-    load.shape.keys = number_within(options, "keys", load.shape.keys, 1, 10'000'000'000'000);
+    load.shape.keys =
+        number_within(options, "keys", 1, 10'000'000'000'000).value_or(load.shape.keys);
     load.shape.value_bytes = options.bytes("value-bytes").value_or(load.shape.value_bytes);
     load.shape.scan_limit =
-        number_within(options, "scan-limit", load.shape.scan_limit, 1, UINT32_MAX);
+        number_within(options, "scan-limit", 1, UINT32_MAX).value_or(load.shape.scan_limit);
     load.shape.consistency = options.text("consistency");
     load.shape.prefix = options.text("prefix", "bench/");
     if (load.shape.prefix.size() > kBenchPrefixBytesMax)
@@ -237,7 +230,7 @@ LoadOptions load_options(const Options& options) {
     load.seed = options.number("seed").value_or(load.seed);
     load.rate = static_cast<double>(options.number("rate").value_or(0));
     const std::string op = options.text("op", "set");
-    const auto reads = static_cast<unsigned>(number_within(options, "reads", 50, 0, 100));
+    const auto reads = static_cast<unsigned>(number_within(options, "reads", 0, 100).value_or(50));
     if (op == "set") load.mix = {1, 0, 0};
     if (op == "get") load.mix = {0, 1, 0};
     if (op == "scan") load.mix = {0, 0, 1};

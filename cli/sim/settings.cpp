@@ -9,6 +9,7 @@
 
 #include "base/program/failure.hpp"
 #include "base/suggest.hpp"
+#include "cli/verb.hpp"
 #include "observe/trace/filter.hpp"
 
 namespace raftbus::cli {
@@ -27,15 +28,6 @@ std::vector<std::string> fault_names() {
     for (std::size_t f = 0; f < sim::kFaults; ++f)
         names.emplace_back(to_string(static_cast<sim::Fault>(f)));
     return names;
-}
-
-std::optional<std::uint64_t> number_within(const Options& options, std::string_view name,
-                                           std::uint64_t least, std::uint64_t most) {
-    const auto number = options.number(name);
-    if (number && (*number < least || *number > most))
-        refuse(options.find(name)->where, options.text(name),
-               fmt::format("must be from {} to {}", least, most));
-    return number;
 }
 
 SeedRange seeds_from(const Setting& setting) {

@@ -622,9 +622,8 @@ private:
                                  const std::map<std::string, std::string>& choices) {
         if (const auto found = choices.find(setting.value); found != choices.end())
             return found->second;
-        std::string names;
-        for (const auto& [name, meaning] : choices) names += (names.empty() ? "" : ", ") + name;
-        refuse(setting, "must be one of " + names);
+        refuse(setting,
+               fmt::format("must be one of {}", fmt::join(std::views::keys(choices), ", ")));
     }
 
     const FlagValues& flags_;
