@@ -50,22 +50,10 @@ std::string endpoint_from(const std::string& where, const std::string& word) {
     return reachable_of({word, where}, "use an address such as tcp://10.0.0.4:7239");
 }
 
-struct NewAddresses {
-    std::string peer, client;
-};
-
-// The new addresses given to `members update`: one or both.
-NewAddresses addresses_from(const Options& options) {
-    const auto given = [&options](std::string_view name) {
-        const Setting* setting = options.find(name);
-        return setting ? endpoint_from(setting->where, setting->value) : std::string();
-    };
-    NewAddresses addresses{given("peer"), given("client")};
-    if (addresses.peer.empty() && addresses.client.empty())
-        throw Failure(Exit::refused, "members update needs a new address",
-                      "give a new peer address, client address or both: --peer tcp://10.0.0.5:7239 "
-                      "--client tcp://10.0.0.5:7238");
-    return addresses;
+// Returns the address of --peer or --client, or an empty text.
+std::string address_from(const Options& options, std::string_view name) {
+    const Setting* setting = options.find(name);
+    return setting ? endpoint_from(setting->where, setting->value) : std::string();
 }
 
 // For a terminal on which a table would shorten the members' cells. Each member takes as few lines
@@ -153,8 +141,7 @@ std::vector<Step> plan_replace(Session& session, std::vector<Known> members, std
                                                          : short_form(joined->client)),
                       "start it first: a node must be running before it can replace another");
     std::vector<Step> steps;
-    const bool votes = joined->voter;
-    if (!votes) steps.push_back(step(members, client::Promote{NodeId(fresh)}));
+    if (!joined->voter) steps.push_back(step(members, client::Promote{NodeId(fresh)}));
     if (find(members, old) != nullptr) steps.push_back(step(members, client::Remove{NodeId(old)}));
     return steps;
 }
@@ -173,10 +160,14 @@ std::vector<Step> plan(Session& session, std::vector<Known> members) {
                    "arguments");
     if (words[0] == "update") {
         takes(2, "NODE, and --peer, --client or both");
-        const NewAddresses moved = addresses_from(session.options);
-        return {step(members, client::Update{.node = member_from(words[1]),
-                                             .peer = moved.peer,
-                                             .client = moved.client})};
+        const std::string peer = address_from(session.options, "peer");
+        const std::string client = address_from(session.options, "client");
+        if (peer.empty() && client.empty())
+            throw Failure(Exit::refused, "members update needs a new address",
+                          "give a new peer address, client address or both: --peer "
+                          "tcp://10.0.0.5:7239 --client tcp://10.0.0.5:7238");
+        return {step(members, client::Update{
+                                  .node = member_from(words[1]), .peer = peer, .client = client})};
     }
     if (words[0] == "add") {
         takes(4, "NODE PEER CLIENT");

@@ -6,10 +6,10 @@
 #include "base/program/display.hpp"
 #include "base/program/interrupt.hpp"
 #include "base/program/progress.hpp"
+#include "cli/maintenance/restore_plan.hpp"
 #include "clients/cpp/blocking/cluster_facts.hpp"
 #include "messages/peers/machine_cluster.hpp"
 #include "messages/protocol/field.hpp"
-#include "storage/commands/machine_piece.hpp"
 #include "storage/machine/machine_journal.hpp"
 #include "storage/machine/machine_records.hpp"
 #include "storage/machine/machine_versions.hpp"
@@ -42,16 +42,7 @@ StoredMachine stored_machine(const StateCopy& copy) {
     return stored;
 }
 
-[[noreturn]] void refuse_machine(const std::string& why, const std::string& next) {
-    throw Failure(Exit::refused, why, "nothing was written; " + next);
-}
-
-void send_piece(blocking::Client& client, const MachinePiece& piece) {
-    const client::LoadMachine request{.value = piece.bytes,
-                                      .offset = piece.offset,
-                                      .image_bytes = piece.image_bytes,
-                                      .time_us = piece.time_us,
-                                      .image_info = piece.image_info};
+void send_piece(blocking::Client& client, const client::LoadMachine& request) {
     const Value reply = client.ask(request, blocking::Effect::writes_once);
     if (reply[Field::rejected].is_true())
         throw Failure(Exit::refused,
@@ -72,14 +63,14 @@ void check_machine(Session& session, const StateCopy& copy) {
     const std::string_view name = machine_of_cluster(copy.head().cluster_name);
     const Value status = session.client->ask(client::Status{});
     if (name != status[Field::machine].text())
-        refuse_machine(
+        refuse_restore(
             fmt::format("the backup has {}, but the cluster has {}",
                         with_control_escapes(machine_text(name)),
                         with_control_escapes(machine_text(status[Field::machine].text()))),
             "restore it into a cluster that runs the same program");
     if (name.empty()) return;
     if (copy.revision() != copy.head().revision || session.options.given("archive"))
-        refuse_machine(
+        refuse_restore(
             fmt::format("the backup has its machine only as of revision {}, because "
                         "neither a history nor an archive records a machine",
                         copy.head().revision),
@@ -88,12 +79,12 @@ void check_machine(Session& session, const StateCopy& copy) {
     const StoredMachine stored = stored_machine(copy);
     const std::uint64_t version = stored.head.versions.in_force();
     if (version > status[Field::machine_version].number())
-        refuse_machine(fmt::format("the backup has version {} of the machine, but the cluster uses "
+        refuse_restore(fmt::format("the backup has version {} of the machine, but the cluster uses "
                                    "version {}",
                                    version, status[Field::machine_version].number()),
                        "start all nodes with the newer program");
     if (status[Field::machine_commands].number() > 0 && !session.options.on("force"))
-        refuse_machine("the cluster's machine has already executed commands",
+        refuse_restore("the cluster's machine has already executed commands",
                        "restore into a new cluster, or replace the machine's state with --force");
 }
 
@@ -124,20 +115,21 @@ bool restore_machine(Session& session, const StateCopy& copy) {
         }
         while (!content.empty()) {
             const std::string_view bytes = content.substr(0, piece_bytes);
-            send_piece(client, {offset, std::nullopt, bytes});
+            send_piece(client, {.value = bytes, .offset = offset});
             content.remove_prefix(bytes.size());
             offset += bytes.size();
             progress.bytes("restoring", offset, stored.image_bytes + stored.journal_bytes);
         }
     });
-    MachinePiece last{offset, stored.image_bytes, {}};
     std::optional<ImageInfo> info = stored.head.image;
     if (info && session.options.on("accept-new-replies")) info->hash = 0;
     const std::string encoded = info ? info->encode() : "";
-    last.image_info = encoded;
-    last.time_us =
-        copy.head().time_us + static_cast<std::uint64_t>(stored.head.time_offset.count());
-    send_piece(client, last);
+    const auto time_offset = static_cast<std::uint64_t>(stored.head.time_offset.count());
+    send_piece(client, {.value = {},
+                        .offset = offset,
+                        .image_bytes = stored.image_bytes,
+                        .time_us = copy.head().time_us + time_offset,
+                        .image_info = encoded});
     return true;
 }
 

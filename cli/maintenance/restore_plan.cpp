@@ -19,10 +19,6 @@
 namespace raftbus::cli::moving {
 namespace {
 
-[[noreturn]] void refuse_restore(const std::string& why, const std::string& next) {
-    throw Failure(Exit::refused, why, "nothing was written; " + next);
-}
-
 class RestoreCheck {
 public:
     RestoreCheck(Session& session, StateView& view)
@@ -205,6 +201,10 @@ private:
 };
 
 }  // namespace
+
+void refuse_restore(const std::string& why, const std::string& next) {
+    throw Failure(Exit::refused, why, "nothing was written; " + next);
+}
 
 RestorePlan RestorePlan::checked(Session& session, StateView& view) {
     return RestoreCheck(session, view).run();

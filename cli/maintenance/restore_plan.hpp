@@ -23,6 +23,9 @@ struct RestorePlan {
     StateView::Settings limits_meanwhile;  // settings that the keys need while they are written
 };
 
+// Refuses a restore before its first write.
+[[noreturn]] void refuse_restore(const std::string& why, const std::string& next);
+
 // Throws the error of a view that cannot be read. Returns the number of keys that have expired.
 std::uint64_t each_key(StateView& view, std::string_view prefix,
                        const std::function<void(const StateView::Key&)>& use);

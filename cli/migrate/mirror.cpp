@@ -87,8 +87,7 @@ Mirror::Mirror(blocking::Client& source, blocking::Client& target, MirrorSetting
       notes_(target, fmt::format("{}mirror/{}-{:08x}/", settings_.notes, settings_.prefix.size(),
                                  crc32c(settings_.prefix))),
       floor_(target, tell_),
-      source_keys_(KeyRange::of_prefix(settings_.prefix)),
-      target_keys_(source_keys_) {}
+      keys_(KeyRange::of_prefix(settings_.prefix)) {}
 
 void Mirror::step(Clock::time_point deadline) {
     try {
@@ -245,9 +244,8 @@ std::optional<Mirror::Place> Mirror::place_in(std::string_view text) {
 }
 
 std::optional<std::string> Mirror::first_mirrored(blocking::Client& cluster) const {
-    const KeyRange& keys = &cluster == &source_ ? source_keys_ : target_keys_;
     for (KeyPage page{.rest = settings_.prefix}; page.rest;) {
-        page = page_of(cluster, keys, *page.rest);
+        page = page_of(cluster, keys_, *page.rest);
         for (const auto& [key, value] : page.pairs)
             if (mirrored(key)) return key;
     }
@@ -321,8 +319,8 @@ std::size_t Mirror::batch_size() const {
 
 // Compares as far as both pages reach, and writes what differs.
 void Mirror::copy_page() {
-    KeyPage wanted = page_of(source_, source_keys_, *place_.copy_from);
-    const KeyPage present = page_of(target_, target_keys_, *place_.copy_from, wanted.rest);
+    KeyPage wanted = page_of(source_, keys_, *place_.copy_from);
+    const KeyPage present = page_of(target_, keys_, *place_.copy_from, wanted.rest);
     if (!present.pairs.empty()) expect_same_source();
     Place after = place_;
     after.copy_from = present.rest ? present.rest : wanted.rest;
@@ -353,7 +351,7 @@ void Mirror::rewrite_expiring_keys(Ttls ttls) {
         blocking::ClusterFacts::lowest(source_, "key-bytes-max").value_or(UINT64_MAX);
     blocking::BulkWriter reader(source_, kReadsInFlight);
     for (KeyPage page{.rest = settings_.prefix}; page.rest;) {
-        page = page_of(gives ? target_ : source_, gives ? target_keys_ : source_keys_, *page.rest);
+        page = page_of(gives ? target_ : source_, keys_, *page.rest);
         KeyWrites steps;
         for (const std::string& key : std::views::keys(page.pairs)) {
             if (!mirrored(key) || key.size() > key_bytes_max) continue;

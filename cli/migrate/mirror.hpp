@@ -113,7 +113,7 @@ private:
     Notes notes_;
     RevisionFloor floor_;
     std::uint64_t source_epoch_ = 0;
-    KeyRange source_keys_, target_keys_;     // those with the prefix
+    KeyRange keys_;                          // those with the prefix
     std::string source_stop_, target_stop_;  // see ChangeRoute
     bool started_ = false;              // begin() has succeeded once: `replace` no longer applies
     std::uint64_t replaces_up_to_ = 0;  // the source's revision then, if `replace` was given

@@ -343,7 +343,6 @@ private:
             intake_.take(pair);
     }
 
-    // Returns the name of the type.
     void leave_out_of_other_database(std::string_view key) {
         const std::string reason = fmt::format(
             "left out: the key is in database {0} (--database {0} imports that)", database_);
@@ -353,6 +352,7 @@ private:
             intake_.skip(key, reason);
     }
 
+    // Returns the name of the type.
     std::string_view skip_value(std::uint8_t type, std::string_view key) {
         if (type == 7) {
             skip_module(in_);

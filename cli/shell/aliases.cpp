@@ -115,19 +115,19 @@ void move_prefix(Arguments& arguments, std::size_t at) {
 
 }  // namespace
 
+const OptionSpec* awaiting_value(const std::vector<OptionSpec>& specs, std::string_view argument) {
+    for (const OptionSpec& spec : specs) {
+        const bool by_letter = spec.letter != 0 && argument == fmt::format("-{}", spec.letter);
+        if (!spec.value.empty() && (by_letter || argument == fmt::format("--{}", spec.name)))
+            return &spec;
+    }
+    return nullptr;
+}
+
 std::size_t word_position(const Arguments& arguments, std::size_t from) {
-    const auto takes_value = [](std::string_view argument) {
-        for (const OptionSpec& spec : common_options()) {
-            const bool by_letter =
-                argument.size() == 2 && argument[0] == '-' && argument[1] == spec.letter;
-            if (!spec.value.empty() && (by_letter || argument == fmt::format("--{}", spec.name)))
-                return true;
-        }
-        return false;
-    };
     std::size_t at = from;
     while (at < arguments.size() && arguments[at].starts_with('-'))
-        at += takes_value(arguments[at]) ? 2 : 1;
+        at += awaiting_value(common_options(), arguments[at]) ? 2 : 1;
     return at;
 }
 

@@ -8,7 +8,12 @@
 #include <string_view>
 #include <vector>
 
+#include "base/program/options.hpp"
+
 namespace raftbus::cli {
+
+// Returns the option that `argument` names if its value comes next, and otherwise null.
+const OptionSpec* awaiting_value(const std::vector<OptionSpec>& specs, std::string_view argument);
 
 // Returns the position of the first argument from `from` on that is neither an option nor the value
 // of a common option; at least arguments.size() if there is no such argument.

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "cli/shell/aliases.hpp"
 #include "cli/verb.hpp"
 #include "messages/protocol/field.hpp"
 
@@ -36,17 +37,6 @@ std::vector<std::string> nodes_of(blocking::Client* client) {
         nodes.push_back(fmt::format("{}", member[Field::node].number()));
     }
     return nodes;
-}
-
-// The option that `previous` names, if its value comes next.
-const OptionSpec* awaiting_value(const std::vector<OptionSpec>& specs,
-                                 const std::string& previous) {
-    const auto found = std::find_if(specs.begin(), specs.end(), [&](const OptionSpec& spec) {
-        if (spec.value.empty()) return false;
-        return previous == fmt::format("--{}", spec.name) ||
-               (spec.letter != 0 && previous == fmt::format("-{}", spec.letter));
-    });
-    return found == specs.end() ? nullptr : &*found;
 }
 
 std::vector<std::string> words_for(const Verb& verb, std::size_t place, const std::string& word,

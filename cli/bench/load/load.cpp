@@ -84,7 +84,6 @@ public:
 private:
     struct Connection {
         zmq::socket_t socket;
-        int fd = -1;
         bool to_look_at = false;  // sending may have consumed the signal that something arrived
     };
     struct Slot {
@@ -106,11 +105,8 @@ private:
         if (endpoint.starts_with("tcp://")) connect_with(made.socket, options_.key);
         made.socket.set(zmq::sockopt::ipv6, ipv6);
         made.socket.connect(endpoint);
-        made.fd = made.socket.get(zmq::sockopt::fd);
-        epoll_event event{};
-        event.events = EPOLLIN;
-        event.data.u64 = number;
-        if (::epoll_ctl(epoll_, EPOLL_CTL_ADD, made.fd, &event) != 0)
+        epoll_event event{.events = EPOLLIN, .data = {.u64 = number}};
+        if (::epoll_ctl(epoll_, EPOLL_CTL_ADD, made.socket.get(zmq::sockopt::fd), &event) != 0)
             throw LoadFailed(
                 "too many connections for this process: raise the limit of open "
                 "files, ulimit -n");
@@ -233,8 +229,7 @@ private:
                 result_.by_op[static_cast<std::size_t>(slot.op)].add(took);
                 lately_.add(took);
             } else {
-                auto [count, fresh] = result_.errors.try_emplace(std::string(reply.error), 0);
-                ++count->second;
+                ++result_.errors[std::string(reply.error)];
             }
         }
         release(number);
