@@ -42,8 +42,7 @@ const Verb* find_verb(std::string_view name) {
     const std::string lower = command_name(name);
     if (lower == complete_verb().name) return &complete_verb();
     const std::vector<Verb>& verbs = all_verbs();
-    const auto found = std::find_if(verbs.begin(), verbs.end(),
-                                    [&](const Verb& verb) { return verb.name == lower; });
+    const auto found = std::ranges::find(verbs, lower, &Verb::name);
     return found == verbs.end() ? nullptr : &*found;
 }
 

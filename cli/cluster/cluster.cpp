@@ -235,10 +235,8 @@ void print_status(const Output& output, const std::vector<blocking::NodeView>& v
                     {}};
     for (const blocking::NodeView& view : views) records.rows.push_back(status_row(view));
     const std::vector<std::string> troubles = trouble_cells(views, diagnosis);
-    const bool any = std::any_of(troubles.begin(), troubles.end(),
-                                 [](const std::string& trouble) { return !trouble.empty(); });
     Records whole = records;
-    if (any) {
+    if (!std::ranges::all_of(troubles, std::ranges::empty)) {
         whole.columns.emplace_back("trouble");
         for (std::size_t i = 0; i < troubles.size(); ++i)
             whole.rows[i].push_back(troubles[i].empty() ? Value() : Value(troubles[i]));

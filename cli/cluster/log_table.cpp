@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <ranges>
 #include <set>
 #include <span>
 
@@ -106,18 +107,6 @@ std::string row_text(std::span<const Value> run, const LogRefusals& refusals) {
                        run[0][Field::index].number());
 }
 
-// Returns the entries of each row.
-std::vector<std::span<const Value>> log_rows(std::span<const Value> entries, bool folded) {
-    std::vector<std::span<const Value>> rows;
-    while (!entries.empty()) {
-        std::size_t size = 1;
-        while (folded && size < entries.size() && share_a_row(entries[0], entries[size])) ++size;
-        rows.push_back(entries.first(size));
-        entries = entries.subspan(size);
-    }
-    return rows;
-}
-
 // The cell for the indexes from `first` to `last`, which are one entry or one run.
 std::string cell_of(const NodeLog& log, std::uint64_t first, std::uint64_t last) {
     const auto begin = log.entries.lower_bound(first);
@@ -167,8 +156,7 @@ void join_equal_columns(Records& records) {
 void print_side_by_side_json(const Output& output, const std::vector<NodeLog>& logs) {
     Value::List nodes;
     for (const NodeLog& log : logs) {
-        Value::List entries;
-        for (const auto& [index, entry] : log.entries) entries.push_back(entry);
+        const auto entries = std::ranges::to<Value::List>(std::views::values(log.entries));
         nodes.push_back(
             Value::Map{{"node", log.node}, {"commit", log.commit}, {"entries", entries}});
     }
@@ -243,7 +231,11 @@ void print_log(const Output& output, std::uint64_t node, const Value::List& entr
         return print_json(output, items);
     }
     Records records{{"Machine ID", "Index", "Term", "Value", "Leader Id"}, {}};
-    const auto rows = log_rows(entries, folds_log(output));
+    const auto joined = [&](const Value& one, const Value& next) {
+        return folds_log(output) && share_a_row(one, next);
+    };
+    const auto rows = entries | std::views::chunk_by(joined) |
+                      std::ranges::to<std::vector<std::span<const Value>>>();
     for (const std::span<const Value> row : rows) {
         const Value& entry = row.back();
         records.rows.push_back(
@@ -267,19 +259,15 @@ void print_log(const Output& output, std::uint64_t node, const Value::List& entr
 
 std::uint64_t print_side_by_side(const Output& output, const std::vector<NodeLog>& logs) {
     std::set<std::uint64_t> indexes;
-    for (const NodeLog& log : logs) {
-        for (const auto& [index, entry] : log.entries) indexes.insert(index);
-    }
+    for (const NodeLog& log : logs) indexes.insert_range(std::views::keys(log.entries));
     Records records{{"index"}, {}};
     for (const NodeLog& log : logs) records.columns.push_back(fmt::format("n{}", log.node));
     std::uint64_t differing = 0;
-    for (auto index = indexes.begin(); index != indexes.end();) {
-        const std::uint64_t first = *index;
-        std::uint64_t last = first;
-        for (++index; index != indexes.end(); ++index) {
-            if (!folds_log(output) || !share_a_row_in_all(logs, first, *index)) break;
-            last = *index;
-        }
+    const auto joined = [&](std::uint64_t one, std::uint64_t next) {
+        return folds_log(output) && share_a_row_in_all(logs, one, next);
+    };
+    for (const auto run : indexes | std::views::chunk_by(joined)) {
+        const std::uint64_t first = run.front(), last = run.back();
         const bool differs = versions_at(logs, first).size() > 1;
         differing += differs ? 1 : 0;
         std::vector<Value> row{fmt::format("{}{}", last, differs ? " !" : "")};

@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <ranges>
 
 #include "base/program/child.hpp"
 #include "base/program/display.hpp"
@@ -26,9 +27,7 @@ std::vector<std::string> environment_with(const GuardedCommand::Variables& varia
     for (char** at = environ; *at != nullptr; ++at) {
         const std::string_view setting(*at);
         const std::string_view name = setting.substr(0, setting.find('='));
-        const bool replaced = std::any_of(variables.begin(), variables.end(),
-                                          [&](const auto& pair) { return pair.first == name; });
-        if (!replaced) all.emplace_back(setting);
+        if (!std::ranges::contains(std::views::keys(variables), name)) all.emplace_back(setting);
     }
     for (const auto& [name, value] : variables) all.push_back(name + "=" + value);
     return all;

@@ -73,7 +73,7 @@ std::string advice_for_field(std::string_view given, const TxnShape& shape) {
         return "write the time to live as ttl_ms, in milliseconds";
     std::vector<std::string> names;
     for (const std::string_view group : {shape.others, shape.bytes, shape.numbers, shape.booleans})
-        for (std::string& name : split(group, ' ')) names.push_back(std::move(name));
+        names.append_range(split(group, ' '));
     const std::string meant = nearest(given, names);
     return fmt::format("{}valid fields are {}",
                        meant.empty() ? "" : fmt::format("did you mean {}? The ", meant),

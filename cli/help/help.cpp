@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "cli/help/help.hpp"
 
+#include <absl/strings/str_replace.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -72,12 +73,10 @@ struct HelpLayout {
     std::string paragraphs(std::string_view text) const {
         constexpr std::size_t kContinued = 6;
         std::string lines;
-        while (!text.empty()) {
-            const std::size_t end = std::min(text.find('\n'), text.size());
-            const std::string_view line = text.substr(0, end);
+        std::istringstream stream{std::string(text)};
+        for (std::string line; std::getline(stream, line);) {
             lines += line.starts_with(' ') ? preformatted(line, kContinued) : wrapped(line, 0);
             lines += '\n';
-            text.remove_prefix(std::min(end + 1, text.size()));
         }
         return lines;
     }
@@ -134,16 +133,9 @@ std::vector<std::string_view> verb_groups() {
 
 // One line of text for roff, which takes a backslash, and a dot or quote in front, for commands.
 std::string roff_line(std::string_view text) {
-    std::string line = "\\&";
-    for (const char c : text) {
-        if (c == '\\')
-            line += "\\e";
-        else if (c == '\'' || c == '`')
-            line += c == '`' ? "\\(ga" : "\\(aq";
-        else
-            line += c == '-' ? "\\-" : std::string(1, c);
-    }
-    return line + "\n";
+    const std::string line = absl::StrReplaceAll(
+        std::string(text), {{"\\", "\\e"}, {"`", "\\(ga"}, {"'", "\\(aq"}, {"-", "\\-"}});
+    return "\\&" + line + "\n";
 }
 
 // Each line is a paragraph; lines that begin with a blank are examples.

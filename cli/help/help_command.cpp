@@ -2,6 +2,7 @@
 // help, cheat.
 #include <absl/strings/ascii.h>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <cerrno>
 #include <fstream>
@@ -83,15 +84,10 @@ Exit run_help(Session& session) {
 
 Exit run_cheat(Session& session) {
     const auto& words = session.options.words;
-    if (!words.empty()) {
-        session.output.out << cheat_sheet(verb_named(words[0]));
-        return Exit::done;
-    }
-    bool first = true;
-    for (const Verb& verb : all_verbs()) {
-        session.output.out << (first ? "" : "\n") << cheat_sheet(verb);
-        first = false;
-    }
+    std::vector<std::string> sheets;
+    for (const std::string& name : words.empty() ? verb_names() : words)
+        sheets.push_back(cheat_sheet(verb_named(name)));
+    session.output.out << fmt::to_string(fmt::join(sheets, "\n"));
     return Exit::done;
 }
 

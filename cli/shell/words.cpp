@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "cli/shell/words.hpp"
 
+#include <absl/strings/str_replace.h>
 #include <fmt/format.h>
 
 #include <charconv>
@@ -124,12 +125,7 @@ std::string quoted_word(std::string_view word) {
     const bool plain =
         !word.empty() && word.find_first_of(" \t\n\r\v\f\"'") == std::string_view::npos;
     if (plain) return escaped(word);
-    std::string inside;
-    for (const char c : escaped(word)) {
-        if (c == '"') inside += '\\';
-        inside += c;
-    }
-    return '"' + inside + '"';
+    return '"' + absl::StrReplaceAll(escaped(word), {{"\"", "\\\""}}) + '"';
 }
 
 std::size_t last_word_start(std::string_view line) {
