@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cmath>
 #include <map>
+#include <ranges>
 #include <sstream>
 
 #include "base/program/display.hpp"
@@ -38,9 +39,7 @@ Rates summed_rates(const std::vector<const NodeLook*>& nodes, std::string_view t
             sum = {std::string(row[0].text()), sum.requests + rate_in(row[1]),
                    sum.bytes + rate_in(row[2])};
         }
-    Rates rates;
-    for (const auto& [name, sum] : sums) rates.push_back(sum);
-    return rates;
+    return std::ranges::to<Rates>(std::views::values(sums));
 }
 
 bool is_group_of(const Rate& group, const Rate& member) {

@@ -39,8 +39,7 @@ std::uint64_t leader_id_in(const Look& look) {
 Duration longest_lease_wait(const Look& look) {
     Duration longest{};
     for (const NodeLook& node : look.nodes)
-        if (node.status)
-            longest = std::max<Duration>(longest, node::NodeHealth(*node.status).lease_wait);
+        longest = std::max<Duration>(longest, node.health().lease_wait);
     return longest;
 }
 

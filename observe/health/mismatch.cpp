@@ -20,7 +20,6 @@ std::map<std::string, std::string> common_options_in(const Value& status) {
     std::map<std::string, std::string> options;
     for (const Value& option : status[Field::options].list())
         options[escaped(option[Field::name].text())] = escaped(option[Field::value].text());
-    if (status[Field::cluster_name].empty()) return options;
     options["cluster"] = escaped(status[Field::cluster_name].text());
     // Once the cluster has an id, its members come from the log instead of --peers.
     if (status[Field::cluster] == status[Field::cluster_name] &&

@@ -5,7 +5,6 @@
 #include "base/reminder.hpp"
 #include "messages/protocol/field.hpp"
 #include "messages/text.hpp"
-#include "node/http/trouble.hpp"
 #include "observe/why/chain.hpp"
 
 namespace raftbus::observe {
@@ -182,9 +181,7 @@ void explain_no_leader(const Evidence& evidence, NodeId node, Chain& chain) {
         chain.add(said->at, fmt::format("{} says: {}", to_text(said->node), said->text));
     const Clue* loss = evidence.last(node, kLeaderLosses, now, since);
     for (const NodeId voter : voters) {
-        const std::optional<Value>& status = evidence.look_of(voter)->status;
-        const Duration wait =
-            status ? node::NodeHealth(*status).lease_wait : std::chrono::milliseconds();
+        const Duration wait = evidence.look_of(voter)->health().lease_wait;
         if (wait.count() == 0) continue;
         const std::string text =
             fmt::format("{} does not vote for another {}: it has promised that for a leader lease",
