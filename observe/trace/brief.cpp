@@ -219,9 +219,7 @@ std::string brief_heading(const Output& output) {
 }
 
 std::string brief_line(const Output& output, const TraceEvent& event, std::string_view branch) {
-    const Address here{event.node, event.actor};
-    const Address from = event.kind == TraceKind::handled ? event.other : here;
-    const Address to = event.kind == TraceKind::sent ? event.other : here;
+    const Address from = sender_of(event), to = receiver_of(event);
     const std::string place = fmt::format(
         "{} {} {}{} ", brief_time(event.wall),
         padded(event.request ? short_request_text(event.request) : "", kBriefRequestColumns),

@@ -62,7 +62,7 @@ public:
           gap_(labelled ? 8 : 3) {
         std::set<NodeId> nodes;
         for (const TraceEvent& event : events) {
-            nodes.insert({receiver_of(event), sender_of(event)});
+            nodes.insert({receiver_of(event).node, sender_of(event).node});
             if (labelled) gap_ = std::max(gap_, event.type.size() + 3);
         }
         if (!labelled) gap_ = std::max(gap_, to_text(*nodes.rbegin()).size());
@@ -101,16 +101,9 @@ public:
     }
 
 private:
-    static NodeId sender_of(const TraceEvent& event) {
-        return event.kind == TraceKind::handled ? event.other.node : event.node;
-    }
-    static NodeId receiver_of(const TraceEvent& event) {
-        return event.kind == TraceKind::sent ? event.other.node : event.node;
-    }
-
     std::string lanes(const TraceEvent& event, const std::string& label) const {
-        const std::size_t from = columns_.at(sender_of(event)),
-                          to = columns_.at(receiver_of(event));
+        const std::size_t from = columns_.at(sender_of(event).node),
+                          to = columns_.at(receiver_of(event).node);
         std::string text;
         for (std::size_t column = 0; column < columns_.size(); ++column) {
             text +=

@@ -15,6 +15,14 @@ inline MessageKey key_of(const MessageId& id) {
     return {id.sender, id.number};
 }
 
+// These return the two ends of the event's message. For a mark, both are its own actor.
+inline Address sender_of(const TraceEvent& event) {
+    return event.kind == TraceKind::handled ? event.other : Address{event.node, event.actor};
+}
+inline Address receiver_of(const TraceEvent& event) {
+    return event.kind == TraceKind::sent ? event.other : Address{event.node, event.actor};
+}
+
 // "n1.gateway#42"; empty if there is no message.
 std::string message_name(const MessageId& id);
 

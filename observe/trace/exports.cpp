@@ -29,10 +29,8 @@ struct Traced {
     std::optional<std::size_t> cause;  // its place, which is an earlier one
 
     bool is_mark() const { return first->kind == TraceKind::mark; }
-    Address from() const {
-        return first->kind == TraceKind::handled ? first->other : place_of(*first);
-    }
-    Address to() const { return first->kind == TraceKind::sent ? first->other : place_of(*first); }
+    Address from() const { return sender_of(*first); }
+    Address to() const { return receiver_of(*first); }
 };
 
 std::vector<Traced> messages_in(const std::vector<TraceEvent>& events) {

@@ -28,10 +28,8 @@ std::string timeless_line(const TraceEvent& event) {
     if (const MarkFacts& facts = event.facts; !facts.error.empty())
         return fmt::format("{} {} {}", to_text(event.node), facts.error,
                            fmt::join(fact_words(event), " "));
-    Address from{event.node, event.actor}, to = event.other;
-    if (event.kind == TraceKind::handled) std::swap(from, to);
-    return fmt::format("{} {} {} {} {}", to_text(from), to_text(to), to_text(event.request),
-                       event.type, fmt::join(brief_words(event), " "));
+    return fmt::format("{} {} {} {} {}", to_text(sender_of(event)), to_text(receiver_of(event)),
+                       to_text(event.request), event.type, fmt::join(brief_words(event), " "));
 }
 
 }  // namespace

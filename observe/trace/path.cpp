@@ -59,12 +59,10 @@ std::vector<TraceEvent> belonging(const std::vector<TraceEvent>& events, Request
         }
     }
     std::vector<TraceEvent> kept;
-    std::copy_if(
-        events.begin(), events.end(), std::back_inserter(kept), [&](const TraceEvent& event) {
-            const bool own_mark = event.kind == TraceKind::mark && event.request == request;
-            return own_mark ||
-                   (event.kind != TraceKind::mark && wanted.contains(key_of(event.message)));
-        });
+    std::ranges::copy_if(events, std::back_inserter(kept), [&](const TraceEvent& event) {
+        return event.kind == TraceKind::mark ? event.request == request
+                                             : wanted.contains(key_of(event.message));
+    });
     return kept;
 }
 
@@ -82,8 +80,7 @@ public:
         for (const TraceEvent& event : events_) {
             if (event.kind == TraceKind::mark) hops.push_back(hop_of_mark(event));
         }
-        std::stable_sort(hops.begin(), hops.end(),
-                         [](const Hop& a, const Hop& b) { return a.at_us < b.at_us; });
+        std::ranges::stable_sort(hops, {}, &Hop::at_us);
         const std::int64_t start = hops.empty() ? 0 : hops.front().at_us;
         std::int64_t previous_us = 0;
         for (Hop& hop : hops) {
@@ -112,7 +109,7 @@ private:
                 .cause = any.cause,
                 .type = any.type,
                 .details = std::string(details_of(any))};
-        const Address to = delivered.sent != nullptr ? any.other : Address{any.node, any.actor};
+        const Address to = receiver_of(any);
         const Address from = any.message.sender;
         hop.node = to.node;
         hop.from = from.node;
@@ -379,8 +376,7 @@ std::string not_waited_for(const TracePath& path) {
         parts.push_back(fmt::format("n{} ({} at {} ms)", node.value, hop->type,
                                     ms(hop->at_us + hop->transit_us)));
     }
-    return parts.empty() ? std::string{}
-                         : fmt::format("not waited for: {}", fmt::join(parts, ", "));
+    return parts.empty() ? "" : fmt::format("not waited for: {}", fmt::join(parts, ", "));
 }
 
 // The last acknowledgement on the way to the reply, which committed the entry. Null for a read.
