@@ -109,12 +109,10 @@ Exit SimConsole::run_command(const ConsoleWords& words) {
 Exit SimConsole::perform(const ConsoleWords& words) {
     const auto& all = console_commands();
     const auto command = std::ranges::find(all, words.front(), &ConsoleCommand::name);
-    if (command == all.end()) {
-        const std::string meant = nearest(words.front(), command_names());
-        throw Failure(
-            Exit::refused, fmt::format("unknown command \"{}\"", excerpt_of(words.front())),
-            meant.empty() ? "help lists the commands" : fmt::format("did you mean {}?", meant));
-    }
+    if (command == all.end())
+        throw Failure(Exit::refused,
+                      fmt::format("unknown command \"{}\"", excerpt_of(words.front())),
+                      did_you_mean(words.front(), command_names(), "help lists the commands"));
     // A required argument may begin with '#'. Any later word that does so begins a comment.
     std::size_t given = std::min(words.size() - 1, command->words_min);
     while (given + 1 < words.size() && !words[given + 1].starts_with('#')) ++given;

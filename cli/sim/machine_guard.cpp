@@ -143,8 +143,7 @@ MachineGuard::MachineGuard(const sim::RunOptions& run) {
     replay_ = replay_command(run);
     guarded_thread.replay = replay_;
     use_signal_stack();
-    for (const int signal : {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT})
-        handle_in_guarded_thread(signal, on_machine_crash);
+    for (const int signal : kFaultSignals) handle_in_guarded_thread(signal, on_machine_crash);
     handle_in_guarded_thread(SIGVTALRM, on_machine_timer);
 
     sigevent event{};

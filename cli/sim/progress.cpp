@@ -6,23 +6,10 @@
 #include <cmath>
 
 #include "base/program/display.hpp"
+#include "base/program/progress.hpp"
 #include "cli/sim/summary.hpp"
 
 namespace raftbus::cli {
-namespace {
-
-constexpr std::uint64_t kProgressColumns = 20;
-
-std::string bar(const SeedTotals& totals, bool unicode) {
-    const std::uint64_t full =
-        totals.planned == 0 ? 0 : totals.played * kProgressColumns / totals.planned;
-    std::string text = "[";
-    for (std::uint64_t column = 0; column < kProgressColumns; ++column)
-        text += column < full ? (unicode ? "█" : "#") : (unicode ? "·" : ".");
-    return text + "]";
-}
-
-}  // namespace
 
 std::string progress_line(const SeedTotals& totals, bool unicode, std::size_t columns) {
     const double rate = totals.wall_s > 0 ? static_cast<double>(totals.played) / totals.wall_s : 0;
@@ -33,7 +20,9 @@ std::string progress_line(const SeedTotals& totals, bool unicode, std::size_t co
     if (rate > 0)
         text += fmt::format(", {} left",
                             clock_text(static_cast<double>(totals.planned - totals.played) / rate));
-    const std::string with_bar = bar(totals, unicode) + "  " + text;
+    // The number of all possible seeds wraps to 0.
+    const std::uint64_t planned = totals.planned == 0 ? UINT64_MAX : totals.planned;
+    const std::string with_bar = progress_bar(totals.played, planned, unicode) + "  " + text;
     return width(with_bar) <= columns ? with_bar : shortened(text, columns);
 }
 

@@ -122,12 +122,10 @@ sim::Faults faults_from(std::string_view list, std::string_view where) {
     if (list == "none") return faults;
     for (const std::string& name : split_list(list)) {
         const auto fault = sim::fault_from_text(name);
-        if (!fault) {
-            const std::string meant = nearest(name, fault_names());
+        if (!fault)
             refuse(where, name, "is not a fault",
-                   meant.empty() ? fmt::format("valid faults: {}", fmt::join(fault_names(), ", "))
-                                 : fmt::format("did you mean {}?", meant));
-        }
+                   did_you_mean(name, fault_names(),
+                                fmt::format("valid faults: {}", fmt::join(fault_names(), ", "))));
         faults.set(static_cast<std::size_t>(*fault));
     }
     if (faults.none()) refuse(where, list, "contains no fault", "use none to disable faults");

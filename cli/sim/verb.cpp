@@ -30,7 +30,9 @@ std::string meanings_of_faults() {
     return text;
 }
 
-std::vector<OptionSpec> make_sim_option_specs() {
+}  // namespace
+
+std::vector<OptionSpec> sim_option_specs() {
     std::vector<OptionSpec> specs = {
         {.name = "seed", .value = "N", .help = "seed to run (default: random)"},
         {.name = "seeds", .value = "A..B", .help = "run all seeds from A to B"},
@@ -52,14 +54,11 @@ std::vector<OptionSpec> make_sim_option_specs() {
          .value = "N,…",
          .help = "inject only these strikes (numbered fault events) of the seed's plan, or none"},
         {.name = "refine",
-         .value = "",
          .help = "also replay every turn of every actor, and check election and replicator against "
                  "a reference model of Raft"},
         {.name = "raft-only",
-         .value = "",
          .help = "with --refine: replay only election and replicator, which is faster"},
         {.name = "machine-only",
-         .value = "",
          .help = "with your own state machine: run only the fast mode, which needs no cluster"},
         {.name = "machine-commands",
          .value = "N",
@@ -77,23 +76,16 @@ std::vector<OptionSpec> make_sim_option_specs() {
          .value = "N",
          .help = "number of seeds to run in parallel (default: one per CPU core)",
          .letter = 'j'},
-        {.name = "stop-on-failure", .value = "", .help = "do not start more seeds after a failure"},
-        {.name = "no-shrink", .value = "", .help = "do not search for a smaller failing run"},
+        {.name = "stop-on-failure", .help = "do not start more seeds after a failure"},
+        {.name = "no-shrink", .help = "do not search for a smaller failing run"},
         {.name = "speed",
          .value = "X",
          .help =
              "virtual seconds per real second, or max (default 10 on a terminal, otherwise max)"},
-        {.name = "page",
-         .value = "",
-         .help = "show the run in the web UI; --speed then defaults to 0.2"},
-        {.name = "interactive",
-         .value = "",
-         .help = "control the cluster from a prompt",
-         .letter = 'i'},
-        {.name = "verbose", .value = "", .help = "print events as they happen", .letter = 'v'},
-        {.name = "trace",
-         .value = "",
-         .help = "print every message that matches the filter options"},
+        {.name = "page", .help = "show the run in the web UI; --speed then defaults to 0.2"},
+        {.name = "interactive", .help = "control the cluster from a prompt", .letter = 'i'},
+        {.name = "verbose", .help = "print events as they happen", .letter = 'v'},
+        {.name = "trace", .help = "print every message that matches the filter options"},
         {.name = "write",
          .value = "FILE",
          .help = "write all messages and recordings to a new file, for raftbus trace, raftbus "
@@ -105,8 +97,7 @@ std::vector<OptionSpec> make_sim_option_specs() {
                  "(default lines)",
          .choices = "lines|diagram"},
     };
-    const auto& filters = observe::trace_filter_specs();
-    specs.append_range(filters);
+    specs.append_range(observe::trace_filter_specs());
     specs.push_back({.name = "output",
                      .value = "FORMAT",
                      .help = "output format: text, json or table",
@@ -121,18 +112,10 @@ std::vector<OptionSpec> make_sim_option_specs() {
     return specs;
 }
 
-}  // namespace
-
-const std::vector<OptionSpec>& sim_option_specs() {
-    static const std::vector<OptionSpec> specs = make_sim_option_specs();
-    return specs;
-}
-
 Verb sim_verb() {
     static const std::string details = std::string(kSimDetails) + meanings_of_faults();
     return {.name = "sim",
             .group = "Running",
-            .synopsis = "",
             .summary = "simulate a cluster in virtual time, with faults chosen by a seed",
             .details = details,
             .options = sim_option_specs(),

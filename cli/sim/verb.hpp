@@ -15,7 +15,7 @@ namespace raftbus::cli {
 // build, because its `raftbus replay` reads them.
 inline constexpr const char* kSimCallerVariable = "RAFTBUS_SIM_CALLER";
 
-const std::vector<OptionSpec>& sim_option_specs();
+std::vector<OptionSpec> sim_option_specs();
 
 // Runs the command. A program links one of two definitions: sim_command.cpp simulates, and
 // forward.cpp replaces the process with raftbus-sim.

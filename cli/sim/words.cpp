@@ -9,6 +9,7 @@
 #include "base/program/display.hpp"
 #include "base/program/failure.hpp"
 #include "base/program/options.hpp"
+#include "observe/health/questions.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -38,13 +39,11 @@ void add_one_way(SimCuts& cuts, const Group& from, const Group& to) {
 }  // namespace
 
 std::uint32_t sim_node_from(std::string_view word, std::size_t nodes) {
-    std::string_view digits = word;
-    if (digits.starts_with('n')) digits.remove_prefix(1);
-    const auto number = number_from(digits);
-    if (!number || *number < 1 || *number > nodes)
+    const std::uint64_t number = observe::node_from(word);
+    if (number < 1 || number > nodes)
         throw Failure(Exit::refused, fmt::format("{} is not a node", in_quotes(word)),
                       fmt::format("use a node from 1 to {}", nodes));
-    return static_cast<std::uint32_t>(*number);
+    return static_cast<std::uint32_t>(number);
 }
 
 SimCuts sim_cuts_from(std::string_view text, std::size_t nodes) {
