@@ -51,13 +51,12 @@ TraceSink::TraceSink(Session& session, std::uint64_t most)
         if (by_type && filter_.hides_heartbeats() && !filter_.wants_mark("Status") &&
             !filter_.wants_mark("KeepAlive"))
             polls_.emplace();
-        if (view_ != "path") repeated_.emplace();
-        if (view_ != "path") folding_.emplace();
-        if (view_ != "path")
-            output_.note(
-                hides_housekeeping
-                    ? "housekeeping and minor fields are hidden; use --all to show everything"
-                    : "minor fields are hidden; use --all to show everything");
+        if (view_ == "path") return;
+        repeated_.emplace();
+        folding_.emplace();
+        output_.note(hides_housekeeping
+                         ? "housekeeping and minor fields are hidden; use --all to show everything"
+                         : "minor fields are hidden; use --all to show everything");
         return;
     }
     if (!hides_housekeeping) return;

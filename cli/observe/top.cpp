@@ -27,18 +27,15 @@ using namespace std::chrono_literals;
 
 struct TopTables {
     const observe::PeerLags& lags;
-    Records nodes{{"node", "role", "term", "lag", "requests", "p99_us", "in_flight", "sync_us",
-                   "cpu", "disk_ms"},
-                  {}};
-    Records actors{{"node", "actor", "messages", "busy", "p50_us", "p99_us", "queued", "wait_us"},
-                   {}};
-    Records peers{{"leader", "peer", "lag", "credit_bytes"}, {}};
-    Records clients{{"node", "client", "in_flight"}, {}};
-    Records slowest{{"node", "request", "took_ms", "ago_s", "what", "keys"}, {}};
-    Records machine{
-        {"node", "machine", "version", "supports", "commands", "saving", "save_ms", "replay_ms"},
-        {}};
-    observe::Busiest busiest = {};
+    TopReport report{
+        .nodes = {{"node", "role", "term", "lag", "requests", "p99_us", "in_flight", "sync_us",
+                   "cpu", "disk_ms"}},
+        .actors = {{"node", "actor", "messages", "busy", "p50_us", "p99_us", "queued", "wait_us"}},
+        .peers = {{"leader", "peer", "lag", "credit_bytes"}},
+        .connections = {{"node", "client", "in_flight"}},
+        .slowest = {{"node", "request", "took_ms", "ago_s", "what", "keys"}},
+        .machine = {{"node", "machine", "version", "supports", "commands", "saving", "save_ms",
+                     "replay_ms"}}};
 
     Value lag_of(const observe::NodeLook& peer, const observe::Look& now) const {
         const auto lag = lags.of(peer.node, now);
@@ -53,20 +50,20 @@ struct TopTables {
             return growth.empty() ? Value() : Value(std::lround(figure));
         };
         const std::uint64_t commit = now.leader() ? (*now.leader())[Field::commit].number() : 0;
-        nodes.rows.push_back({node.node, node.role(), node[Field::term],
-                              !node.status ? lag_of(node, now)
-                              : commit
-                                  ? Value(commit - std::min(commit, node[Field::applied].number()))
-                                  : Value(),
-                              whole(growth.sum("request_duration_seconds_count") / seconds),
-                              whole(1e6 * growth.quantile("request_duration_seconds", 0.99)),
-                              whole(node.figures.sum("requests_in_flight")),
-                              whole(1e6 * growth.quantile("log_sync_duration_seconds", 0.99)),
-                              whole(100 * growth.sum("process_cpu_seconds_total") / seconds),
-                              whole(1e3 * node.disk_wait())});
+        report.nodes.rows.push_back(
+            {node.node, node.role(), node[Field::term],
+             !node.status ? lag_of(node, now)
+             : commit     ? Value(commit - std::min(commit, node[Field::applied].number()))
+                          : Value(),
+             whole(growth.sum("request_duration_seconds_count") / seconds),
+             whole(1e6 * growth.quantile("request_duration_seconds", 0.99)),
+             whole(node.figures.sum("requests_in_flight")),
+             whole(1e6 * growth.quantile("log_sync_duration_seconds", 0.99)),
+             whole(100 * growth.sum("process_cpu_seconds_total") / seconds),
+             whole(1e3 * node.disk_wait())});
         for (std::size_t i = 0; i < kActorCount && !growth.empty(); ++i) {
             const std::string actor = fmt::format(R"(actor="{}")", to_string(ActorName(i)));
-            actors.rows.push_back(
+            report.actors.rows.push_back(
                 {node.node, to_string(ActorName(i)),
                  whole(growth.sum("actor_messages_total", actor) / seconds),
                  whole(100 * growth.sum("actor_handle_duration_seconds_sum", actor) / seconds),
@@ -80,38 +77,41 @@ struct TopTables {
     void add_machine(const observe::NodeLook& node) {
         if (node[Field::machine].text().empty()) return;
         const auto ms = [&](const char* name) { return std::lround(1e3 * node.figures.sum(name)); };
-        machine.rows.push_back({node.node, node[Field::machine], node[Field::machine_version],
-                                node[Field::machine_supports], node[Field::machine_commands],
-                                node[Field::machine_saving].is_true() ? "yes" : "no",
-                                ms("machine_last_save_seconds"), ms("machine_replay_seconds")});
+        report.machine.rows.push_back(
+            {node.node, node[Field::machine], node[Field::machine_version],
+             node[Field::machine_supports], node[Field::machine_commands],
+             node[Field::machine_saving].is_true() ? "yes" : "no", ms("machine_last_save_seconds"),
+             ms("machine_replay_seconds")});
     }
 
     void add_peers_and_clients(const observe::NodeLook& node, const observe::Look& now) {
         for (const observe::NodeLook& peer : now.nodes) {
             if (&node != now.leader() || &peer == &node || node.figures.empty()) continue;
             const std::string label = fmt::format(R"(peer="{}")", peer.node);
-            peers.rows.push_back({node.node, peer.node, lag_of(peer, now),
-                                  std::lround(node.figures.sum("raft_peer_credit_bytes", label))});
+            report.peers.rows.push_back(
+                {node.node, peer.node, lag_of(peer, now),
+                 std::lround(node.figures.sum("raft_peer_credit_bytes", label))});
         }
         for (const Value& client : node.vitals.value[Field::clients].list())
-            clients.rows.push_back({node.node, client[Field::client], client[Field::in_flight]});
+            report.connections.rows.push_back(
+                {node.node, client[Field::client], client[Field::in_flight]});
     }
 
     // Of the last minute, as far as the journals have them.
     void add_slowest(const blocking::Client& like, const std::vector<blocking::NodeView>& views) {
         constexpr std::size_t kShown = 3;
+        auto& rows = report.slowest.rows;
         for (const auto& [node, journal] :
              observe::ask_nodes(like, views, {{"ask", "journal"}}, 1s))
             for (const Value& entry : journal.value.list())
                 if (const auto clue = observe::clue_from({}, entry, journal.came);
                     clue && clue->kind == Incident::slow_request && clue->code != "STATUS" &&
                     journal.came - clue->at < 1min)
-                    slowest.rows.push_back(
-                        {node, entry[Field::request], entry["took_us"].number() / 1'000,
-                         entry["ago_us"].number() / 1'000'000, clue->code, clue->keys});
-        std::ranges::stable_sort(slowest.rows, std::greater(),
+                    rows.push_back({node, entry[Field::request], entry["took_us"].number() / 1'000,
+                                    entry["ago_us"].number() / 1'000'000, clue->code, clue->keys});
+        std::ranges::stable_sort(rows, std::greater(),
                                  [](const auto& row) { return row[2].number(); });
-        slowest.rows.resize(std::min(slowest.rows.size(), kShown));
+        rows.resize(std::min(rows.size(), kShown));
     }
 };
 
@@ -126,6 +126,7 @@ TopReport report_of_looks(const Session& session, const observe::Looks& looks,
                           const std::vector<blocking::NodeView>& only) {
     const observe::Look& before = looks.size() > 1 ? looks[looks.size() - 2] : looks.back();
     TopTables tables{lags};
+    TopReport& report = tables.report;
     std::vector<blocking::NodeView> shown;
     std::vector<const observe::NodeLook*> loaded;
     for (const observe::NodeLook& node : looks.back().nodes) {
@@ -136,24 +137,18 @@ TopReport report_of_looks(const Session& session, const observe::Looks& looks,
         loaded.push_back(&node);
         if (!node.figures.empty()) shown.push_back(static_cast<const blocking::NodeView&>(node));
     }
-    tables.busiest = observe::busiest_of(loaded);
+    report.busiest = observe::busiest_of(loaded);
     tables.add_slowest(*session.client, shown);
-    auto& [columns, rows] = tables.actors;
+    auto& [columns, rows] = report.actors;
     if (const Setting* actor = session.options.find("actor"))
         std::erase_if(rows, [&](const auto& row) { return row[1].text() != actor->value; });
     if (const Setting* sort = session.options.find("sort"))
         std::ranges::stable_sort(rows, std::greater(),
                                  [by = std::ranges::find(columns, sort->value) - columns.begin()](
                                      const auto& row) { return row.begin()[by].number(); });
-    return {.diagnosis = observe::diagnose(looks).record(),
-            .nodes = std::move(tables.nodes),
-            .actors = std::move(tables.actors),
-            .peers = std::move(tables.peers),
-            .connections = std::move(tables.clients),
-            .slowest = std::move(tables.slowest),
-            .machine = std::move(tables.machine),
-            .busiest = std::move(tables.busiest),
-            .actors_first = session.options.given("actor") || session.options.given("sort")};
+    report.diagnosis = observe::diagnose(looks).record();
+    report.actors_first = session.options.given("actor") || session.options.given("sort");
+    return std::move(report);
 }
 
 // What the data actors report of themselves: names of docs/reference/metrics.md.

@@ -142,8 +142,7 @@ private:
     void add(std::span<const std::string> lines, std::size_t rows_max) {
         CHECK(rows_max <= room());
         complete_ = complete_ && lines.size() <= rows_max;
-        for (const std::string& line : lines.first(std::min(lines.size(), rows_max)))
-            lines_.push_back(line);
+        lines_.append_range(lines.first(std::min(lines.size(), rows_max)));
     }
     void add(std::initializer_list<std::string> lines, std::size_t rows_max) {
         add(std::span(lines.begin(), lines.size()), rows_max);

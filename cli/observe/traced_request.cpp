@@ -129,13 +129,11 @@ std::string leader_text(const blocking::Reply& reply, const observe::TracePath& 
         });
     if (led != path.events.rend())
         return fmt::format("leader {} term {}", to_text(led->message.sender.node), led->term.value);
-    const auto newest =
-        std::max_element(views.begin(), views.end(), [](const auto& a, const auto& b) {
-            return (*a.status)[Field::term].number() < (*b.status)[Field::term].number();
-        });
-    if ((*newest->status)[Field::leader].number() == 0) return "no leader";
-    return fmt::format("leader n{} term {}", (*newest->status)[Field::leader].number(),
-                       (*newest->status)[Field::term].number());
+    const auto term_of = [](const auto& view) { return (*view.status)[Field::term].number(); };
+    const Value& newest = *std::ranges::max_element(views, {}, term_of)->status;
+    if (newest[Field::leader].number() == 0) return "no leader";
+    return fmt::format("leader n{} term {}", newest[Field::leader].number(),
+                       newest[Field::term].number());
 }
 
 void print_as_json(const Output& output, const blocking::Reply& reply,
@@ -205,9 +203,6 @@ public:
         if (++traced_ == kTracedRequestsMax) source_.reset();
     }
 
-    // The command has failed, perhaps without a reply to its last request.
-    void on_failure() { replied({}); }
-
 private:
     void print(const blocking::Reply& reply, RequestId id, const observe::TracePath& path) {
         const std::string outcome =
@@ -248,7 +243,7 @@ Exit run_traced(const Verb& verb, Session& session) {
     try {
         return verb.run(session.output.format == Format::json ? quiet_session : session);
     } catch (const Failure&) {
-        tracer.on_failure();
+        tracer.replied({});  // The last request may have got no reply.
         throw;
     }
 }
