@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "etcd/member/peer_survey.hpp"
 
-#include <netdb.h>
 #include <poll.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -122,37 +120,20 @@ private:
 
     // Succeeds if something accepts a connection on the route.
     Status probe(const PeerRoute& route) const {
-        if (route.transport.unix_socket) {
-            const Result<int> socket = net::connect_unix(route.socket_name());
-            if (!socket) return socket.error();
-            ::close(*socket);
-        } else if (const int error = connect_error_at(route.address)) {
-            return Error{posix::error_text(error)};
-        }
-        return Done{};
-    }
-
-    // Returns the errno of a TCP connection to the numeric address, or 0.
-    int connect_error_at(const Endpoint& address) const {
-        std::string host = address.host;
-        if (host.starts_with('[')) host = host.substr(1, host.size() - 2);
-        const addrinfo hints{.ai_flags = AI_NUMERICHOST, .ai_socktype = SOCK_STREAM};
-        addrinfo* found = nullptr;
-        if (::getaddrinfo(host.c_str(), std::to_string(address.port).c_str(), &hints, &found) != 0)
-            return EADDRNOTAVAIL;
-        const std::unique_ptr<addrinfo, void (*)(addrinfo*)> owned(found, ::freeaddrinfo);
-        const posix::Fd fd(
-            ::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
-        if (!fd) return errno;
-        if (::connect(fd.get(), found->ai_addr, found->ai_addrlen) == 0) return 0;
-        int error = errno;
+        const Result<int> socket = route.transport.unix_socket
+                                       ? net::connect_unix(route.socket_name())
+                                       : net::connect_tcp(route.address);
+        if (!socket) return socket.error();
+        const posix::Fd fd(*socket);
+        int error = route.transport.unix_socket ? 0 : EINPROGRESS;
         for (const Moment end = steady_now() + patience_; error == EINPROGRESS && goes_on(end);) {
             pollfd item{fd.get(), POLLOUT, 0};
             socklen_t size = sizeof error;
             if (::poll(&item, 1, static_cast<int>(kSurveySlice.count())) > 0)
                 ::getsockopt(fd.get(), SOL_SOCKET, SO_ERROR, &error, &size);
         }
-        return error == EINPROGRESS ? ETIMEDOUT : error;
+        if (error == 0) return Done{};
+        return Error{posix::error_text(error == EINPROGRESS ? ETIMEDOUT : error)};
     }
 
     PeerDialer& dialer_;
@@ -172,11 +153,10 @@ OriginResponder::OriginResponder(const PeerAccess& access, const takeover::Membe
     // response. libzmq takes such bytes for ZMTP 1.0, which it refuses at once only if a domain is
     // set.
     socket_.set(zmq::sockopt::zap_domain, "origin");
-    constexpr PortRole kRole{"peers", "--listen-peer-urls", Terms::etcd};
     for (const std::string& bind : access.binds) {
-        const BindPlan plan = or_refuse(plan_bind(bind, kRole, true));
+        const BindPlan plan = or_refuse(plan_bind(bind, kPeerUrlsRole, true));
         for (const std::string& endpoint : plan.endpoints)
-            or_refuse(bind_endpoint(socket_, endpoint, kRole));
+            or_refuse(bind_endpoint(socket_, endpoint, kPeerUrlsRole));
     }
     thread_ = std::jthread([this](const std::stop_token& stop) { serve(stop); });
 }
