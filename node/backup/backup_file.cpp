@@ -1,11 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "node/backup/backup_file.hpp"
 
-#include <fcntl.h>
 #include <fmt/format.h>
-#include <unistd.h>
-
-#include <filesystem>
 
 #include "base/crc32c.hpp"
 #include "base/os/clock.hpp"
@@ -17,8 +13,6 @@
 
 namespace raftbus::node {
 namespace {
-
-namespace fs = std::filesystem;
 
 constexpr std::string_view kMagic = "RBBACKUP";
 constexpr std::string_view kEndMagic = "RBBKEND.";
@@ -75,52 +69,52 @@ public:
         if (!value) return wrong("its header is damaged");
         const auto text = [&](const char* name) { return std::string((*value)[name].text()); };
         const auto number = [&](const char* name) { return (*value)[name].number(); };
-        const BackupHead head{.cluster = text("cluster"),
-                              .node = number("node"),
-                              .revision = number("revision"),
-                              .term = number("term"),
-                              .digest = text("digest"),
-                              .time_us = number("time_us"),
-                              .made_ms = number("made_ms"),
-                              .size = number("size"),
-                              .version = text("version"),
-                              .at = number("at"),
-                              .local = (*value)["local"].is_true(),
-                              .cluster_name = text("cluster_name"),
-                              .epoch = number("epoch")};
-        left_ = head.size;
-        return head;
+        return BackupHead{.cluster = text("cluster"),
+                          .node = number("node"),
+                          .revision = number("revision"),
+                          .term = number("term"),
+                          .digest = text("digest"),
+                          .time_us = number("time_us"),
+                          .made_ms = number("made_ms"),
+                          .size = number("size"),
+                          .version = text("version"),
+                          .at = number("at"),
+                          .local = (*value)["local"].is_true(),
+                          .cluster_name = text("cluster_name"),
+                          .epoch = number("epoch")};
     }
 
-    // Empty at the end of the state.
-    Result<std::string> next() {
-        const std::size_t count = std::min<std::uint64_t>(left_, kPieceBytes);
-        std::string bytes = file_.take(count);
-        if (bytes.size() < count)
-            return wrong(fmt::format("it is cut short: {} bytes of the state are missing",
-                                     left_ - bytes.size()));
-        left_ -= count;
-        crc_ = crc32c(bytes, crc_);
-        return bytes;
+    // Passes the state of that size to `take` in pieces, and then checks the end of the file.
+    Status state(std::uint64_t size, const std::function<Status(std::string_view)>& take) {
+        std::uint32_t crc = 0;
+        for (std::uint64_t left = size; left > 0;) {
+            const std::size_t count = std::min<std::uint64_t>(left, kPieceBytes);
+            const std::string bytes = file_.take(count);
+            left -= bytes.size();
+            if (bytes.size() < count)
+                return wrong(
+                    fmt::format("it is cut short: {} bytes of the state are missing", left));
+            crc = crc32c(bytes, crc);
+            if (const Status taken = take(bytes); !taken) return taken.error();
+        }
+        return end(crc);
     }
 
-    Status end() {
+private:
+    Status end(std::uint32_t crc) {
         const std::string bytes = file_.take(4 + kEndMagic.size() + 1);
         if (bytes.size() < 4 + kEndMagic.size())
             return wrong("it is cut short: its end is missing");
-        if (from_le32(bytes) != crc_) return wrong("it is damaged: the checksum differs");
+        if (from_le32(bytes) != crc) return wrong("it is damaged: the checksum differs");
         if (std::string_view(bytes).substr(4, kEndMagic.size()) != kEndMagic ||
             bytes.size() > 4 + kEndMagic.size())
             return wrong("it has data after its end; were two files joined?");
         return Done{};
     }
 
-private:
     Error wrong(const std::string& what) const { return Error{file_.name() + ": " + what}; }
 
     Input file_;
-    std::uint64_t left_ = 0;
-    std::uint32_t crc_ = 0;
 };
 
 }  // namespace
@@ -216,12 +210,11 @@ Result<BackupHead> check_backup_bytes(const std::string& path,
     Reader reader(path);
     const Result<BackupHead> head = reader.head();
     if (!head) return head.error();
-    for (;; checkpoint()) {
-        const auto piece = reader.next();
-        if (!piece) return piece.error();
-        if (piece->empty()) break;
-    }
-    if (const Status whole = reader.end(); !whole) return whole.error();
+    const auto skip = [&](std::string_view /*piece*/) -> Status {
+        checkpoint();
+        return Done{};
+    };
+    if (const Status whole = reader.state(head->size, skip); !whole) return whole.error();
     return head;
 } catch (const Failure& failure) {
     return Error{failure.what()};
@@ -233,16 +226,14 @@ Result<BackupHead> unpack_backup(const std::string& path, DirectoryIntake& into,
     const auto head = reader.head();
     if (!head) return head;
     std::uint64_t behind = 0;
-    for (;;) {
-        const auto piece = reader.next();
-        if (!piece) return piece.error();
-        if (piece->empty()) break;
-        if (!into.append(*piece))
+    const auto store = [&](std::string_view piece) -> Status {
+        if (!into.append(piece))
             return Error{"there is no free space in " + into.directory() +
                          ": name another directory with --tmp"};
-        done(behind += piece->size(), head->size);
-    }
-    if (const Status whole = reader.end(); !whole) return whole.error();
+        done(behind += piece.size(), head->size);
+        return Done{};
+    };
+    if (const Status whole = reader.state(head->size, store); !whole) return whole.error();
     if (const Status complete = into.finish(); !complete)
         return Error{path + ": " + complete.error().message, complete.error().newer_format};
     return head;
