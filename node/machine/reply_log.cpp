@@ -31,11 +31,6 @@ ReplyLog::ReplyLog(const std::string& directory, std::uint32_t seed, bool rewrit
     if (files_[0].last < files_[1].last) std::swap(files_[0], files_[1]);
 }
 
-ReplyLog::~ReplyLog() {
-    for (const File& file : files_)
-        if (file.descriptor >= 0) ::close(file.descriptor);
-}
-
 // New records overwrite whatever follows the last valid one.
 void ReplyLog::read(File& file) {
     std::ifstream in(file.path, std::ios::binary);
@@ -54,7 +49,6 @@ void ReplyLog::read(File& file) {
 }
 
 void ReplyLog::clear(File& file) {
-    if (file.descriptor >= 0) ::close(file.descriptor);
     ::unlink(file.path.c_str());
     file = {file.path};
 }
@@ -78,12 +72,13 @@ std::uint32_t ReplyLog::replied(std::uint64_t index, std::uint32_t checksum) {
 int ReplyLog::store() {
     if (unwritten_.empty()) return 0;
     File& file = files_[0];
-    if (file.descriptor < 0)
-        file.descriptor = ::open(file.path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-    const ssize_t written = file.descriptor < 0
-                                ? -1
-                                : ::pwrite(file.descriptor, unwritten_.data(), unwritten_.size(),
-                                           static_cast<off_t>(file.bytes));
+    if (!file.descriptor)
+        file.descriptor =
+            posix::Fd(::open(file.path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
+    const ssize_t written = file.descriptor
+                                ? ::pwrite(file.descriptor.get(), unwritten_.data(),
+                                           unwritten_.size(), static_cast<off_t>(file.bytes))
+                                : -1;
     const bool whole = written == std::ssize(unwritten_);
     const int error = written < 0 ? errno : ENOSPC;
     if (whole) file.bytes += unwritten_.size();

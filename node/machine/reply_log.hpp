@@ -11,6 +11,8 @@
 #include <string>
 #include <utility>
 
+#include "base/os/posix_calls.hpp"
+
 namespace raftbus::node {
 
 // The files are never synced, so they outlast a crash of the process, but a power loss may take
@@ -24,8 +26,6 @@ public:
     // `seed` identifies the directory's data, so the records of before a repair are ignored. With
     // `rewrites`, the stored records are returned once more and then replaced.
     ReplyLog(const std::string& directory, std::uint32_t seed, bool rewrites);
-    ReplyLog(ReplyLog&&) = delete;
-    ~ReplyLog();
 
     // Returns the stored checksum of the entry, or else `checksum`. Indexes must increase.
     std::uint32_t replied(std::uint64_t index, std::uint32_t checksum);
@@ -36,7 +36,7 @@ public:
 private:
     struct File {
         std::string path;
-        int descriptor = -1;
+        posix::Fd descriptor{};
         std::uint64_t bytes = 0;
         std::uint64_t last = 0;  // The highest index in the file.
     };
