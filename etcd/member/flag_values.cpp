@@ -76,12 +76,6 @@ std::vector<std::string> warnings_of_misspelt(std::string_view prefix,
     return warnings;
 }
 
-std::vector<std::string> warnings_of_misspelt_variables() {
-    std::vector<std::string> known;
-    for (const Flag& flag : kFlags) known.push_back(upper_snake_case(std::string(flag.name)));
-    return warnings_of_misspelt("ETCD_", known);
-}
-
 // An empty value usually comes from a variable that a script has not set.
 [[noreturn]] void refuse_empty(const std::string& where) {
     throw Failure(Exit::refused, where + " has an empty value", "give it a value, or remove it");
@@ -195,7 +189,9 @@ void FlagValues::read_arguments(const std::vector<std::string>& arguments) {
 }
 
 void FlagValues::read_variables(const Environment& environment) {
-    warnings_ = warnings_of_misspelt_variables();
+    std::vector<std::string> known = flag_names();
+    std::ranges::transform(known, known.begin(), upper_snake_case);
+    warnings_ = warnings_of_misspelt("ETCD_", known);
     for (const Flag& flag : kFlags) {
         if (flag.name == "help" || flag.name == "version") continue;
         for (const char* prefix : {"", "experimental-"}) {

@@ -31,16 +31,12 @@
 namespace raftbus::etcd::member {
 namespace {
 
-bool has_identity(const std::string& data) {
-    std::error_code unknown;  // Opening the directory reports it.
-    return std::filesystem::exists(data + "/identity", unknown);
-}
-
 // An empty store beside that node's data would look as if every key had been deleted. From here
 // on, the files and directories that the process creates are private, as etcd's are.
 const std::string& checked_directory(const std::string& directory) {
     ::umask(::umask(0) | S_IRWXG | S_IRWXO);
-    if (!has_identity(directory)) return directory;
+    std::error_code unknown;  // Opening the directory reports it.
+    if (!std::filesystem::exists(directory + "/identity", unknown)) return directory;
     throw Failure(
         Exit::refused, directory + " is the data directory of a node, not of raftbus etcd",
         "start it with raftbus node --etcd, or pass its parent if raftbus etcd created it");

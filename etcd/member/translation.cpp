@@ -24,10 +24,6 @@
 namespace raftbus::etcd::member {
 namespace {
 
-using etcd::Offer;
-using etcd::Url;
-using etcd::UrlUse;
-
 static_assert(std::ranges::all_of(kFlags,
                                   [](const Flag& flag) {
                                       return flag.option.empty() ||

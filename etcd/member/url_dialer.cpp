@@ -9,10 +9,6 @@
 namespace raftbus::etcd::member {
 namespace {
 
-constexpr const char* kLacksPeerCertificate =
-    " has TLS, but this member has no peer certificate; set --peer-cert-file and --peer-key-file, "
-    "or correct the URL with etcdctl member update";
-
 // ZeroMQ connects to a plain Unix socket by itself.
 class PeerSocket final : public PeerTunnel {
 public:
@@ -84,7 +80,9 @@ std::vector<PeerTransport> UrlDialer::transports_to(const raftbus::Member& peer,
 
 Result<std::unique_ptr<PeerTunnel>> UrlDialer::open(NodeId peer, const PeerRoute& route) {
     if (route.transport.tls && tunnels_ == nullptr)
-        return Error{std::string("its URL") + kLacksPeerCertificate};
+        return Error{
+            "its URL has TLS, but this member has no peer certificate; set --peer-cert-file and "
+            "--peer-key-file, or correct the URL with etcdctl member update"};
     if (route.transport.tls) return tunnels_->open(peer, route);
     if (!route.transport.unix_socket) return std::unique_ptr<PeerTunnel>();
     return std::unique_ptr<PeerTunnel>(std::make_unique<PeerSocket>(route.socket_name()));

@@ -217,8 +217,6 @@ EtcdDatabase::EtcdDatabase(const std::string& path, Unlocked)
       file_(std::make_unique<EtcdFile>(path)),
       reader_(reader_of(*file_, name_)) {}
 
-EtcdDatabase::~EtcdDatabase() = default;
-
 bool EtcdDatabase::is_in_use(const std::string& path) {
     return !EtcdFile(path).try_lock();
 }

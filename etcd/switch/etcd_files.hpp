@@ -43,7 +43,6 @@ public:
     explicit EtcdDatabase(const std::string& path, const std::string& name = {});
     // Opens a database that etcd may be using. Changes by etcd can then look like damage.
     EtcdDatabase(const std::string& path, Unlocked);
-    ~EtcdDatabase();
     // Returns true if etcd has the database open.
     static bool is_in_use(const std::string& path);
 

@@ -59,7 +59,7 @@ struct StateReport {
 
     // These fields are set by the conversion.
     std::uint64_t revision = 0, fingerprint = 0;
-    KeyChecksums checksums = {};  // An older release sends none.
+    KeyChecksums checksums = {};  // A choice that an older release has stored has none.
 
     // Returns null if the member is not in the list.
     const ReportedMember* find(std::uint64_t id) const;

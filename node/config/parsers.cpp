@@ -8,7 +8,6 @@
 
 #include <algorithm>
 #include <array>
-#include <set>
 
 #include "base/program/parsing/values.hpp"
 #include "clients/cpp/core/endpoints.hpp"
@@ -29,7 +28,6 @@ Endpoint http_address_of(const Setting& setting) {
 
 std::vector<Member> parse_peers(const std::string& where, const std::string& text) {
     std::vector<Member> members;
-    std::set<std::string> endpoints;
     for (const std::string& item : split_list(text)) {
         const std::size_t equals = std::min(item.find('='), item.size());
         const auto id = number_from(trim_blanks(item.substr(0, equals)));
@@ -42,21 +40,17 @@ std::vector<Member> parse_peers(const std::string& where, const std::string& tex
             refuse(where, item, endpoint.error().message,
                    "use the form N=tcp://host:port, with commas between the nodes");
         const NodeId node(static_cast<std::uint32_t>(*id));
-        for (const Member& member : members) {
-            if (member.node == node)
-                refuse(where, text, fmt::format("node {} is listed twice", *id),
-                       "every node needs its own ID");
-        }
-        if (!endpoints.insert(endpoint->text()).second) {
+        if (std::ranges::contains(members, node, &Member::node))
+            refuse(where, text, fmt::format("node {} is listed twice", *id),
+                   "every node needs its own ID");
+        if (std::ranges::contains(members, endpoint->text(), &Member::peer))
             refuse(where, text, fmt::format("{} is listed twice", endpoint->text()),
                    "every node needs its own address");
-        }
         members.push_back({.node = node, .peer = endpoint->text()});
     }
     if (members.empty())
         refuse(where, text, "contains no node", "use a list such as 1=tcp://127.0.0.1:7239,…");
-    std::sort(members.begin(), members.end(),
-              [](const Member& a, const Member& b) { return a.node < b.node; });
+    std::ranges::sort(members, {}, &Member::node);
     return members;
 }
 

@@ -142,7 +142,7 @@ void add_archive(Exposition& out, const StateCounts& counts, bool enabled) {
 }
 
 void add_machine(Exposition& out, const MachineCounts& counts) {
-    const auto add = [&](const char* name, const char* help, std::uint64_t value) {
+    const auto add = [&](const char* name, const char* help, auto value) {
         out.family(name, help);
         if (counts.version != 0) out.sample(value);
     };
@@ -155,15 +155,11 @@ void add_machine(Exposition& out, const MachineCounts& counts) {
         counts.journal_bytes);
     add("machine_wakes_total", "With a user's machine: calls of wake().", counts.wakes);
     add("machine_events_total", "With a user's machine: published events.", counts.events);
-    const auto add_time = [&](const char* name, const char* help, Duration time) {
-        out.family(name, help);
-        if (counts.version != 0) out.sample(std::chrono::duration<double>(time).count());
-    };
-    add_time("machine_replay_seconds",
-             "With a user's machine: the time of the commands since the last save.",
-             counts.replay_time);
-    add_time("machine_last_save_seconds", "With a user's machine: the duration of the last save.",
-             counts.last_save);
+    add("machine_replay_seconds",
+        "With a user's machine: the time of the commands since the last save.",
+        seconds_of(counts.replay_time));
+    add("machine_last_save_seconds", "With a user's machine: the duration of the last save.",
+        seconds_of(counts.last_save));
 }
 
 void add_backups(Exposition& out, const Observed& observed) {
