@@ -295,14 +295,13 @@ TEST(ClientSession, AReplyThatNamesNoneIsNotTakenForSilence) {
                 HasSubstr("contains no session ID"));
 }
 
-TEST(ClientSession, AClusterWithoutSessionsGetsTheWriteAsItIs) {
-    TestServer old([](const Value& request) {
+TEST(ClientSession, AWriteIsNotSentWithoutTheSessionThatWasRefused) {
+    TestServer server([](const Value& request) {
         return request["op"].text() == "SESSION" ? refuse_with("UNSUPPORTED") : fine(request);
     });
-    Client client({old.endpoint()}, 5s);
-    EXPECT_TRUE(client.call(kSet, Effect::writes_once).ok());
-    EXPECT_TRUE(client.call(kSet, Effect::writes_once).ok());
-    EXPECT_THAT(old.ops(), ElementsAre("SESSION", "SET", "SET"));
+    Client client({server.endpoint()}, 5s);
+    EXPECT_EQ(client.call(kSet, Effect::writes_once).error(), ErrorCode::unsupported);
+    EXPECT_THAT(server.ops(), ElementsAre("SESSION"));
 }
 
 TEST(Client, AnswersToOlderRequestsAreDropped) {
