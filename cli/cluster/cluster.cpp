@@ -12,6 +12,7 @@
 #include "cli/verb.hpp"
 #include "clients/cpp/blocking/survey.hpp"
 #include "messages/protocol/field.hpp"
+#include "messages/raft/versions.hpp"
 #include "node/http/trouble.hpp"
 #include "observe/health/final_diagnosis.hpp"
 #include "observe/health/mismatch.hpp"
@@ -264,6 +265,7 @@ std::string way_back_text(const std::vector<blocking::NodeView>& views) {
             if (!member[Field::speaks].list().empty())
                 newest.emplace(member[Field::node].number(), member[Field::speaks][1].number());
     }
+    if (spoken < kVersions.oldest) return {};  // A quorum of new nodes raises such a version.
     std::vector<std::string> old;
     for (const auto& [node, version] : newest)
         if (version == spoken) old.push_back(node_name(node));

@@ -13,6 +13,7 @@
 #include "messages/incident.hpp"
 #include "messages/peers/member_advice.hpp"
 #include "messages/protocol/field.hpp"
+#include "messages/raft/versions.hpp"
 #include "observe/health/mismatch.hpp"
 
 namespace raftbus::observe {
@@ -60,6 +61,11 @@ public:
 
     Diagnosis diagnosis() && {
         using E = Examination;
+        // Such nodes refuse the others, and the remaining rules would blame the network.
+        if (unsupported_releases()) {
+            conclude();
+            return std::move(made_);
+        }
         for (const auto rule :
              {&E::state, &E::presence, &E::room, &E::disk, &E::links, &E::isolation})
             for (const NodeLook& node : now_.nodes) (this->*rule)(node);
@@ -387,6 +393,22 @@ private:
                             bytes_text(node[Field::large_value_bytes].number())),
                 "This is temporary after many deletes. Otherwise, restart the node with a higher "
                 "`--collect-rate`.");
+    }
+
+    // Returns true if nodes of this release run beside nodes that are too old to work with them.
+    bool unsupported_releases() {
+        const auto newest_of = [](const NodeLook& node) { return node[Field::speaks][1].number(); };
+        const auto is_supported = [&](const NodeLook& node) {
+            return newest_of(node) >= kVersions.oldest;
+        };
+        if (std::ranges::none_of(now_.nodes, is_supported)) return false;
+        for (const NodeLook& node : now_.nodes)
+            if (newest_of(node) > 0 && !is_supported(node))
+                add("version", node,
+                    " runs a release that is too old to work with the newer nodes.",
+                    "Stop all nodes, and start each with the newer release "
+                    "(docs/operations/upgrade.md).");
+        return !made_.findings.empty();
     }
 
     void version(const NodeLook& node) {

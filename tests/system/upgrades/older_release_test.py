@@ -74,6 +74,10 @@ class OlderRelease(unittest.TestCase):
         self.cluster.node(3).wait_for_line(ADVICE)
         self.write(1, b"k/two old nodes")
         self.assertEqual(self.cluster.ask(3, "SET", key="k/alone", value="", timeout_ms=300)["error"], "NO_LEADER")
+        status = command(self.cluster.node(1), "status", "-t", "30s")
+        self.assertIn("Stop all nodes, and start each with the newer release", status.stdout + status.stderr)
+        for wrong_advice in "downgrade", "firewalls", "Restart the node":
+            self.assertNotIn(wrong_advice, status.stdout + status.stderr)
         # An operator who overlooks the advice continues node by node.
         self.cluster.node(2).kill()
         start_this_release(self.cluster, 2)
