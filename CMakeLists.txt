@@ -85,7 +85,8 @@ add_subdirectory(cli)
 if(PROJECT_IS_TOP_LEVEL)
     include(cmake/install.cmake)
 endif()
-add_subdirectory(library)  # Its library raftbus::machine also contains the commands.
+# raftbus::machine also contains the commands. The manual builds the client library in build/library.
+add_subdirectory(library machine_library)
 if(RAFTBUS_LIBRARY)
     add_subdirectory(clients/cpp)
 endif()
