@@ -129,9 +129,14 @@ Value::Map KeyClients::draw_write(Asked& asked) {
 
 void KeyClients::on_reply(const Value& reply) {
     const bool ok = reply[Field::ok].is_true();
-    // A malformed request would never reach the permission check that it is meant to test.
-    if (client::error_in(reply) == ErrorCode::bad_request && !reply[Field::id].empty())
-        throw RuleBroken("a request is malformed: " + std::string(reply[Field::message].text()));
+    if (client::error_in(reply) == ErrorCode::bad_request && !reply[Field::id].empty()) {
+        // A malformed request would never reach the permission check that it is meant to test. In
+        // a session, a write that later ones have overtaken gets the same error.
+        const Asked& asked = asked_.at(reply[Field::id].number());
+        if (asked.use.writes.empty() || (!asked.forbidden && !names_[asked.name].session))
+            throw RuleBroken("a request is malformed: " +
+                             std::string(reply[Field::message].text()));
+    }
     if (!ok && client::error_in(reply) != ErrorCode::unauthorized) return;
     if (reply[Field::id].empty()) {
         if (!ok)
