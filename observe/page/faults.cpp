@@ -8,6 +8,7 @@
 #include <ranges>
 
 #include "base/duration.hpp"
+#include "base/os/clock.hpp"
 #include "base/program/options.hpp"
 #include "clients/cpp/core/endpoints.hpp"
 
