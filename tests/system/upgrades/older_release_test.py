@@ -107,7 +107,8 @@ class OnFullDisks(unittest.TestCase):
             cluster = disks.cluster
             cluster.wait_until_ready()
             written = write_values(cluster, 0)
-            cluster.wait_until_equal()
+            if not OLD:  # The first release may leave a follower with a full disk behind for ever.
+                cluster.wait_until_equal()
             cluster.kill_all()
             disks.fill()
             start_this_release(cluster, 1, 2)
