@@ -51,6 +51,7 @@ if(short_sanitizer_run)
     set_property(TARGET ${large} raftbus_sim raftbus_testing APPEND PROPERTY COMPILE_OPTIONS
         -fno-sanitize=all -D__SANITIZE_ADDRESS__=1)
     set_property(TARGET ${large} APPEND PROPERTY LINK_OPTIONS -Wl,--whole-archive ${core} -Wl,--no-whole-archive)
+    set_property(TARGET base_test clients_test APPEND PROPERTY LINK_LIBRARIES raftbus_actors)
 endif()
 if(CMAKE_BUILD_TYPE MATCHES "^(Release|Quick)$" AND NOT RAFTBUS_SANITIZE)
     add_subdirectory(planted EXCLUDE_FROM_ALL)  # they take many runs, which are slow in any other build
