@@ -46,9 +46,7 @@ Cluster::Cluster(ClusterOptions options)
 // ---- time
 
 void Cluster::run(Duration time) {
-    const Moment end = now() + time;
-    while (schedule_.due(end)) schedule_.step();
-    schedule_.pass_to(end);
+    run_until([] { return false; }, time);
 }
 
 bool Cluster::run_until(const std::function<bool()>& holds, Duration limit) {

@@ -324,9 +324,7 @@ Status SimBase::install(IncomingSnapshot& snapshot, EntryId last,
 
 std::string SimBase::to_bytes() const {
     std::string bytes;
-    const auto number = [&bytes](std::uint64_t n) {
-        for (int i = 0; i < 8; ++i) bytes += static_cast<char>(n >> (8 * i));
-    };
+    const auto number = [&bytes](std::uint64_t n) { append_little_endian(bytes, n); };
     const auto text = [&](std::string_view t) {
         number(t.size());
         bytes += t;
@@ -361,11 +359,8 @@ Status SimBase::from_bytes(std::string_view bytes, EntryId last) {
         return taken;
     };
     const auto number = [&] {
-        const std::string_view raw = take(8);
-        std::uint64_t n = 0;
-        for (std::size_t i = 0; i < raw.size(); ++i)
-            n |= std::uint64_t(std::uint8_t(raw[i])) << (8 * i);
-        return n;
+        std::string_view raw = take(kLittleEndianBytes);
+        return whole ? take_little_endian(raw) : 0;
     };
     const auto time = [&] { return WallTime(static_cast<std::int64_t>(number())); };
     const auto text = [&] { return std::string(take(number())); };

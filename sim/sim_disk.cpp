@@ -2,6 +2,7 @@
 #include "sim/sim_disk.hpp"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "base/check.hpp"
@@ -91,10 +92,7 @@ void SimDisk::check_healthy() const {
 
 std::vector<std::string> SimDisk::list() {
     check_healthy();
-    std::vector<std::string> names;
-    names.reserve(files_.size());
-    for (const auto& [name, file] : files_) names.push_back(name);
-    return names;
+    return files_ | std::views::keys | std::ranges::to<std::vector>();
 }
 
 std::unique_ptr<DiskFile> SimDisk::open(const std::string& name) {
@@ -325,20 +323,6 @@ void SimDisk::flip_bit(const std::string& name, std::uint64_t offset, int bit) {
     overwrite(name, offset, {&byte, 1});
 }
 
-void SimDisk::resize(const std::string& name, std::uint64_t bytes) {
-    CHECK(journal_.empty());
-    file(name).resize(bytes);
-}
-
-void SimDisk::rename(const std::string& from, const std::string& to) {
-    CHECK(journal_.empty());
-    auto moved = files_.extract(from);
-    CHECK(!moved.empty(), from);
-    files_.erase(to);
-    moved.key() = to;
-    files_.insert(std::move(moved));
-}
-
 std::map<std::string, std::string> SimDisk::copy() const {
     std::map<std::string, std::string> files;
     for (const auto& [name, file] : files_) files[name] = file->content();
@@ -348,7 +332,7 @@ std::map<std::string, std::string> SimDisk::copy() const {
 void SimDisk::put_back(const std::map<std::string, std::string>& files) {
     CHECK(journal_.empty());
     while (!files_.empty()) put(std::string(files_.begin()->first), nullptr);
-    for (const auto& [name, content] : files) put(name, std::make_shared<SimFile>(content));
+    for (const auto& [name, content] : files) put_at_once(name, content);
 }
 
 }  // namespace raftbus::sim

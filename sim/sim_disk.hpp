@@ -134,9 +134,6 @@ public:
     // Changes a file durably, unknown to the process that wrote it.
     void overwrite(const std::string& name, std::uint64_t offset, std::string_view bytes);
     void flip_bit(const std::string& name, std::uint64_t offset, int bit);
-    // The same; nothing is under way (CHECKed).
-    void resize(const std::string& name, std::uint64_t bytes);
-    void rename(const std::string& from, const std::string& to);
     // All files, by name, as a reader sees them now.
     std::map<std::string, std::string> copy() const;
     // Other files take the place of all, durably; nothing is under way (CHECKed).

@@ -11,12 +11,12 @@
 namespace raftbus::sim {
 namespace {
 
-// Copies the part of `bytes` that is in [from, to) into `content`. They begin at `offset`.
-void copy_overlap(std::string& content, std::uint64_t offset, std::string_view bytes,
-                  std::uint64_t from, std::uint64_t to) {
-    from = std::max(from, offset);
-    to = std::min<std::uint64_t>(to, offset + bytes.size());
-    if (from < to) content.replace(from, to - from, bytes.substr(from - offset, to - from));
+// Copies the part of `bytes`, which begin at `offset`, that overlaps with `content` at `start`.
+void copy_overlap(std::string& content, std::uint64_t start, std::string_view bytes,
+                  std::uint64_t offset) {
+    const std::uint64_t from = std::max(start, offset);
+    const std::uint64_t to = std::min(start + content.size(), offset + bytes.size());
+    if (from < to) content.replace(from - start, to - from, bytes.substr(from - offset, to - from));
 }
 
 }  // namespace
@@ -76,12 +76,13 @@ void SimFile::subtract(Writes& writes, std::uint64_t from, std::uint64_t to) {
 void SimFile::shorten_last_write(std::uint64_t kept) {
     Write& last = dirty_.back();
     const std::uint64_t from = last.offset + kept;
-    const std::uint64_t to = last.end();
+    std::string restored = durable_.substr(from, last.end() - from);
     last.bytes.resize(kept);
     if (kept == 0) dirty_.pop_back();
-    copy_overlap(seen_, 0, durable_, from, to);
+
     for (const Writes* writes : {&lost_, &dirty_})
-        for (const Write& write : *writes) copy_overlap(seen_, write.offset, write.bytes, from, to);
+        for (const Write& write : *writes) copy_overlap(restored, from, write.bytes, write.offset);
+    seen_.replace(from, restored.size(), restored);
 }
 
 void SimFile::crash(Crash what, Random& random) {
@@ -127,9 +128,7 @@ void SimFile::keep_sectors(const Writes& writes, Random& random) {
             std::vector<std::string>& versions = contents[s];
             if (versions.empty()) versions.push_back(durable_.substr(begin, kSectorBytes));
             std::string next = versions.back();
-            const std::uint64_t from = std::max(begin, write.offset);
-            const std::uint64_t to = std::min(begin + next.size(), write.end());
-            next.replace(from - begin, to - from, write.bytes, from - write.offset, to - from);
+            copy_overlap(next, begin, write.bytes, write.offset);
             versions.push_back(std::move(next));
         }
     }
@@ -140,25 +139,11 @@ void SimFile::keep_sectors(const Writes& writes, Random& random) {
 }
 
 void SimFile::overwrite(std::uint64_t offset, std::string_view bytes) {
-    const std::uint64_t end = offset + bytes.size();
-    CHECK(end <= seen_.size());
+    CHECK(offset + bytes.size() <= seen_.size());
     for (std::string* content : {&durable_, &seen_}) content->replace(offset, bytes.size(), bytes);
     // A later sync of an earlier write must not undo it.
     for (Writes* writes : {&lost_, &dirty_})
-        for (Write& write : *writes) {
-            const std::uint64_t from = std::max(write.offset, offset);
-            const std::uint64_t to = std::min(write.end(), end);
-            if (from < to)
-                write.bytes.replace(from - write.offset, to - from,
-                                    bytes.substr(from - offset, to - from));
-        }
-}
-
-void SimFile::resize(std::uint64_t bytes) {
-    seen_.resize(bytes);
-    durable_ = seen_;
-    lost_.clear();
-    dirty_.clear();
+        for (Write& write : *writes) copy_overlap(write.bytes, write.offset, bytes, offset);
 }
 
 }  // namespace raftbus::sim

@@ -58,7 +58,6 @@ public:
 
     // Changes the content durably, unknown to the process that wrote it.
     void overwrite(std::uint64_t offset, std::string_view bytes);
-    void resize(std::uint64_t bytes);
 
 private:
     struct Write {

@@ -28,18 +28,6 @@ std::string condition_text(const Condition& condition) {
     return text;
 }
 
-struct RequestText {
-    std::string_view key;
-    std::string operator()(const Get&) const { return "get " + client::printable(key); }
-    std::string operator()(const Set& set) const {
-        return "set " + client::printable(key) + "=" + client::printable(set.value) +
-               condition_text(set.condition);
-    }
-    std::string operator()(const Erase& erase) const {
-        return "erase " + client::printable(key) + condition_text(erase.condition);
-    }
-};
-
 struct OutcomeText {
     bool erased;
     std::string operator()(const Unknown&) const { return "unknown"; }
@@ -61,8 +49,11 @@ struct OutcomeText {
 }  // namespace
 
 std::string to_text_asked(const Operation& operation) {
-    return "c" + std::to_string(operation.client) + " " +
-           std::visit(RequestText{operation.key}, operation.request);
+    constexpr const char* kVerbs[] = {" get ", " set ", " erase "};  // in the order of Request
+    const Set* const set = std::get_if<Set>(&operation.request);
+    return "c" + std::to_string(operation.client) + kVerbs[operation.request.index()] +
+           client::printable(operation.key) + (set ? "=" + client::printable(set->value) : "") +
+           condition_text(condition_of(operation.request));
 }
 
 std::string to_text(const Operation& operation) {

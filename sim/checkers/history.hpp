@@ -38,6 +38,12 @@ struct Erase {
     Condition condition;
 };
 using Request = std::variant<Get, Set, Erase>;
+inline const Condition& condition_of(const Request& request) {
+    static const Condition none;
+    if (const Set* set = std::get_if<Set>(&request)) return set->condition;
+    if (const Erase* erase = std::get_if<Erase>(&request)) return erase->condition;
+    return none;
+}
 
 // ---- outcomes
 

@@ -26,13 +26,6 @@ private:
     std::unordered_map<std::string_view, ValueName> names_;
 };
 
-const Condition& condition_of(const Request& request) {
-    static const Condition none;
-    if (const Set* set = std::get_if<Set>(&request)) return set->condition;
-    if (const Erase* erase = std::get_if<Erase>(&request)) return erase->condition;
-    return none;
-}
-
 void need_presence(RegisterMove& move, bool present) {
     if (move.present && *move.present != present) move.possible = false;
     move.present = present;

@@ -17,12 +17,6 @@ using Broken = std::optional<std::string>;
 
 // ---- what an operation tells
 
-const Condition* condition_of(const Operation& operation) {
-    if (const Set* set = std::get_if<Set>(&operation.request)) return &set->condition;
-    if (const Erase* erase = std::get_if<Erase>(&operation.request)) return &erase->condition;
-    return nullptr;
-}
-
 // The revision that a write was acknowledged with; 0: it was not, or is no write.
 std::uint64_t acknowledged(const Operation& operation) {
     const Written* written = std::get_if<Written>(&operation.outcome);
@@ -39,7 +33,7 @@ std::optional<std::uint64_t> seen(const Operation& operation) {
     const Written* written = std::get_if<Written>(&operation.outcome);
     if (!written) return std::nullopt;
     if (std::holds_alternative<Erase>(operation.request) && !written->found) return 0;
-    return condition_of(operation)->if_revision;
+    return condition_of(operation.request).if_revision;
 }
 
 // The greatest revision that the operation proves to exist; 0: none.
@@ -181,11 +175,11 @@ private:
 
     // Rule 6.
     Broken check_condition(const Operation& operation) {
-        const Condition* condition = condition_of(operation);
-        if (!condition || !condition->if_revision) return std::nullopt;
-        const std::uint64_t revision = *condition->if_revision;
+        const Condition& condition = condition_of(operation.request);
+        if (!condition.if_revision) return std::nullopt;
+        const std::uint64_t revision = *condition.if_revision;
         if (std::holds_alternative<ConditionFailed>(operation.outcome)) {
-            if (seen(operation) != revision || condition->if_value) return std::nullopt;
+            if (seen(operation) != revision || condition.if_value) return std::nullopt;
             return to_text_asked(operation) + " failed, although " +
                    (revision ? "the key had " + rev(revision) : "the key was absent");
         }

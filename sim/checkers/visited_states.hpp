@@ -7,8 +7,10 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <unordered_map>
+#include <tuple>
 #include <vector>
+// Debian 12's Abseil needs <cstdint> first.
+#include <absl/container/flat_hash_map.h>
 
 #include "sim/checkers/register_model.hpp"
 
@@ -26,14 +28,10 @@ using PlacedBits = std::vector<std::uint64_t>;
 class VisitedStates {
 public:
     VisitedStates(std::size_t known_words, std::size_t unknown_words)
-        : known_words_(known_words),
-          unknown_words_(unknown_words),
-          dead_(0, Hash{this}, Equal{this}) {}
-    VisitedStates(const VisitedStates&) = delete;
-    VisitedStates& operator=(const VisitedStates&) = delete;
+        : known_words_(known_words), unknown_words_(unknown_words) {}
 
     // Whether this state, or one that it is no better than, was added.
-    bool covers(const PlacedBits& placed, const RegisterState& state);
+    bool covers(const PlacedBits& placed, const RegisterState& state) const;
     void add(const PlacedBits& placed, const RegisterState& state);
 
 private:
@@ -41,22 +39,14 @@ private:
         PlacedBits unknown;
         std::uint64_t revision;
     };
-    // Keys are offsets of known_words_ + 2 words in the arena.
-    struct Hash {
-        const VisitedStates* of;
-        std::size_t operator()(std::size_t key) const;
-    };
-    struct Equal {
-        const VisitedStates* of;
-        bool operator()(std::size_t a, std::size_t b) const;
-    };
-    std::size_t append_key(const PlacedBits& placed, const RegisterState& state);
+    // The known operations, and the register's revision, value and three flags.
+    using Key = std::tuple<PlacedBits, std::uint64_t, ValueName, bool, bool, bool>;
+    Key key_of(const PlacedBits& placed, const RegisterState& state) const;
     bool is_worse(const PlacedBits& placed, const RegisterState& state, const Rest& than) const;
 
-    std::size_t known_words_;    // of the first group
-    std::size_t unknown_words_;  // of the second
-    std::vector<std::uint64_t> arena_;
-    std::unordered_map<std::size_t, std::vector<Rest>, Hash, Equal> dead_;  // never iterated
+    std::size_t known_words_;                           // of the first group
+    std::size_t unknown_words_;                         // of the second
+    absl::flat_hash_map<Key, std::vector<Rest>> dead_;  // never iterated
 };
 
 }  // namespace raftbus::sim

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <utility>
 
 #include "base/overloaded.hpp"
 #include "messages/protocol/field.hpp"
@@ -11,18 +12,6 @@
 
 namespace raftbus::sim {
 namespace {
-
-std::string_view consistency_of(Reading reading) {
-    switch (reading) {
-        case Reading::linearizable:
-            return "linearizable";
-        case Reading::lease:
-            return "lease";
-        case Reading::local:
-            return "local";
-    }
-    return {};
-}
 
 using Fields = Value::Map;
 
@@ -49,13 +38,7 @@ void add_conditions(Fields& fields, const Condition& condition) {
     if (condition.if_value) fields.emplace_back("if_value", *condition.if_value);
 }
 
-// The fields that belong to one op alone.
-struct OpFields {
-    std::string_view op;
-    Fields fields = {};
-};
-
-OpFields transaction(const Set& set, std::string_view key, std::uint64_t ttl_ms) {
+AskFor transaction(const Set& set, std::string_view key, std::uint64_t ttl_ms) {
     Value::List then{set_step(key, set.value, ttl_ms), read_step(key)};
     for (const std::string_view each : kPair) then.emplace_back(set_step(each, set.value));
     for (const std::string_view each : kPair) then.emplace_back(read_step(each));
@@ -65,49 +48,34 @@ OpFields transaction(const Set& set, std::string_view key, std::uint64_t ttl_ms)
              {"else", Value::List{read_step(key)}}}};
 }
 
-OpFields fields_of(const Ask& ask, std::string_view key, Reading reading, const Manner& manner) {
-    const auto on_node = [](std::string_view op, NodeId node) {
-        return OpFields{op, {{"node", std::uint64_t(node.value)}}};
-    };
+AskFor fields_of(const Ask& ask, std::string_view key, Reading reading, const Manner& manner) {
+    const std::string_view consistency = client::kConsistencyNames[std::to_underlying(reading)];
     return std::visit(
         Overloaded{
-            [&](const Get&) {
-                return OpFields{"GET", {{"key", key}, {"consistency", consistency_of(reading)}}};
-            },
+            [&](const Get&) { return AskFor{"GET", {{"key", key}, {"consistency", consistency}}}; },
             [&](const Set& set) {
                 if (manner.as_transaction) return transaction(set, key, manner.ttl_ms);
-                OpFields made{"SET", {{"key", key}, {"value", set.value}}};
+                AskFor made{"SET", {{"key", key}, {"value", set.value}}};
                 if (manner.ttl_ms) made.fields.emplace_back("ttl_ms", manner.ttl_ms);
                 add_conditions(made.fields, set.condition);
                 return made;
             },
             [&](const Erase& erase) {
-                OpFields made{"DELETE", {{"key", key}}};
+                AskFor made{"DELETE", {{"key", key}}};
                 add_conditions(made.fields, erase.condition);
                 return made;
             },
             [&](const ScanAll&) {
-                return OpFields{"SCAN", {{"prefix", ""}, {"consistency", consistency_of(reading)}}};
+                return AskFor{"SCAN", {{"prefix", ""}, {"consistency", consistency}}};
             },
-            [](const NoOperation&) { return OpFields{"NO-OP"}; },
-            [](const AskStatus&) { return OpFields{"STATUS"}; },
-            [](const AskLog&) { return OpFields{"LOG", {{"from", std::uint64_t{0}}}}; },
-            [](const AskHeartbeat&) { return OpFields{"HEARTBEAT"}; },
-            [&](const AskElection& elect) { return on_node("ELECT", elect.node); },
-            [&](const AskToAdd& add) {
-                const Member member = simulated_member(add.node, true);
-                OpFields made = on_node("ADD", add.node);
-                made.fields.emplace_back("peer", member.peer);
-                made.fields.emplace_back("client", member.client);
-                if (add.learner) made.fields.emplace_back("learner", true);
-                return made;
+            [](const NoOperation&) { return AskFor{"NO-OP"}; },
+            [](const AskFor& any) { return any; },
+            [](const AskElection& elect) {
+                return AskFor{"ELECT", {{"node", std::uint64_t{elect.node.value}}}};
             },
-            [&](const AskToRemove& remove) { return on_node("REMOVE", remove.node); },
-            [&](const AskToPromote& promote) { return on_node("PROMOTE", promote.node); },
-            [&](const AskToDemote& demote) { return on_node("DEMOTE", demote.node); },
-            [](const AskSession&) { return OpFields{"SESSION"}; },
+            [](const AskSession&) { return AskFor{"SESSION"}; },
             [&](const AskWatch& watch) {
-                OpFields made{
+                AskFor made{
                     "WATCH",
                     {{watch.prefix ? "prefix" : "key", key}, {"progress_ms", watch.progress_ms}}};
                 if (watch.from == 0) return made;
@@ -117,8 +85,8 @@ OpFields fields_of(const Ask& ask, std::string_view key, Reading reading, const 
                 return made;
             },
             [](const AskPair&) {
-                return OpFields{"TXN",
-                                {{"then", Value::List{read_step(kPair[0]), read_step(kPair[1])}}}};
+                return AskFor{"TXN",
+                              {{"then", Value::List{read_step(kPair[0]), read_step(kPair[1])}}}};
             },
         },
         ask);
@@ -134,7 +102,7 @@ Member simulated_member(NodeId node, bool voter) {
 // The fields keep their order: the run of a seed depends on every byte that is sent.
 std::string pack_request(std::uint64_t id, const Ask& ask, std::string_view key, Reading reading,
                          Duration timeout, const Manner& manner) {
-    OpFields own = fields_of(ask, key, reading, manner);
+    AskFor own = fields_of(ask, key, reading, manner);
     Fields request{
         {"op", own.op},
         {"id", id},

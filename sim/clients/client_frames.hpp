@@ -23,24 +23,12 @@ using client::ErrorCode;
 // What a client may ask for besides reads and writes of a key.
 struct ScanAll {};
 struct NoOperation {};
-struct AskStatus {};
-struct AskLog {};
-struct AskHeartbeat {};
+// Any operation, with the fields that belong to that operation alone.
+struct AskFor {
+    std::string_view op;
+    Value::Map fields = {};
+};
 struct AskElection {
-    NodeId node;
-};
-// ADD with made-up endpoints, REMOVE, PROMOTE, DEMOTE.
-struct AskToAdd {
-    NodeId node;
-    bool learner = false;
-};
-struct AskToRemove {
-    NodeId node;
-};
-struct AskToPromote {
-    NodeId node;
-};
-struct AskToDemote {
     NodeId node;
 };
 struct AskSession {};
@@ -54,13 +42,12 @@ struct AskWatch {
     std::uint64_t incarnation = 0;  // with `from`; 0: not said
     std::uint64_t progress_ms = 1'000;
 };
-using Ask = std::variant<Get, Set, Erase, ScanAll, NoOperation, AskStatus, AskLog, AskHeartbeat,
-                         AskElection, AskToAdd, AskToRemove, AskToPromote, AskToDemote, AskSession,
+using Ask = std::variant<Get, Set, Erase, ScanAll, NoOperation, AskFor, AskElection, AskSession,
                          AskPair, AskWatch>;
-// The endpoints that AskToAdd names.
+// Returns the node with made-up endpoints.
 Member simulated_member(NodeId node, bool voter);
 
-enum class Reading : std::uint8_t { linearizable, lease, local };
+using Reading = client::Consistency;
 
 // How a write is sent.
 struct Manner {

@@ -7,7 +7,6 @@ namespace raftbus::sim {
 namespace {
 
 constexpr Duration kPatience{50'000};  // beyond a request's timeout, until a client gives up
-constexpr std::uint64_t kIdBits = 40;  // events name a client and one of its operations
 
 // Shares of a hundred operations, each added to those before it.
 enum Share : std::uint64_t {
@@ -114,16 +113,7 @@ History Workload::history() const {
 // ---- one operation after the other
 
 void Workload::later(std::size_t client, Duration wait_max) {
-    const Duration wait = up_to(clients_[client].random, wait_max);
-    cluster_.events().add(cluster_.now() + wait, *this, static_cast<std::uint32_t>(What::next),
-                          client);
-}
-
-void Workload::happen(std::uint32_t what, std::uint64_t which) {
-    if (static_cast<What>(what) == What::next) return begin(which);
-    const std::size_t number = which >> kIdBits;
-    const auto& under_way = clients_[number].under_way;
-    if (under_way && under_way->attempt == (which & ((1ULL << kIdBits) - 1))) give_up(number);
+    cluster_.after(up_to(clients_[client].random, wait_max), [=, this] { begin(client); });
 }
 
 void Workload::begin(std::size_t number) {
@@ -206,9 +196,10 @@ void Workload::send(std::size_t number) {
     if (!chance(client.random, options_.lost))
         cluster_.after(up_to(client.random, options_.way_max),
                        [this, node = client.node, frame] { cluster_.request(node, frame); });
-    cluster_.events().add(cluster_.now() + timeout + kPatience, *this,
-                          static_cast<std::uint32_t>(What::give_up),
-                          std::uint64_t(number) << kIdBits | u.attempt);
+    cluster_.after(timeout + kPatience, [this, number, attempt = u.attempt] {
+        const auto& under_way = clients_[number].under_way;
+        if (under_way && under_way->attempt == attempt) give_up(number);
+    });
 }
 
 ClientEvents::Heard Workload::on_stream(const StreamFrame& frame) {
@@ -347,9 +338,9 @@ std::pair<Ask, std::string> Workload::think_of(Client& client) {
         return {Erase{std::move(condition)}, std::move(key)};
     }
     if (drawn < kNoOps) return {NoOperation{}, {}};
-    if (drawn < kStatus) return {AskStatus{}, {}};
-    if (drawn < kLogs) return {AskLog{}, {}};
-    if (drawn < kHeartbeats) return {AskHeartbeat{}, {}};
+    if (drawn < kStatus) return {AskFor{"STATUS"}, {}};
+    if (drawn < kLogs) return {AskFor{"LOG", {{"from", std::uint64_t{0}}}}, {}};
+    if (drawn < kHeartbeats) return {AskFor{"HEARTBEAT"}, {}};
     if (drawn < kElections && options_.elections) return {AskElection{client.node}, {}};
     Condition condition = think_of_condition(client, key);
     return {Set{think_of_value(client), std::move(condition)}, std::move(key)};

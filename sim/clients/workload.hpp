@@ -50,7 +50,7 @@ struct WorkloadOptions {
     std::int64_t fastest_clock = 1'000'000;  // of all nodes, in a million true microseconds
 };
 
-class Workload final : private ClientEvents, private Happening {
+class Workload final : private ClientEvents {
 public:
     // The cluster outlives the workload, and has no other listener.
     Workload(Cluster& cluster, const WorkloadOptions& options);
@@ -89,7 +89,6 @@ public:
     const std::vector<std::string>& keys() const { return keys_; }
     const TimedKeys& timed_keys() const { return timed_; }
     const WatchClients& watchers() const { return watchers_; }
-    const LockClients& lockers() const { return lockers_; }
     std::size_t machine_commands() const { return machine_ ? machine_->executed() : 0; }
 
 private:
@@ -122,9 +121,7 @@ private:
         LogIndex session_asked;   // what was committed when it was asked for,
         LogIndex session_opened;  // and when it was known to be there
     };
-    enum class What : std::uint32_t { next, give_up };
 
-    void happen(std::uint32_t what, std::uint64_t which) override;
     void on_reply(const ClientFrame& frame) override;
     Heard on_stream(const StreamFrame& frame) override;
     void later(std::size_t client, Duration wait);

@@ -71,8 +71,5 @@ std::string to_text(const Faults& faults);  // "delay,loss"
 inline bool has(const Faults& faults, Fault fault) {
     return faults[static_cast<std::size_t>(fault)];
 }
-inline Faults all_faults() {
-    return Faults().set();
-}
 
 }  // namespace raftbus::sim

@@ -72,21 +72,16 @@ Opened Mail::open(const Letter& letter) {
 }
 
 std::optional<Opened> Mail::take(PipeNumber number, Moment now) {
-    Pipe& pipe = pipes_[number];
-    if (pipe.letters.empty() || pipe.letters[pipe.first].due > now) return std::nullopt;
-    Opened opened = open(pipe.letters[pipe.first]);
-    pipe.letters[pipe.first] = {};
-    if (++pipe.first == pipe.letters.size()) {
-        pipe.letters.clear();
-        pipe.first = 0;
-    }
+    std::list<Letter>& letters = pipes_[number].letters;
+    if (letters.empty() || letters.front().due > now) return std::nullopt;
+    Opened opened = open(letters.front());
+    letters.pop_front();
     return opened;
 }
 
 Opened Mail::peek(PipeNumber number) const {
-    const Pipe& pipe = pipes_[number];
-    CHECK(!pipe.letters.empty());
-    return open(pipe.letters[pipe.first]);
+    CHECK(!empty(number));
+    return open(pipes_[number].letters.front());
 }
 
 std::optional<Opened> Mail::take_stray(std::uint64_t number) {
@@ -98,9 +93,7 @@ void Mail::drop(NodeId from, NodeId to) {
     for (std::size_t a = 0; a < kActorCount; ++a)
         for (std::size_t b = 0; b < kActorCount; ++b) {
             const Address sender{from, static_cast<ActorName>(a)};
-            Pipe& pipe = pipes_[this->pipe(sender, {to, static_cast<ActorName>(b)})];
-            pipe.letters.clear();
-            pipe.first = 0;
+            pipes_[pipe(sender, {to, static_cast<ActorName>(b)})].letters.clear();
         }
 }
 

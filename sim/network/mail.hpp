@@ -7,6 +7,7 @@
 // loses a letter.
 #pragma once
 
+#include <list>
 #include <optional>
 #include <unordered_map>
 #include <vector>
@@ -63,8 +64,7 @@ public:
 
 private:
     struct Pipe {
-        std::vector<Letter> letters;
-        std::size_t first = 0;  // of those that are left
+        std::list<Letter> letters;
         Moment last_due;
     };
     std::uint64_t place(Address address) const {

@@ -57,9 +57,10 @@ void Network::on_node_down(NodeId node) {
         link(node, other).connected = false;
         // Over a cut link the end of the connection cannot be announced: only silence shows it.
         const bool reachable = !cut(node, other) && !cut(other, node);
+        // This ends the connection to the process that died. Its successor makes its own.
         if (reachable && link(other, node).connected)
-            schedule_.add(schedule_.now() + up_to(random_, weather_.notice_max), *this,
-                          static_cast<std::uint32_t>(What::notice), number(other, node));
+            schedule_.add(schedule_.now() + up_to(random_, weather_.notice_max),
+                          [=, this] { disconnect(other, node); });
     }
 }
 
@@ -67,8 +68,8 @@ void Network::maybe_connect(NodeId from, NodeId to) {
     if (from == to || !up_[from.value - 1]) return;
     Link& link = this->link(from, to);
     if (link.connected || std::exchange(link.trying, true)) return;
-    schedule_.add(schedule_.now() + up_to(random_, weather_.connect_max), *this,
-                  static_cast<std::uint32_t>(What::try_to_connect), number(from, to));
+    schedule_.add(schedule_.now() + up_to(random_, weather_.connect_max),
+                  [=, this] { try_to_connect(from, to); });
 }
 
 void Network::try_to_connect(NodeId from, NodeId to) {
@@ -87,7 +88,7 @@ bool Network::stale(NodeId from, NodeId to) const {
     return link.connected && (!up_[to.value - 1] || link.life != lives_[to.value - 1]);
 }
 
-void Network::break_connection(NodeId from, NodeId to) {
+void Network::disconnect(NodeId from, NodeId to) {
     Link& link = this->link(from, to);
     if (!std::exchange(link.connected, false)) return;
     link.held.clear();
@@ -96,36 +97,19 @@ void Network::break_connection(NodeId from, NodeId to) {
     maybe_connect(from, to);
 }
 
-void Network::happen(std::uint32_t what, std::uint64_t which) {
-    const std::uint64_t number = which & 0xffff'ffff;
-    const NodeId from(static_cast<std::uint32_t>(number / up_.size() + 1));
-    const NodeId to(static_cast<std::uint32_t>(number % up_.size() + 1));
-    switch (static_cast<What>(what)) {
-        case What::try_to_connect:
-            return try_to_connect(from, to);
-        case What::notice:
-            // Of the process that died; the one that followed it has connections of its own.
-            return break_connection(from, to);
-        case What::silence:
-            if (cut(from, to) && link(from, to).cuts == which >> 32) {
-                break_connection(from, to);
-                break_connection(to, from);
-            }
-            return;
-    }
-}
-
 // ---- faults
 
 void Network::cut(NodeId from, NodeId to, Cut how) {
     Link& link = this->link(from, to);
     link.cut = how;
-    ++link.cuts;
-    if (weather_.silence_max > Duration::zero())
-        schedule_.add(
-            schedule_.now() + weather_.silence_max / 2 + up_to(random_, weather_.silence_max / 2),
-            *this, static_cast<std::uint32_t>(What::silence),
-            std::uint64_t(link.cuts) << 32 | number(from, to));
+    const std::uint32_t cuts = ++link.cuts;
+    if (weather_.silence_max <= Duration::zero()) return;
+    const Duration silence = weather_.silence_max / 2 + up_to(random_, weather_.silence_max / 2);
+    schedule_.add(schedule_.now() + silence, [=, this, &link] {
+        if (link.cut == Cut::none || link.cuts != cuts) return;
+        disconnect(from, to);
+        disconnect(to, from);
+    });
 }
 
 void Network::mend(NodeId from, NodeId to) {
@@ -141,8 +125,8 @@ void Network::mend(NodeId from, NodeId to) {
         events_.on_released(to, parcel, due);
     }
     // A process that died behind the cut is noticed now.
-    if (stale(from, to)) break_connection(from, to);
-    if (stale(to, from)) break_connection(to, from);
+    if (stale(from, to)) disconnect(from, to);
+    if (stale(to, from)) disconnect(to, from);
     maybe_connect(from, to);
     maybe_connect(to, from);
 }
@@ -150,10 +134,6 @@ void Network::mend(NodeId from, NodeId to) {
 void Network::clog(NodeId from, NodeId to, Moment until) {
     Link& link = this->link(from, to);
     link.clogged_until = std::max(link.clogged_until, until);
-}
-
-void Network::disconnect(NodeId from, NodeId to) {
-    break_connection(from, to);
 }
 
 }  // namespace raftbus::sim

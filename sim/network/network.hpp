@@ -46,7 +46,7 @@ protected:
     ~NetworkEvents() = default;
 };
 
-class Network final : public Happening {
+class Network {
 public:
     enum class Cut : std::uint8_t { none, loses, holds };
 
@@ -81,10 +81,7 @@ public:
     bool cut(NodeId from, NodeId to) const { return link(from, to).cut != Cut::none; }
     bool connected(NodeId from, NodeId to) const { return link(from, to).connected; }
 
-    void happen(std::uint32_t what, std::uint64_t which) override;
-
 private:
-    enum class What : std::uint32_t { try_to_connect, silence, notice };
     struct Link {
         bool connected = false;
         bool trying = false;  // a try to connect is scheduled
@@ -103,7 +100,6 @@ private:
     void maybe_connect(NodeId from, NodeId to);
     void try_to_connect(NodeId from, NodeId to);
     bool stale(NodeId from, NodeId to) const;
-    void break_connection(NodeId from, NodeId to);
 
     Schedule& schedule_;
     NetworkEvents& events_;

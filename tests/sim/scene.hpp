@@ -25,6 +25,35 @@ using namespace std::chrono_literals;
 // "Recovers": a leader, and answers, within three election time-outs.
 inline constexpr Duration kRecovery = 3 * 600ms;
 
+// The requests that only scenes send by name.
+struct AskStatus : AskFor {
+    AskStatus() : AskFor{"STATUS"} {}
+};
+struct AskHeartbeat : AskFor {
+    AskHeartbeat() : AskFor{"HEARTBEAT"} {}
+};
+struct AskAboutNode : AskFor {
+    AskAboutNode(std::string_view name, NodeId node)
+        : AskFor{name, {{"node", std::uint64_t{node.value}}}} {}
+};
+struct AskToAdd : AskAboutNode {
+    explicit AskToAdd(NodeId node, bool learner = false) : AskAboutNode("ADD", node) {
+        const Member member = simulated_member(node, true);
+        fields.emplace_back("peer", member.peer);
+        fields.emplace_back("client", member.client);
+        if (learner) fields.emplace_back("learner", true);
+    }
+};
+struct AskToRemove : AskAboutNode {
+    explicit AskToRemove(NodeId node) : AskAboutNode("REMOVE", node) {}
+};
+struct AskToPromote : AskAboutNode {
+    explicit AskToPromote(NodeId node) : AskAboutNode("PROMOTE", node) {}
+};
+struct AskToDemote : AskAboutNode {
+    explicit AskToDemote(NodeId node) : AskAboutNode("DEMOTE", node) {}
+};
+
 // One that asks nodes by their number and runs the cluster until it is answered.
 class SceneClient final : private ClientEvents {
 public:

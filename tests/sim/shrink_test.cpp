@@ -24,7 +24,7 @@ TEST(Shrink, OneStrikeIsLeftOfMany) {
     RunOptions options;
     options.seed = 2;
     options.duration = 20s;
-    options.faults = all_faults();
+    options.faults = Faults().set();
     options.faults->reset(
         static_cast<std::size_t>(Fault::full_disk));  // it restarts without a strike
     options.faults->reset(static_cast<std::size_t>(Fault::overload));  // It only takes time here.

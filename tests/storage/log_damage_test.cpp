@@ -271,15 +271,21 @@ TEST(WrongFile, segments_missing_exchanged_shortened_or_emptied_are_refused) {
     const std::uint64_t last = probe.disk.list().size();
     refused([&](SimDisk& d) { d.remove(segment_name(2)); }, "missing");
     refused([&](SimDisk& d) { d.remove(segment_name(last)); }, "missing");
-    refused([&](SimDisk& d) { d.rename(segment_name(2), segment_name(1)); }, "missing");
-    refused(
-        [&](SimDisk& d) {
-            d.rename(segment_name(1), "kept");
-            d.rename(segment_name(2), segment_name(1));
-            d.rename("kept", segment_name(2));
-        },
-        "under another name");
-    refused([&](SimDisk& d) { d.resize(segment_name(1), 1000); }, "was made with 1024");
+    const auto renamed = [](SimDisk& d) {
+        d.put_at_once(segment_name(1), d.content(segment_name(2)));
+        d.remove_at_once(segment_name(2));
+    };
+    refused(renamed, "missing");
+    const auto exchanged = [](SimDisk& d) {
+        const std::string first = d.content(segment_name(1));
+        d.put_at_once(segment_name(1), d.content(segment_name(2)));
+        d.put_at_once(segment_name(2), first);
+    };
+    refused(exchanged, "under another name");
+    const auto shortened = [](SimDisk& d) {
+        d.put_at_once(segment_name(1), d.content(segment_name(1)).substr(0, 1000));
+    };
+    refused(shortened, "was made with 1024");
     refused([&](SimDisk& d) { d.overwrite(segment_name(2), 0, std::string(1024, '\0')); },
             "header is damaged");
 }
