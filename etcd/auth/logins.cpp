@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "etcd/auth/logins.hpp"
 
+#include <crypt.h>
 #include <fmt/format.h>
 
+#include <array>
+#include <memory>
 #include <utility>
 
 #include "base/os/clock.hpp"
@@ -17,6 +20,29 @@ constexpr std::size_t kWaitingPasswordsMax = 1'024;  // This limit applies to ne
 constexpr std::size_t kLoginTextBytesMax = 512;
 constexpr Duration kLoginLogBurst = std::chrono::seconds(20);  // One line costs a second.
 
+// A setting of another method, or with an absurd cost, could occupy the thread for days.
+bool is_usable_setting(const std::string& setting) {
+    constexpr std::size_t kCostAt = 4;
+    return setting.size() > kCostAt + 2 && setting.starts_with("$2") &&
+           setting[kCostAt - 1] == '$' && setting.substr(kCostAt, 2) <= "16";
+}
+
+std::string bcrypt_of(const std::string& password, const std::string& setting) {
+    if (password.contains('\0') || !is_usable_setting(setting)) return {};
+    const auto scratch = std::make_unique<crypt_data>();
+    const char* const hash =
+        ::crypt_rn(password.c_str(), setting.c_str(), scratch.get(), sizeof *scratch);
+    return hash != nullptr ? hash : "";
+}
+
+// Returns a setting with a random salt. The work doubles with each step of the cost.
+std::string new_setting(unsigned cost) {
+    std::array<char, CRYPT_GENSALT_OUTPUT_SIZE> setting{};
+    const char* const made =
+        ::crypt_gensalt_rn("$2b$", cost, nullptr, 0, setting.data(), setting.size());
+    return made != nullptr ? made : "";
+}
+
 }  // namespace
 
 Logins::Logins(const LoginOptions& options, std::function<void()> wake,
@@ -25,7 +51,20 @@ Logins::Logins(const LoginOptions& options, std::function<void()> wake,
       warn_(std::move(warn)),
       tokens_(options.token_ttl, options.token_expiry,
               std::bind_front(&Logins::log_old_token, this)),
-      hasher_(std::move(wake)) {}
+      hashed_(std::move(wake)) {}
+
+void Logins::start_hash(std::string password, std::string setting,
+                        std::function<void(std::string)> then) {
+    if (!thread_.running()) thread_.start("raftbus-bcrypt");
+    ++unfinished_;
+    thread_.post([this, password = std::move(password), setting = std::move(setting),
+                  then = std::move(then)]() mutable {
+        hashed_.post([this, hash = bcrypt_of(password, setting), then = std::move(then)]() mutable {
+            --unfinished_;
+            then(std::move(hash));
+        });
+    });
+}
 
 std::string Logins::issue_token(std::string_view user, std::uint32_t generation) {
     return tokens_.issue(user, generation, wall_now());
@@ -37,13 +76,13 @@ auth::Login Logins::check_token(const std::string& token, Moment now) {
 
 bool Logins::hash(std::string password, std::string current,
                   std::function<void(std::string hash)> then) {
-    if (hasher_.unfinished() >= kWaitingPasswordsMax) return false;
+    if (unfinished_ >= kWaitingPasswordsMax) return false;
     const auto salt_unless_unchanged = [this, password, current,
                                         then = std::move(then)](const std::string& hash) {
         if (!current.empty() && hash == current) return then(current);
-        hasher_.add(password, PasswordHasher::new_setting(bcrypt_cost_), then);
+        start_hash(password, new_setting(bcrypt_cost_), then);
     };
-    hasher_.add(std::move(password), std::move(current), salt_unless_unchanged);
+    start_hash(std::move(password), std::move(current), salt_unless_unchanged);
     return true;
 }
 
@@ -66,15 +105,14 @@ void Logins::check_next() {
     if (login == nullptr) return;
     const std::string& expected = login->attempt.password_hash;
     // An unknown user takes as long as a known one, so that the time reveals no names.
-    hasher_.add(login->attempt.password,
-                expected.empty() ? PasswordHasher::new_setting(bcrypt_cost_) : expected,
-                [this, login](const std::string& hash) {
-                    const bool correct =
-                        !hash.empty() && equal_in_constant_time(hash, login->attempt.password_hash);
-                    if (!correct) log_failure(*login);
-                    queue_.end_check(correct, steady_now());
-                    check_next();
-                });
+    start_hash(login->attempt.password, expected.empty() ? new_setting(bcrypt_cost_) : expected,
+               [this, login](const std::string& hash) {
+                   const bool correct =
+                       !hash.empty() && equal_in_constant_time(hash, login->attempt.password_hash);
+                   if (!correct) log_failure(*login);
+                   queue_.end_check(correct, steady_now());
+                   check_next();
+               });
 }
 
 // Tokens also expire while all clocks agree, so one line in ten minutes is enough.
