@@ -9,6 +9,7 @@
 
 #include "etcd/api/protobuf.hpp"
 #include "etcd/database/sha256.hpp"
+#include "storage/commands/numbers.hpp"
 
 namespace raftbus::etcd::database {
 namespace {
@@ -18,9 +19,7 @@ constexpr std::uint64_t kSectorBytes = 512;
 
 std::uint64_t big_endian_in(std::string_view bytes, std::string_view what) {
     if (bytes.size() != kNumberBytes) throw Malformed(fmt::format("{} is not a number", what));
-    std::uint64_t number = 0;
-    for (const char byte : bytes) number = number << 8 | static_cast<std::uint8_t>(byte);
-    return number;
+    return big_endian_at(bytes);
 }
 
 std::uint64_t revision_in(std::string_view bytes, std::string_view what) {

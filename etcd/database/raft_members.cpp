@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <charconv>
 #include <nlohmann/json.hpp>
+#include <ranges>
 
 #include "base/crc32c.hpp"
 #include "etcd/api/protobuf.hpp"
@@ -184,9 +185,7 @@ bool RaftMembers::others_have_url_of(const MemberRecord& member) const {
 }
 
 std::vector<MemberRecord> RaftMembers::list() const {
-    std::vector<MemberRecord> list;
-    for (const auto& [id, member] : members_) list.push_back(member);
-    return list;
+    return members_ | std::views::values | std::ranges::to<std::vector>();
 }
 
 }  // namespace raftbus::etcd::database

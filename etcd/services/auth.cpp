@@ -24,14 +24,6 @@ RpcStatus needs_secrets() {
     return own_error(Code::unimplemented, "this port does not handle passwords");
 }
 
-// Returns a function that runs only while the call is open.
-template <class Result>
-std::function<void(Result)> if_open(Exchange& exchange, std::function<void(Result)> then) {
-    return [weak = exchange.weak_from_this(), then = std::move(then)](Result result) {
-        if (const auto call = weak.lock(); call && call->open()) then(std::move(result));
-    };
-}
-
 // ---- reading
 
 // Waits until this node knows every change that was acknowledged before the call.
@@ -96,8 +88,7 @@ void hash_and_store(Exchange& exchange, AccountAction action, const std::string&
         if (hash == current) return exchange.reply(HeaderResponse{exchange.header()});
         change(exchange, {.action = action, .user = user, .password_hash = hash});
     };
-    if (!exchange.translator().options().secrets->hash(password, current,
-                                                       if_open<std::string>(exchange, store)))
+    if (!exchange.translator().options().secrets->hash(password, current, exchange.if_open(store)))
         exchange.finish(too_many_requests());
 }
 
@@ -161,7 +152,7 @@ void log_in(Exchange& exchange, const AuthenticateRequest& request,
         return call && call->open();
     };
     secrets->verify({exchange.call().route.socket, request.name.value, request.password.value,
-                     user.password_hash, awaited, if_open<Secrets::Verdict>(exchange, conclude)});
+                     user.password_hash, awaited, exchange.if_open(conclude)});
 }
 
 // etcd's client logs in before it resumes a watch. If that login fails with a text of etcd, the

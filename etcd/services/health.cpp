@@ -139,14 +139,11 @@ private:
 };
 
 void scrape_metrics(Exchange& exchange) {
-    const auto& scrape = exchange.translator().options().scrape;
-    const bool accepted = scrape([waiting = exchange.weak_from_this()](const std::string& text) {
-        const std::shared_ptr<Exchange> asker = waiting.lock();
-        if (!asker) return;
-        asker->send_bytes(text);
-        asker->finish();
+    const auto reply = exchange.if_open([&exchange](const std::string& text) {
+        exchange.send_bytes(text);
+        exchange.finish();
     });
-    if (!accepted) exchange.finish(too_many_requests());
+    if (!exchange.translator().options().scrape(reply)) exchange.finish(too_many_requests());
 }
 
 }  // namespace
@@ -205,7 +202,7 @@ void serve_metrics(Exchange& exchange, const Empty&) {
     const auto scrape_once = [&exchange, asked = std::make_shared<bool>()] {
         if (!std::exchange(*asked, true)) scrape_metrics(exchange);
     };
-    exchange.with_quota(scrape_once);
+    exchange.translator().quota().refresh(exchange.if_open(scrape_once));
     exchange.run_after(kQuotaPatience, scrape_once);
 }
 

@@ -160,7 +160,6 @@ void BackendQuota::disarm(const OnReply& then) {
 // In old data, the mark of a manual alarm has overwritten the limit. As at a start, the flag does
 // not begin to limit a store that has outgrown it.
 void BackendQuota::restore_limit(OnReply then) {
-    if (state_.bytes_max > 0) return write(state_.bytes_max, std::move(then));
     if (flag_bytes_ == 0) return remove(std::move(then));
     write(state_.bytes > flag_bytes_ ? 0 : flag_bytes_, std::move(then));
 }

@@ -343,12 +343,6 @@ void Exchange::ask_as_node(NativeRequest request, OnReply on_reply) {
     translator_.native().send({}, std::move(request), while_open(std::move(on_reply)));
 }
 
-void Exchange::with_quota(std::function<void()> then) {
-    translator_.quota().refresh([self = weak_from_this(), then = std::move(then)] {
-        if (const auto exchange = self.lock(); exchange && exchange->open()) then();
-    });
-}
-
 std::uint64_t Exchange::watch(const client::Watch& request, OnReply on_message) {
     NativeClient& native = translator_.native();
     leave_lists();
@@ -386,11 +380,7 @@ void Exchange::ask_progress(OnReply on_reply) {
 }
 
 void Exchange::run_after(Duration delay, std::function<void()> work) {
-    translator_.run_at(translator_.now() + delay,
-                       [self = weak_from_this(), work = std::move(work)] {
-                           if (const auto exchange = self.lock(); exchange && exchange->open())
-                               work();
-                       });
+    translator_.run_at(translator_.now() + delay, if_open(std::move(work)));
 }
 
 }  // namespace raftbus::etcd

@@ -128,8 +128,6 @@ public:
     // also makes the header current.
     void ask_as_node(NativeRequest request, OnReply on_reply);
     void with_status(OnReply then) { translator_.view().with_status(while_open(std::move(then))); }
-    // Calls `then` once the translator's quota has the node's current state.
-    void with_quota(std::function<void()> then);
 
     // Returns true if the call may collect a large response, until it sends one or begins a watch.
     bool enter_lists();
@@ -158,6 +156,12 @@ public:
     void ask_progress(OnReply on_reply);
     bool stalled() const { return flow_ == Flow::stalled; }
 
+    // Returns a function that calls `then` only while the exchange is open.
+    auto if_open(auto then) {
+        return [weak = weak_from_this(), then = std::move(then)](const auto&... arguments) {
+            if (const auto self = weak.lock(); self && self->open()) then(arguments...);
+        };
+    }
     void run_after(Duration delay, std::function<void()> work);
     Translator& translator() { return translator_; }
     ResponseHeader header(StoreRevision revision = {}) {

@@ -106,13 +106,6 @@ constexpr Method kMethods[] = {
 };
 static_assert(std::size(kMethods) <= Meters::kMethodsMax);
 
-struct Alternative {
-    std::string_view grpc_prefix, json_prefix, command;
-};
-constexpr Alternative kAlternatives[] = {
-    {"/etcdserverpb.Cluster/", "/v3/cluster/", "raftbus members"},
-};
-
 const Method* find_method(std::string_view name, std::string_view Method::* column) {
     const auto* found = std::ranges::find(kMethods, name, column);
     return found == std::end(kMethods) || name.empty() ? nullptr : found;
@@ -139,9 +132,9 @@ const Method* find_json_method(std::string_view path) {
 
 RpcStatus unimplemented(std::string_view name_or_path) {
     std::string advice = "docs/etcd/differences.md lists the methods that are";
-    for (const auto& [grpc_prefix, json_prefix, command] : kAlternatives)
-        if (name_or_path.starts_with(grpc_prefix) || name_or_path.starts_with(json_prefix))
-            advice = "use " + std::string(command);
+    if (name_or_path.starts_with("/etcdserverpb.Cluster/") ||
+        name_or_path.starts_with("/v3/cluster/"))
+        advice = "use raftbus members";
     return own_error(Code::unimplemented,
                      client::printable(name_or_path) + " is not implemented: " + advice);
 }

@@ -34,7 +34,6 @@ public:
     // Returns the request's id. With Replies::many, `on_reply` is called until forget().
     std::uint64_t send(const LocalRoute& route, NativeRequest request, OnReply on_reply,
                        Replies replies = Replies::one);
-    void flush() { gateway_.flush(); }
     void forget(std::uint64_t id) { pending_.erase(id); }
     // Forgets a watch, and ends it at the gateway.
     void cancel(const LocalRoute& route, std::uint64_t id);

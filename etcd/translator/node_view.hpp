@@ -58,7 +58,6 @@ public:
     Duration age(Moment now) const { return status_at_ ? now - *status_at_ : Duration::max(); }
     // Returns false if the node is removed, damaged or diverged, or lacks much of the log.
     bool able() const { return able_; }
-    // Returns the cluster version of the last status. The present one may be newer.
     // Returns for how long the node has known no leader; nullopt if it knows one.
     std::optional<Duration> leaderless_for() const;
 

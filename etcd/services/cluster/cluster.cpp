@@ -79,14 +79,12 @@ void report_status_once_recovered(Exchange& exchange, Moment until) {
 
 // Returns a function for the reply to a change, which passes the subsequent status to `then`.
 OnReply with_status_after_change(Exchange& exchange, OnReply then) {
-    return [waiting = exchange.weak_from_this(), then = std::move(then)](const ValueView& reply) {
-        const std::shared_ptr<Exchange> asker = waiting.lock();
-        if (!asker) return;
-        if (!succeeded(reply)) return asker->finish(status_of(reply));
-        asker->with_status([&call = *asker, then](const ValueView& status) {
-            succeeded(status) ? then(status) : call.finish(status_of(status));
+    return exchange.if_open([&exchange, then = std::move(then)](const ValueView& reply) {
+        if (!succeeded(reply)) return exchange.finish(status_of(reply));
+        exchange.with_status([&exchange, then](const ValueView& status) {
+            succeeded(status) ? then(status) : exchange.finish(status_of(status));
         });
-    };
+    });
 }
 
 // The response lists the alarms that have ended. A full disk and a damaged state persist.
@@ -158,11 +156,10 @@ void serve_status(Exchange& exchange, const Empty&) {
 void serve_alarm(Exchange& exchange, const AlarmRequest& request) {
     NativeRequest barrier = read_barrier();
     barrier.add(Field::timeout_ms, kAlarmBarrierMs);
-    exchange.translator().native().send(
-        {}, std::move(barrier), [waiting = exchange.weak_from_this(), request](const ValueView&) {
-            if (const std::shared_ptr<Exchange> asker = waiting.lock(); asker && asker->open())
-                answer_alarm_request(*asker, request);
-        });
+    const auto answer = [&exchange, request](const ValueView&) {
+        answer_alarm_request(exchange, request);
+    };
+    exchange.translator().native().send({}, std::move(barrier), exchange.if_open(answer));
 }
 
 void serve_defragment(Exchange& exchange, const Empty&) {
