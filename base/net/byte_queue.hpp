@@ -42,11 +42,6 @@ public:
         size_ -= popped;
         return popped;
     }
-    // Moves up to `room` bytes to `out`, and returns their number.
-    std::size_t pop(char* out, std::size_t room) {
-        const auto copy = [&out](std::string_view part) { out += part.copy(out, part.size()); };
-        return pop(room, copy, [](const std::string&) {});
-    }
 
 private:
     std::deque<std::string> pieces_;

@@ -156,12 +156,11 @@ ChainVerdict verify_chain(X509_STORE_CTX* check, Purpose purpose) {
 }
 
 std::vector<std::string> weak_keys_in(const std::string& path, int security_level) {
-    pem_password_cb* const refuse_password = [](char*, int, int, void*) { return 0; };
     const PemText file = read_pem_text(path);
     std::vector<std::string> weak;
     for (;;) {
         const std::unique_ptr<X509, decltype(&X509_free)> certificate(
-            PEM_read_bio_X509(file.get(), nullptr, refuse_password, nullptr), X509_free);
+            PEM_read_bio_X509(file.get(), nullptr, withhold_password, nullptr), X509_free);
         if (!certificate) break;
         const EVP_PKEY* const key = X509_get0_pubkey(certificate.get());
         if (key == nullptr || EVP_PKEY_get_security_bits(key) >= security_bits_at(security_level) ||

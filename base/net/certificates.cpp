@@ -7,6 +7,7 @@
 
 #include <memory>
 
+#include "base/net/pem_file.hpp"
 #include "base/net/tls_context.hpp"
 
 namespace raftbus::net {
@@ -23,13 +24,13 @@ struct Extension {
     std::string value;  // In the syntax of OpenSSL's configuration files.
 };
 
-// OpenSSL would otherwise ask the terminal for the password of an encrypted file.
-int no_password(char*, int, int, void*) {
-    return 0;
-}
-
 Buffer buffer_of(const std::string& text) {
     return Buffer(BIO_new_mem_buf(text.data(), static_cast<int>(text.size())));
+}
+
+Certificate certificate_in(const std::string& text) {
+    return Certificate(
+        PEM_read_bio_X509(buffer_of(text).get(), nullptr, withhold_password, nullptr));
 }
 
 std::string text_in(const Buffer& buffer) {
@@ -82,7 +83,11 @@ Result<Identity> make_identity(const std::string& name, std::chrono::seconds lif
     return Error{"the certificate cannot be made: " + tls_error_text()};
 }
 
-std::string alternative_names(const std::vector<std::string>& hosts) {
+std::vector<Extension> extensions_of_leaf(const std::vector<std::string>& hosts,
+                                          const char* usage) {
+    std::vector<Extension> extensions{{NID_basic_constraints, "critical,CA:FALSE"},
+                                      {NID_key_usage, "critical,digitalSignature"},
+                                      {NID_ext_key_usage, usage}};
     std::string names;
     for (const std::string& host : hosts) {
         in6_addr address{};
@@ -90,7 +95,8 @@ std::string alternative_names(const std::vector<std::string>& hosts) {
                              inet_pton(AF_INET6, host.c_str(), &address) == 1;
         names.append(names.empty() ? "" : ",").append(numeric ? "IP:" : "DNS:").append(host);
     }
-    return names;
+    if (!hosts.empty()) extensions.push_back({NID_subject_alt_name, names});
+    return extensions;
 }
 
 }  // namespace
@@ -103,42 +109,31 @@ Result<Identity> make_authority(std::chrono::seconds lifetime) {
 }
 
 Result<Identity> make_self_signed(const CertificateRequest& request) {
-    std::vector<Extension> extensions{{NID_basic_constraints, "critical,CA:FALSE"},
-                                      {NID_key_usage, "critical,digitalSignature"},
-                                      {NID_ext_key_usage, "serverAuth,clientAuth"}};
-    if (!request.hosts.empty())
-        extensions.push_back({NID_subject_alt_name, alternative_names(request.hosts)});
-    return make_identity(request.name, request.lifetime, std::move(extensions), nullptr, nullptr);
+    return make_identity(request.name, request.lifetime,
+                         extensions_of_leaf(request.hosts, "serverAuth,clientAuth"), nullptr,
+                         nullptr);
 }
 
 bool has_expired(const std::string& certificate) {
-    const Certificate parsed(
-        PEM_read_bio_X509(buffer_of(certificate).get(), nullptr, no_password, nullptr));
+    const Certificate parsed = certificate_in(certificate);
     return parsed && X509_cmp_current_time(X509_get0_notAfter(parsed.get())) < 0;
 }
 
 bool names_hosts(const std::string& certificate) {
-    const Certificate parsed(
-        PEM_read_bio_X509(buffer_of(certificate).get(), nullptr, no_password, nullptr));
+    const Certificate parsed = certificate_in(certificate);
     return parsed && X509_get_ext_by_NID(parsed.get(), NID_subject_alt_name, -1) >= 0;
 }
 
 Result<Identity> issue_certificate(const Identity& authority, const CertificateRequest& request) {
-    const Certificate issuer(
-        PEM_read_bio_X509(buffer_of(authority.certificate).get(), nullptr, no_password, nullptr));
-    const PrivateKey signer(
-        PEM_read_bio_PrivateKey(buffer_of(authority.key).get(), nullptr, no_password, nullptr));
+    const Certificate issuer = certificate_in(authority.certificate);
+    const PrivateKey signer(PEM_read_bio_PrivateKey(buffer_of(authority.key).get(), nullptr,
+                                                    withhold_password, nullptr));
     if (!issuer || !signer || !X509_check_private_key(issuer.get(), signer.get()))
         return Error{"the authority's files are not a certificate and its unencrypted key: " +
                      tls_error_text()};
-    std::vector<Extension> extensions{
-        {NID_basic_constraints, "critical,CA:FALSE"},
-        {NID_key_usage, "critical,digitalSignature"},
-        {NID_ext_key_usage, request.hosts.empty() ? "clientAuth" : "serverAuth"}};
-    if (!request.hosts.empty())
-        extensions.push_back({NID_subject_alt_name, alternative_names(request.hosts)});
-    return make_identity(request.name, request.lifetime, std::move(extensions), issuer.get(),
-                         signer.get());
+    const char* const usage = request.hosts.empty() ? "clientAuth" : "serverAuth";
+    return make_identity(request.name, request.lifetime, extensions_of_leaf(request.hosts, usage),
+                         issuer.get(), signer.get());
 }
 
 }  // namespace raftbus::net

@@ -57,9 +57,8 @@ bool HttpSession::take(const HttpParser::Step& step) {
 void HttpSession::produce(std::string& out) {
     if (progress_.received && progress_.answered && output_.empty() && !closing_)
         begin_next_request();
-    const std::size_t before = out.size();
-    out.resize(before + std::min<std::uint64_t>(output_.size(), kOutputBytes));
-    if (output_.pop(&out[before], out.size() - before) == 0) return;
+    const auto append = [&out](std::string_view part) { out += part; };
+    if (output_.pop(kOutputBytes, append, [](const std::string&) {}) == 0) return;
     has_progressed_ = has_sent_ = true;
     on_buffered();
     on_sent();

@@ -18,11 +18,6 @@ constexpr std::uintmax_t kPemFileBytesMax = 64 << 20;
 
 using PemCertificate = std::unique_ptr<X509, decltype(&X509_free)>;
 
-// OpenSSL would otherwise ask the terminal for a password.
-int withhold_password(char*, int, int, void*) {
-    return 0;
-}
-
 // Returns no certificate at all if one of them is damaged.
 std::vector<PemCertificate> read_pem_certificates(const std::string& path) {
     const PemText text = read_pem_text(path);

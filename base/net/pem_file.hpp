@@ -17,6 +17,10 @@ using PemText = std::unique_ptr<BIO, decltype(&BIO_free)>;
 
 // The text is empty if the path is not a readable, regular file of at most 64 MiB.
 PemText read_pem_text(const std::string& path);
+// OpenSSL would otherwise ask the terminal for the password of an encrypted file.
+inline int withhold_password(char*, int, int, void*) {
+    return 0;
+}
 
 bool load_pem_chain(SSL_CTX* context, const std::string& path);
 bool load_pem_key(SSL_CTX* context, const std::string& path);

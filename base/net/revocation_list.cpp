@@ -22,10 +22,8 @@ std::string bytes_of_serial(const ASN1_INTEGER* serial) {
 
 // Returns no list at all if one of them is damaged.
 std::vector<OwnedList> lists_in(BIO* text, BIO* file) {
-    // OpenSSL would otherwise ask the terminal for the password of an encrypted file.
-    pem_password_cb* const refuse_password = [](char*, int, int, void*) { return 0; };
     std::vector<OwnedList> lists;
-    while (X509_CRL* const list = PEM_read_bio_X509_CRL(text, nullptr, refuse_password, nullptr))
+    while (X509_CRL* const list = PEM_read_bio_X509_CRL(text, nullptr, withhold_password, nullptr))
         lists.emplace_back(list, X509_CRL_free);
     if (ERR_GET_REASON(ERR_peek_last_error()) != PEM_R_NO_START_LINE) return {};
     if (!lists.empty()) return lists;

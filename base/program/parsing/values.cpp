@@ -26,8 +26,9 @@ Quantity take_quantity(std::string_view& text) {
     return {number, trim_blanks(unit)};
 }
 
-std::optional<double> decimal_from(std::string_view text) {
-    double number = 0;
+template <class Number>
+std::optional<Number> whole_text_as(std::string_view text) {
+    Number number = 0;
     const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
     if (error != std::errc{} || end != text.data() + text.size()) return std::nullopt;
     return number;
@@ -65,10 +66,7 @@ std::optional<std::uint64_t> bytes_per(std::string_view unit) {
 }  // namespace
 
 std::optional<std::uint64_t> number_from(std::string_view text) {
-    std::uint64_t number = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-    if (error != std::errc{} || end != text.data() + text.size()) return std::nullopt;
-    return number;
+    return whole_text_as<std::uint64_t>(text);
 }
 
 std::optional<std::uint64_t> count_from(std::string_view text) {
@@ -93,7 +91,7 @@ std::optional<std::chrono::microseconds> duration_from(std::string_view text,
     std::optional<double> previous_scale;  // Each unit must be smaller than the previous one.
     do {
         const Quantity part = take_quantity(text);
-        const auto number = decimal_from(part.number);
+        const auto number = whole_text_as<double>(part.number);
         const bool is_bare_number = part.unit.empty() && text.empty() && !previous_scale;
         const std::optional<double> scale =
             is_bare_number ? static_cast<double>(unit.count()) : microseconds_per(part.unit);
@@ -114,7 +112,7 @@ std::optional<std::uint64_t> bytes_from(std::string_view text) {
     if (!scale || !text.empty()) return std::nullopt;
     if (const auto whole = number_from(size.number))
         return *whole <= kBytesMax / *scale ? std::optional(*whole * *scale) : std::nullopt;
-    const auto number = decimal_from(size.number);
+    const auto number = whole_text_as<double>(size.number);
     if (!number || *scale == 1) return std::nullopt;
     const double bytes = *number * static_cast<double>(*scale);
     if (bytes >= static_cast<double>(kBytesMax)) return std::nullopt;
