@@ -14,6 +14,7 @@ struct MessageId {
     Address sender;
     std::uint64_t number = 0;  // from 1; 0: no message
     RAFTBUS_FIELDS(MessageId, sender, number);
+    auto operator<=>(const MessageId&) const = default;
     explicit operator bool() const { return number != 0; }
 };
 

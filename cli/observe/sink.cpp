@@ -120,12 +120,12 @@ void TraceSink::offer(const TraceEvent& event) {
         return;
     }
     if (repeated_ && repeated_->includes(event)) {
-        if (drawn_.erase(observe::key_of(event.message)) > 0) to_draw_.push_back(event);
+        if (drawn_.erase(event.message) > 0) to_draw_.push_back(event);
         return;
     }
     const bool may_fold = event.kind != TraceKind::mark || (failed_ && observe::is_reply(event));
     if (folding_ && may_fold && folding_->absorbs(event, printed_ + to_draw_.size())) return;
-    if (is_ladder && event.kind == TraceKind::sent) drawn_.insert(observe::key_of(event.message));
+    if (is_ladder && event.kind == TraceKind::sent) drawn_.insert(event.message);
     --left_;
     show(event);
 }

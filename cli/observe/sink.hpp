@@ -66,8 +66,8 @@ private:
     std::optional<observe::Folding> folding_;
     std::optional<observe::FailedRequests> failed_;
     std::set<NodeId> silent_;
-    std::set<RequestId> begun_;            // These requests were shown, and have no reply yet.
-    std::set<observe::MessageKey> drawn_;  // A ladder has these messages, and awaits their arrival.
+    std::set<RequestId> begun_;  // These requests were shown, and have no reply yet.
+    std::set<MessageId> drawn_;  // A ladder has these messages, and awaits their arrival.
     std::map<std::size_t, std::string> headlines_;  // Each precedes the line with that number.
     std::size_t printed_ = 0;                       // The number of lines before those in to_draw_.
     WallTime now_;                                  // The time of the latest event.

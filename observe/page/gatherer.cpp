@@ -6,7 +6,6 @@
 #include "base/os/clock.hpp"
 #include "base/os/thread.hpp"
 #include "messages/text.hpp"
-#include "observe/trace/draw.hpp"
 #include "observe/trace/housekeeping.hpp"
 #include "observe/trace/names.hpp"
 #include "observe/trace/source.hpp"
@@ -79,16 +78,15 @@ private:
 // The frames of a poll lead only to reports, which no tap asks for. A message with frames therefore
 // stays only if it is the cause or the effect of another kind of message, or a direct refusal.
 void drop_frames_of_polls(std::vector<TraceEvent>& events) {
-    std::set<MessageKey> shown, causes;
+    std::set<MessageId> shown, causes;
     for (const TraceEvent& event : events) {
         if (event.type == "RepliesTaken" || event.kind == TraceKind::mark) continue;
-        if (event.cause) causes.insert(key_of(event.cause));
-        if (event.type != "ClientReplies") shown.insert(key_of(event.message));
+        if (event.cause) causes.insert(event.cause);
+        if (event.type != "ClientReplies") shown.insert(event.message);
     }
     std::erase_if(events, [&](const TraceEvent& event) {
         if (!carries_client_frames(event.type)) return false;
-        return !causes.contains(key_of(event.message)) &&
-               !(event.cause && shown.contains(key_of(event.cause)));
+        return !causes.contains(event.message) && !(event.cause && shown.contains(event.cause));
     });
 }
 

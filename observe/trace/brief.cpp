@@ -243,7 +243,7 @@ std::string brief_line(const Output& output, const TraceEvent& event, std::strin
 
 bool RepeatedMessages::includes(const TraceEvent& event) {
     if (event.kind == TraceKind::mark || !event.message) return false;
-    const std::pair key(key_of(event.message), event.type);
+    const std::pair key(event.message, event.type);
     for (Generation* generation : {&newer_, &older_}) {
         const auto seen = generation->find(key);
         if (seen == generation->end() || seen->second == event.kind) continue;

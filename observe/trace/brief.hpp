@@ -50,7 +50,7 @@ public:
 private:
     static constexpr std::size_t kGenerationMax = 50'000;
     // The type is part of the key, because a restarted node uses its message numbers again.
-    using Generation = std::map<std::pair<MessageKey, std::string>, TraceKind>;
+    using Generation = std::map<std::pair<MessageId, std::string>, TraceKind>;
     Generation newer_, older_;  // The messages of which one event has been seen.
 };
 

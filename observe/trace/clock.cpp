@@ -5,8 +5,6 @@
 #include <cstdlib>
 #include <optional>
 
-#include "observe/trace/draw.hpp"
-
 namespace raftbus::observe {
 namespace {
 
@@ -31,13 +29,13 @@ std::int64_t shift_from(const Fastest& fastest) {
 }  // namespace
 
 TraceClock::TraceClock(const std::vector<TraceEvent>& events, NodeId reference) {
-    std::map<MessageKey, std::int64_t> sent;
+    std::map<MessageId, std::int64_t> sent;
     for (const TraceEvent& event : events) {
-        if (event.kind == TraceKind::sent) sent[key_of(event.message)] = event.wall.value;
+        if (event.kind == TraceKind::sent) sent[event.message] = event.wall.value;
     }
     std::map<NodeId, Fastest> fastest;
     for (const TraceEvent& event : events) {
-        const auto sending = sent.find(key_of(event.message));
+        const auto sending = sent.find(event.message);
         const NodeId from = event.message.sender.node;
         if (event.kind != TraceKind::handled || sending == sent.end() || from == event.node)
             continue;

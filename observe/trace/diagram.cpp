@@ -33,11 +33,11 @@ bool is_arrival(const TraceEvent& event) {
 // one, with the text of its sending, which may have a count.
 std::vector<TraceEvent> ladder_rows(const std::vector<TraceEvent>& events) {
     std::list<TraceEvent> rows;
-    std::map<std::pair<MessageKey, std::string>, std::list<TraceEvent>::iterator> under_way;
+    std::map<std::pair<MessageId, std::string>, std::list<TraceEvent>::iterator> under_way;
     for (const TraceEvent& event : events) {
         if (event.kind != TraceKind::mark && event.other.node == event.node) continue;
         const auto row = rows.insert(rows.end(), event);
-        const std::pair message(key_of(event.message), event.type);
+        const std::pair message(event.message, event.type);
         if (event.kind == TraceKind::sent) {
             under_way[message] = row;
         } else if (const auto sent = under_way.extract(message)) {

@@ -9,12 +9,6 @@
 
 namespace raftbus::observe {
 
-// Identifies a message in ordered containers.
-using MessageKey = std::pair<Address, std::uint64_t>;
-inline MessageKey key_of(const MessageId& id) {
-    return {id.sender, id.number};
-}
-
 // These return the two ends of the event's message. For a mark, both are its own actor.
 inline Address sender_of(const TraceEvent& event) {
     return event.kind == TraceKind::handled ? event.other : Address{event.node, event.actor};

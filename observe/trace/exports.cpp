@@ -35,9 +35,9 @@ struct Traced {
 
 std::vector<Traced> messages_in(const std::vector<TraceEvent>& events) {
     std::vector<Traced> all;
-    std::map<MessageKey, std::size_t> newest;
+    std::map<MessageId, std::size_t> newest;
     const auto find = [&](const MessageId& id) {
-        const auto found = newest.find(key_of(id));
+        const auto found = newest.find(id);
         return id && found != newest.end() ? std::optional(found->second) : std::nullopt;
     };
     for (const TraceEvent& event : events) {
@@ -50,7 +50,7 @@ std::vector<Traced> messages_in(const std::vector<TraceEvent>& events) {
             all[*same].last = &event;
         } else {
             all.push_back({&event, &event, find(event.cause)});
-            newest[key_of(event.message)] = all.size() - 1;
+            newest[event.message] = all.size() - 1;
         }
     }
     return all;

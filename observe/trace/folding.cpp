@@ -38,7 +38,7 @@ bool Folding::repeats(const TraceEvent& event) const {
     const auto found = runs_.find(timeless_line(event));
     if (found == runs_.end()) return false;
     const TraceEvent& last = found->second.last;
-    const bool has_new_cause = event.cause != last.cause && news_.contains(key_of(event.cause));
+    const bool has_new_cause = event.cause != last.cause && news_.contains(event.cause);
     return wall_span(last.wall, event.wall) < kRunEndsAfter && !has_new_cause;
 }
 
@@ -58,7 +58,7 @@ bool Folding::absorbs(const TraceEvent& event, std::size_t line) {
     if (std::max(runs_.size(), news_.size()) == kRunsMax) end_runs();
     runs_[key] = {
         .last = event, .line = line, .began = event.wall, .report_after = kFirstCountAfter};
-    if (event.message) news_.insert(key_of(event.message));
+    if (event.message) news_.insert(event.message);
     CHECK(runs_.size() <= kRunsMax);
     return false;
 }

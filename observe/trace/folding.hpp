@@ -51,7 +51,7 @@ private:
     void end_runs();
 
     std::map<std::string, Run> runs_;  // By their lines without the time.
-    std::set<MessageKey> news_;        // The messages that have begun those runs.
+    std::set<MessageId> news_;         // The messages that have begun those runs.
     std::vector<Count> due_;
 };
 

@@ -41,7 +41,7 @@ bool are_ticks(std::string_view batches) {
 
 bool Housekeeping::serves_ticks(const TraceEvent& event) const {
     const auto is_known = [&](const MessageId& id) {
-        return std::ranges::contains(tick_messages_, key_of(id));
+        return std::ranges::contains(tick_messages_, id);
     };
     if (event.request) return false;
     if (is_known(event.message)) return true;
@@ -61,7 +61,7 @@ bool Housekeeping::follow_replication(const TraceEvent& event) {
     if (event.type == "Append" && !ticks) ticking_.erase(event.node);
     if (!ticks) return false;
     if (tick_messages_.size() == kTickMessagesMax) tick_messages_.pop_front();
-    tick_messages_.push_back(key_of(event.message));
+    tick_messages_.push_back(event.message);
     return true;
 }
 

@@ -10,7 +10,6 @@
 #include <utility>
 
 #include "messages/trace.hpp"
-#include "observe/trace/draw.hpp"
 
 namespace raftbus::observe {
 
@@ -23,9 +22,9 @@ private:
     bool serves_ticks(const TraceEvent& event) const;
     bool follow_replication(const TraceEvent& event);
 
-    std::deque<MessageKey> tick_messages_;  // the latest messages that served only ticks
-    std::set<NodeId> ticking_;              // nodes whose latest Append stored only ticks
-    std::set<RequestId> polls_;             // STATUS and KEEPALIVE requests that have no reply yet
+    std::deque<MessageId> tick_messages_;  // the latest messages that served only ticks
+    std::set<NodeId> ticking_;             // nodes whose latest Append stored only ticks
+    std::set<RequestId> polls_;            // STATUS and KEEPALIVE requests that have no reply yet
 };
 
 }  // namespace raftbus::observe

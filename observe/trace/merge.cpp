@@ -8,7 +8,7 @@ constexpr std::uint64_t kLate = 1000;
 }  // namespace
 
 void TraceMerge::add(TraceEvent event, Clock::time_point arrived) {
-    if (event.kind == TraceKind::sent) sent_held_.insert(key_of(event.message));
+    if (event.kind == TraceKind::sent) sent_held_.insert(event.message);
     auto& held = streams_[event.node].held;
     auto at = held.end();
     while (at != held.begin()) {
@@ -47,14 +47,14 @@ TraceMerge::Stream* TraceMerge::next_stream() {
 }
 
 bool TraceMerge::waits_for_its_sending(const TraceEvent& event) const {
-    return event.kind == TraceKind::handled && sent_held_.contains(key_of(event.message));
+    return event.kind == TraceKind::handled && sent_held_.contains(event.message);
 }
 
 OrderedEvent TraceMerge::take_from(Stream& stream) {
     OrderedEvent ordered{std::move(stream.held.front().event)};
     stream.held.pop_front();
     const TraceEvent& event = ordered.event;
-    if (event.kind == TraceKind::sent) sent_held_.erase(sent_held_.find(key_of(event.message)));
+    if (event.kind == TraceKind::sent) sent_held_.erase(sent_held_.find(event.message));
     const bool known = stream.last_taken != 0 && event.sequence > stream.last_taken;
     if (known) ordered.lost_before = event.sequence - stream.last_taken - 1;
     const bool late = event.sequence > 1 && event.sequence < stream.last_taken &&

@@ -15,7 +15,6 @@
 #include <vector>
 
 #include "messages/trace.hpp"
-#include "observe/trace/draw.hpp"
 
 namespace raftbus::observe {
 
@@ -54,7 +53,7 @@ private:
 
     Clock::duration window_;
     std::map<NodeId, Stream> streams_;
-    std::multiset<MessageKey> sent_held_;  // messages whose `sent` event is held
+    std::multiset<MessageId> sent_held_;  // messages whose `sent` event is held
 };
 
 }  // namespace raftbus::observe

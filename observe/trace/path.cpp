@@ -27,13 +27,13 @@ struct Delivered {
     const TraceEvent* handled = nullptr;
     const TraceEvent& any() const { return sent != nullptr ? *sent : *handled; }
 };
-using Deliveries = std::map<MessageKey, Delivered>;
+using Deliveries = std::map<MessageId, Delivered>;
 
 Deliveries deliveries_of(const std::vector<TraceEvent>& events) {
     Deliveries deliveries;
     for (const TraceEvent& event : events) {
         if (event.kind == TraceKind::mark || !event.message) continue;
-        Delivered& delivered = deliveries[key_of(event.message)];
+        Delivered& delivered = deliveries[event.message];
         (event.kind == TraceKind::sent ? delivered.sent : delivered.handled) = &event;
     }
     return deliveries;
@@ -42,7 +42,7 @@ Deliveries deliveries_of(const std::vector<TraceEvent>& events) {
 // The request's own events, and everything that led to them.
 std::vector<TraceEvent> belonging(const std::vector<TraceEvent>& events, RequestId request) {
     const Deliveries deliveries = deliveries_of(events);
-    std::set<MessageKey> wanted;
+    std::set<MessageId> wanted;
     std::vector<MessageId> causes;
     for (const TraceEvent& event : events) {
         if (event.request != request) continue;
@@ -52,8 +52,8 @@ std::vector<TraceEvent> belonging(const std::vector<TraceEvent>& events, Request
     while (!causes.empty()) {
         const MessageId id = causes.back();
         causes.pop_back();
-        if (!wanted.insert(key_of(id)).second) continue;
-        const auto found = deliveries.find(key_of(id));
+        if (!wanted.insert(id).second) continue;
+        const auto found = deliveries.find(id);
         if (found != deliveries.end() && found->second.any().cause) {
             causes.push_back(found->second.any().cause);
         }
@@ -61,7 +61,7 @@ std::vector<TraceEvent> belonging(const std::vector<TraceEvent>& events, Request
     std::vector<TraceEvent> kept;
     std::ranges::copy_if(events, std::back_inserter(kept), [&](const TraceEvent& event) {
         return event.kind == TraceKind::mark ? event.request == request
-                                             : wanted.contains(key_of(event.message));
+                                             : wanted.contains(event.message);
     });
     return kept;
 }
@@ -145,7 +145,7 @@ private:
     }
 
     std::int64_t since_cause_us(const Hop& hop) const {
-        const auto cause = deliveries_.find(key_of(hop.cause));
+        const auto cause = deliveries_.find(hop.cause);
         if (cause == deliveries_.end()) return 0;
         const Delivered& c = cause->second;
         return std::max<std::int64_t>(
