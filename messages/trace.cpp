@@ -43,9 +43,7 @@ std::vector<std::string> words_of(const RequestSender& sender) {
 }
 
 std::string query_topic(const TraceQuery& query) {
-    EncodedMessage out;
-    wire::Packer(out).put_described(table_for(query), &query);
-    return "?" + out.head;
+    return "?" + pack_described(query);
 }
 
 // A SUB socket sends its topics in the order of their bytes, so this one is in force first.
@@ -55,10 +53,7 @@ std::string answer_topic(std::uint64_t query) {
 
 std::optional<TraceQuery> query_in(std::string_view topic) {
     TraceQuery query;
-    if (!topic.starts_with('?') ||
-        wire::unpack(topic.substr(1), {}, {},
-                     [&](auto& in) { in.get_described(table_for(query), &query); }) ||
-        !query.id)
+    if (!topic.starts_with('?') || unpack_described(topic.substr(1), query) || !query.id)
         return std::nullopt;
     return query;
 }

@@ -25,6 +25,18 @@ constexpr const TypeTable& table_for(const T&) {
     return kTableOf<T>;
 }
 
+// These two functions take a value that has no bodies.
+std::string pack_described(const auto& value) {
+    EncodedMessage out;
+    wire::Packer(out).put_described(table_for(value), &value);
+    CHECK(out.bodies.empty());
+    return std::move(out.head);
+}
+std::optional<Error> unpack_described(std::string_view bytes, auto& value) {
+    return wire::unpack(bytes, {}, {},
+                        [&](auto& in) { in.get_described(table_for(value), &value); });
+}
+
 namespace type_tables {
 
 template <class... T>

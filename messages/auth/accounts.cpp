@@ -22,13 +22,6 @@ constexpr std::array<std::string_view, 12> kAccountActionNames = {
     "delete-role", "permit",      "forbid",       "enable",     "disable",     "sign"};
 static_assert(kAccountActionNames.size() == std::size_t(AccountAction::sign) + 1);
 
-template <class Enum>
-std::optional<Enum> named_in(std::span<const std::string_view> names, std::string_view name) {
-    const auto found = std::ranges::find(names, name);
-    if (found == names.end()) return std::nullopt;
-    return static_cast<Enum>(found - names.begin());
-}
-
 // Returns the position that the name has, or would have, in a list that is sorted by name.
 template <class List>
 auto position_of_name(List& list, std::string_view name) {
@@ -210,7 +203,7 @@ std::string_view to_string(Access access) {
 }
 
 std::optional<Access> access_from(std::string_view name) {
-    return named_in<Access>(kAccessNames, name);
+    return choice_named<Access>(name, kAccessNames);
 }
 
 std::string_view to_string(AccountAction action) {
@@ -218,7 +211,7 @@ std::string_view to_string(AccountAction action) {
 }
 
 std::optional<AccountAction> account_action_from(std::string_view name) {
-    return named_in<AccountAction>(kAccountActionNames, name);
+    return choice_named<AccountAction>(name, kAccountActionNames);
 }
 
 bool Permission::contains(std::string_view one) const {

@@ -17,13 +17,6 @@ constexpr std::size_t kPrefixesMax = 256;
 constexpr std::size_t kRetiredMax = 1'024;  // the first one, and the newest
 constexpr std::uint64_t kLifeMsMax = std::uint64_t{100} * 366 * 24 * 3600 * 1000;
 
-template <class T>
-std::string packed(const T& value) {
-    EncodedMessage out;
-    wire::Packer(out).put_described(table_for(value), &value);
-    return std::move(out.head);
-}
-
 bool is_name(std::string_view name) {
     constexpr std::string_view kLetters =
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-@";
@@ -108,14 +101,12 @@ std::string fault_in(const KeyChange& change) {
 }
 
 std::string encode_change(const KeyChange& change) {
-    return packed(change);
+    return pack_described(change);
 }
 
 Result<KeyChange> decode_change(std::string_view bytes) {
     KeyChange change;
-    if (auto wrong = wire::unpack(bytes, {}, {},
-                                  [&](auto& in) { in.get_described(table_for(change), &change); }))
-        return *wrong;
+    if (auto wrong = unpack_described(bytes, change)) return *wrong;
     if (std::string fault = fault_in(change); !fault.empty()) return Error{std::move(fault)};
     return change;
 }
@@ -145,9 +136,7 @@ std::string describe(const KeyChange& change) {
 
 Result<Keyring> Keyring::decode(std::string_view bytes) {
     Content content;
-    if (auto wrong = wire::unpack(
-            bytes, {}, {}, [&](auto& in) { in.get_described(table_for(content), &content); }))
-        return *wrong;
+    if (auto wrong = unpack_described(bytes, content)) return *wrong;
     for (const Holder& holder : content.holders)
         if (holder.grant.role > Role::admin || holder.standing > Standing::revoked)
             return Error{"unknown role or user status"};
@@ -161,7 +150,7 @@ Result<Keyring> Keyring::of(Accounts accounts, LogIndex changed) {
     if (std::string fault = accounts.normalize(); !fault.empty()) return Error{fault};
     Content content{.accounts = std::move(accounts)};
     give_places_to_accounts(content);
-    if (packed(content).size() > kBytesMax)
+    if (pack_described(content).size() > kBytesMax)
         return Error{"the users and roles take more than 1 MiB: delete some of them"};
     Keyring keyring;
     keyring.commit(std::move(content), changed);
@@ -169,7 +158,7 @@ Result<Keyring> Keyring::of(Accounts accounts, LogIndex changed) {
 }
 
 std::string Keyring::encode() const {
-    return packed(content_);
+    return pack_described(content_);
 }
 
 // ---- who calls
@@ -271,7 +260,7 @@ Result<bool> Keyring::apply(const KeyChange& wanted, const Occasion& occasion) {
         return Error{
             "the cluster needs an active admin without an expiry: add or resume another one first"};
     if (wanted.action <= Action::grant &&
-        packed(next).size() > std::max(kBytesMax, encode().size()))
+        pack_described(next).size() > std::max(kBytesMax, encode().size()))
         return Error{"the keyring is full, at 1 MiB: use fewer users, or shorter prefixes"};
     commit(std::move(next), occasion.index);
     return true;
@@ -286,7 +275,7 @@ std::optional<Rejection> Keyring::apply(const AccountChange& change, const Occas
     give_places_to_accounts(next);
     const bool grows = change.action != AccountAction::sign &&
                        change.action != AccountAction::set_password &&
-                       packed(next).size() > std::max(kBytesMax, encode().size());
+                       pack_described(next).size() > std::max(kBytesMax, encode().size());
     if (grows)
         return Rejection{.message = "the keyring is full, at 1 MiB: delete some users or roles"};
     commit(std::move(next), occasion.index);

@@ -24,9 +24,7 @@ std::string_view to_string(Role role) {
 }
 
 std::optional<Role> role_from(std::string_view name) {
-    const auto* const found = std::ranges::find(kRoleNames, name);
-    if (found == kRoleNames.end()) return std::nullopt;
-    return static_cast<Role>(found - kRoleNames.begin());
+    return choice_named<Role>(name, kRoleNames);
 }
 
 Needs& Needs::role(Role least) {

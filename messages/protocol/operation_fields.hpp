@@ -7,6 +7,7 @@
 
 #include <type_traits>
 
+#include "base/overloaded.hpp"
 #include "messages/protocol/field_set.hpp"
 #include "messages/protocol/operations.hpp"
 
@@ -27,9 +28,6 @@ inline constexpr FieldSet kConditionFields =
 inline constexpr FieldSet kComparisonFields = field_set(
     {Field::compare, Field::is, Field::to, Field::key, Field::start, Field::end, Field::no_end});
 
-template <class T, class... Operations>
-inline constexpr bool kIsOneOf = (std::is_same_v<T, Operations> || ...);
-
 template <class T>
 consteval FieldSet fields_of_operation() {
     using enum Field;
@@ -39,76 +37,76 @@ consteval FieldSet fields_of_operation() {
         kRange | field_set({consistency, at, min_revision, max_revision, with_version, pin,
                             keys_only, with_size, reverse, sort, whole});
 
-    if constexpr (kIsOneOf<T, Set>)
+    if constexpr (OneOf<T, Set>)
         return kKeyWrite | field_set({value, ttl_ms, lease, ephemeral, keep_ttl, sequence, prev,
                                       existing, keep_value, with_version});
-    else if constexpr (kIsOneOf<T, Get>)
+    else if constexpr (OneOf<T, Get>)
         return field_set({key, keys, consistency, at, with_ttl, with_version, pin});
-    else if constexpr (kIsOneOf<T, Delete>)
+    else if constexpr (OneOf<T, Delete>)
         return kKeyWrite | field_set({prev, with_version});
-    else if constexpr (kIsOneOf<T, DeleteRange>)
+    else if constexpr (OneOf<T, DeleteRange>)
         return kRange | field_set({limit, prev, with_version});
-    else if constexpr (kIsOneOf<T, Increment>)
+    else if constexpr (OneOf<T, Increment>)
         return kKeyWrite | field_set({by});
-    else if constexpr (kIsOneOf<T, Append>)
+    else if constexpr (OneOf<T, Append>)
         return kKeyWrite | field_set({value});
-    else if constexpr (kIsOneOf<T, Scan>)
+    else if constexpr (OneOf<T, Scan>)
         return kSelection | field_set({limit});
-    else if constexpr (kIsOneOf<T, Count>)
+    else if constexpr (OneOf<T, Count>)
         return kSelection;
-    else if constexpr (kIsOneOf<T, History>)
+    else if constexpr (OneOf<T, History>)
         return field_set({key, consistency, at, limit, offset});
-    else if constexpr (kIsOneOf<T, Txn>)
+    else if constexpr (OneOf<T, Txn>)
         return field_set({if_, then, else_, prev, with_version});
-    else if constexpr (kIsOneOf<T, OpenSession>)
+    else if constexpr (OneOf<T, OpenSession>)
         return field_set({ttl_ms});
-    else if constexpr (kIsOneOf<T, GrantLease>)
+    else if constexpr (OneOf<T, GrantLease>)
         return field_set({ttl_ms, lease_id, lease, left_ms, owner});
-    else if constexpr (kIsOneOf<T, Renew>)
+    else if constexpr (OneOf<T, Renew>)
         return field_set({lease, leases, with_version});
-    else if constexpr (kIsOneOf<T, Revoke>)
+    else if constexpr (OneOf<T, Revoke>)
         return field_set({lease});
-    else if constexpr (kIsOneOf<T, ListLeases>)
+    else if constexpr (OneOf<T, ListLeases>)
         return kRange | field_set({lease, after, limit, all_ids, consistency, with_version});
-    else if constexpr (kIsOneOf<T, Compact>)
+    else if constexpr (OneOf<T, Compact>)
         return field_set({revision});
-    else if constexpr (kIsOneOf<T, SetQuota>)
+    else if constexpr (OneOf<T, SetQuota>)
         return field_set({action, prefix, keys_max, bytes_max, node});
-    else if constexpr (kIsOneOf<T, Configure>)
+    else if constexpr (OneOf<T, Configure>)
         return field_set({name, value});
-    else if constexpr (kIsOneOf<T, Watch>)
+    else if constexpr (OneOf<T, Watch>)
         return kRange | field_set({key, from, from_part, incarnation, progress_ms, keepalive_ms,
                                    prev, only, with_version});
-    else if constexpr (kIsOneOf<T, KeepAlive>)
+    else if constexpr (OneOf<T, KeepAlive>)
         return field_set({with_progress});
-    else if constexpr (kIsOneOf<T, ApplyToMachine>)
+    else if constexpr (OneOf<T, ApplyToMachine>)
         return field_set({value});
-    else if constexpr (kIsOneOf<T, QueryMachine>)
+    else if constexpr (OneOf<T, QueryMachine>)
         return field_set({value, consistency, confirm_ms});
-    else if constexpr (kIsOneOf<T, LoadMachine>)
+    else if constexpr (OneOf<T, LoadMachine>)
         return field_set({value, offset, image_bytes, time_us, image_info});
-    else if constexpr (kIsOneOf<T, Keys>)
+    else if constexpr (OneOf<T, Keys>)
         return field_set({name});
-    else if constexpr (kIsOneOf<T, ChangeKey>)
+    else if constexpr (OneOf<T, ChangeKey>)
         return field_set({action, name, public_key, role, read, write, rate, bytes_per_second,
                           expires_ms, grace_ms, password_hash, key, end, access, node});
-    else if constexpr (kIsOneOf<T, Audit>)
+    else if constexpr (OneOf<T, Audit>)
         return field_set({from, offset, key, by, only});
-    else if constexpr (kIsOneOf<T, Log>)
+    else if constexpr (OneOf<T, Log>)
         return field_set({from, limit});
-    else if constexpr (kIsOneOf<T, Elect>)
+    else if constexpr (OneOf<T, Elect>)
         return field_set({node, new_term});
-    else if constexpr (kIsOneOf<T, Add>)
+    else if constexpr (OneOf<T, Add>)
         return field_set({node, peer, client, learner, peer_urls});
-    else if constexpr (kIsOneOf<T, Remove, Promote>)
+    else if constexpr (OneOf<T, Remove, Promote>)
         return field_set({node});
-    else if constexpr (kIsOneOf<T, Demote>)
+    else if constexpr (OneOf<T, Demote>)
         return field_set({node, learner, disk});
-    else if constexpr (kIsOneOf<T, Update>)
+    else if constexpr (OneOf<T, Update>)
         return field_set({node, peer, client, name, peer_urls, client_urls});
-    else if constexpr (kIsOneOf<T, Incarnate>)
+    else if constexpr (OneOf<T, Incarnate>)
         return field_set({above, skip_only, epoch});
-    else if constexpr (kIsOneOf<T, Backup>)
+    else if constexpr (OneOf<T, Backup>)
         return field_set({backup, offset, consistency, schedule});
     else if constexpr (std::is_empty_v<T>)
         return {};

@@ -270,18 +270,12 @@ std::string told(const Incarnation& incarnation) {
 }
 
 std::string encode_configuration(const Configuration& configuration) {
-    EncodedMessage out;
-    wire::Packer(out).put_described(table_for(configuration), &configuration);
-    CHECK(out.bodies.empty());
-    return std::move(out.head);
+    return pack_described(configuration);
 }
 
 Result<Configuration> decode_configuration(std::string_view body) {
     Configuration configuration;
-    if (auto wrong = wire::unpack(body, {}, {}, [&](auto& in) {
-            in.get_described(table_for(configuration), &configuration);
-        }))
-        return *wrong;
+    if (auto wrong = unpack_described(body, configuration)) return *wrong;
     if (!ascending(configuration.members) || !ascending(configuration.before))
         return Error{"members out of order"};
     for (const std::vector<NodeId>& half : configuration.voter_sets())
@@ -305,9 +299,7 @@ struct ConfigurationHead {
 
 Status check_cluster_version(const std::string& what, std::string_view body, Versions own) {
     ConfigurationHead head;
-    if (wire::unpack(body, {}, {}, [&](auto& in) { in.get_described(table_for(head), &head); }) ||
-        head.version <= own.newest)
-        return Done{};
+    if (unpack_described(body, head) || head.version <= own.newest) return Done{};
     return Error{what + " belongs to a cluster at version " + std::to_string(head.version) +
                      ", but this release supports " + to_text(own) +
                      "; install a newer release, because the cluster version cannot be lowered",
