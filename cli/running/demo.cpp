@@ -124,8 +124,7 @@ std::optional<Exit> run_demo_line(Session& session, const std::string& line,
     if (!words.empty() && words.front() == "raftbus") words.erase(words.begin());
     if (words.empty()) return Exit::done;
     if (words.front() == "quit" || words.front() == "exit") {
-        if (const std::string warning = ignored_words_warning(words); !warning.empty())
-            session.output.note(warning);
+        warn_of_ignored_words(session.output, words);
         return std::nullopt;
     }
     if (words.front() == "page" && words.size() > 1)

@@ -96,7 +96,7 @@ AfterChoice take_choice(Shell& shell, std::string_view whole_line) {
     const std::string choice =
         absl::AsciiStrToLower(unquoted && !unquoted->empty() ? unquoted->front() : "");
     if (choice == "exit" || choice == "quit") {
-        if (!rest.empty()) shell.warn_of_ignored_words({choice, rest});
+        if (!rest.empty()) warn_of_ignored_words(shell.output(), {choice, rest});
         return AfterChoice::leave_shell;
     }
     const auto item = std::ranges::find(menu_items(), choice, &MenuItem::number);

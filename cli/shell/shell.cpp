@@ -132,7 +132,7 @@ bool Shell::take(const std::string& line) {
     if (command.empty()) return true;
     const std::string verb = absl::AsciiStrToLower(command.front());
     if (verb == "exit" || verb == "quit") {
-        warn_of_ignored_words(command);
+        warn_of_ignored_words(session_.output, command);
         return false;
     }
     if (verb == "menu" && (command.size() == 1 || command[1].starts_with('#')))
@@ -145,11 +145,6 @@ void Shell::refuse_line(std::string_view reason) {
     session_.output.note(interactive_ ? fmt::format("raftbus: {}", reason)
                                       : fmt::format("raftbus: line {}: {}", line_number_, reason));
     if (first_failure_ == Exit::done) first_failure_ = Exit::refused;
-}
-
-void Shell::warn_of_ignored_words(const std::vector<std::string>& words) const {
-    if (const std::string warning = ignored_words_warning(words); !warning.empty())
-        session_.output.note(warning);
 }
 
 void Shell::run_command(const std::vector<std::string>& words) {

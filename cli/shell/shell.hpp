@@ -32,7 +32,6 @@ public:
     void run_command(const std::vector<std::string>& words);
     // Reports the current line as failed.
     void refuse_line(std::string_view reason);
-    void warn_of_ignored_words(const std::vector<std::string>& words) const;
     const Output& output() const { return session_.output; }
     // Returns a line with the name and the version of the program's machine, if it has one.
     std::string machine_line() const;

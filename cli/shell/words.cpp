@@ -114,11 +114,11 @@ Result<std::vector<std::string>> split_words(std::string_view line, std::size_t 
     return Splitter(line).split(count);
 }
 
-std::string ignored_words_warning(const std::vector<std::string>& words) {
-    if (words.size() < 2 || words[1].starts_with('#')) return {};
-    return fmt::format(
+void warn_of_ignored_words(const program::Output& output, const std::vector<std::string>& words) {
+    if (words.size() < 2 || words[1].starts_with('#')) return;
+    output.note(fmt::format(
         "raftbus: warning: {} takes no arguments, so the rest of its line has no effect",
-        words.front());
+        words.front()));
 }
 
 std::string quoted_word(std::string_view word) {

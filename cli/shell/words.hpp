@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/program/output.hpp"
 #include "base/result.hpp"
 
 namespace raftbus::cli {
@@ -19,8 +20,8 @@ Result<std::vector<std::string>> split_words(std::string_view line);
 // inner blanks. If that last word begins with a quote, nothing may follow the closing quote.
 Result<std::vector<std::string>> split_words(std::string_view line, std::size_t count);
 
-// Returns a warning for `exit` or `quit` with further words, and an empty text without them.
-std::string ignored_words_warning(const std::vector<std::string>& words);
+// Warns if `exit` or `quit` has further words.
+void warn_of_ignored_words(const program::Output& output, const std::vector<std::string>& words);
 
 // Quotes the word so that split_words returns it unchanged.
 std::string quoted_word(std::string_view word);

@@ -71,8 +71,7 @@ bool SimConsole::take(const std::string& line) {
     if (words && words->empty()) return true;
     if (words) words->front() = absl::AsciiStrToLower(words->front());
     if (words && (words->front() == "quit" || words->front() == "exit")) {
-        if (const std::string warning = ignored_words_warning(*words); !warning.empty())
-            output_.note(warning);
+        warn_of_ignored_words(output_, *words);
         return false;
     }
     Exit exit = Exit::refused;

@@ -10,24 +10,17 @@ using CallStatus = embedded::Node::Status;
 using v1::detail::Reply;
 using v1::detail::Request;
 
-client::Consistency native_consistency(embedded::Node::Consistency consistency) {
-    switch (consistency) {
-        case embedded::Node::Consistency::lease:
-            return client::Consistency::lease;
-        case embedded::Node::Consistency::local:
-            return client::Consistency::local;
-        case embedded::Node::Consistency::linearizable:
-            break;
-    }
-    return client::Consistency::linearizable;
-}
+// The public enumeration has the same order as the native one.
+static_assert(int(embedded::Node::Consistency::lease) == int(client::Consistency::lease) &&
+              int(embedded::Node::Consistency::local) == int(client::Consistency::local));
 
 // A query counts as a plain read, because it can never move on to another node.
 Request request_for(const LocalCall& call) {
     const Duration timeout = call.deadline - steady_now();
     if (call.writes) return {Request::Kind::write, client::ApplyToMachine{call.value}, timeout};
     return {Request::Kind::read,
-            client::QueryMachine{call.value, native_consistency(call.consistency)}, timeout};
+            client::QueryMachine{call.value, static_cast<client::Consistency>(call.consistency)},
+            timeout};
 }
 
 LocalCall::Result result_in(const Reply& reply, bool writes) {

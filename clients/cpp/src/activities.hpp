@@ -19,8 +19,6 @@ Call<Stream<T>> watch(const SharedEngine& engine, const client::Watch& keys,
                       const WatchOptions& options);
 
 Call<Lease> lease(const SharedEngine& engine, Milliseconds ttl);
-Call<LeaseId> grant_lease(const SharedEngine& engine, Milliseconds ttl, Timeout timeout);
-Call<Milliseconds> renew_lease(const SharedEngine& engine, LeaseId lease, Timeout timeout);
 Call<DeletedKeys> revoke_lease(const SharedEngine& engine, LeaseId lease, Timeout timeout);
 Call<std::vector<std::string>> lease_keys(const SharedEngine& engine, LeaseId lease,
                                           const KeyRange& keys, Timeout timeout);

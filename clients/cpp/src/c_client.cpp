@@ -386,8 +386,7 @@ raftbus_code raftbus_set(raftbus_client* client, const void* key, size_t key_siz
         auto call =
             c::given(client, "client")
                 .client.set(c::view(key, key_size, "key"), c::view(value, value_size, "value"));
-        const raftbus::Revision written = std::move(call).wait().value();
-        if (revision != nullptr) *revision = written;
+        c::wait_into(revision, std::move(call));
     });
 }
 
@@ -408,8 +407,7 @@ raftbus_code raftbus_set_keep_ttl(raftbus_client* client, const void* key, size_
         const raftbus::Client& cluster = c::given(client, "client").client;
         auto call = cluster.set_keep_ttl(c::view(key, key_size, "key"),
                                          c::view(value, value_size, "value"));
-        const raftbus::Revision written = std::move(call).wait().value();
-        if (revision != nullptr) *revision = written;
+        c::wait_into(revision, std::move(call));
     });
 }
 

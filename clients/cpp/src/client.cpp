@@ -77,6 +77,11 @@ Call<VersionedWritten> versioned_written(const SharedEngine& engine, auto write,
                 });
 }
 
+Call<LeaseId> granted(const SharedEngine& engine, Body grant, Timeout timeout) {
+    return call(engine, {std::move(grant), engine->time_for(timeout)},
+                [](const Reply& reply) { return reply[Field::lease].number(); });
+}
+
 SortBy sort_of(SortOptions::By by) {
     if (by == SortOptions::By::revision) return SortBy::revision;
     return by == SortOptions::By::created ? SortBy::created : SortBy::version;
@@ -90,16 +95,6 @@ Call<T> refused(const SharedEngine& engine, const std::string& why) {
 }
 
 }  // namespace
-
-Call<Revision> set(const SharedEngine& engine, std::string_view key, std::string_view value,
-                   const WriteOptions& options) {
-    return call(engine, write_request(*engine, write_of(key, value, options), options),
-                read_revision);
-}
-
-Call<Deleted> erase(const SharedEngine& engine, std::string_view key, const WriteOptions& options) {
-    return call(engine, write_request(*engine, delete_of(key, options), options), read_deleted);
-}
 
 }  // namespace detail
 
@@ -173,7 +168,9 @@ Call<HistoryPage> Client::history_page(std::string_view key, const HistoryOption
 
 Call<Revision> Client::set(std::string_view key, std::string_view value,
                            const WriteOptions& options) const {
-    return detail::set(engine_, key, value, options);
+    const client::Set set = detail::write_of(key, value, options);
+    return detail::call(engine_, detail::write_request(*engine_, set, options),
+                        detail::read_revision);
 }
 
 Call<Revision> Client::set_keep_ttl(std::string_view key, std::string_view value,
@@ -264,7 +261,9 @@ Call<VersionedWritten> Client::take_versioned(std::string_view key,
 }
 
 Call<Deleted> Client::erase(std::string_view key, const WriteOptions& options) const {
-    return detail::erase(engine_, key, options);
+    const client::Delete erase = detail::delete_of(key, options);
+    return detail::call(engine_, detail::write_request(*engine_, erase, options),
+                        detail::read_deleted);
 }
 
 Call<Revision> Client::noop(Timeout timeout) const {
@@ -402,18 +401,19 @@ Call<Lease> Client::lease(Milliseconds ttl) const {
 }
 
 Call<LeaseId> Client::grant_lease(Milliseconds ttl, Timeout timeout) const {
-    return detail::grant_lease(engine_, ttl, timeout);
+    return detail::granted(engine_, client::GrantLease{detail::on_wire(ttl)}, timeout);
 }
 
 Call<LeaseId> Client::grant_lease_with_id(LeaseId id, Milliseconds ttl, Timeout timeout) const {
     detail::Body body = client::GrantLease{.ttl_ms = detail::on_wire(ttl), .chosen = id};
     if (id == 0) body.add(Field::lease_id, id);  // The node refuses it, instead of choosing an id.
-    return detail::call(engine_, {std::move(body), engine_->time_for(timeout)},
-                        [](const detail::Reply& reply) { return reply[Field::lease].number(); });
+    return detail::granted(engine_, std::move(body), timeout);
 }
 
 Call<Milliseconds> Client::renew_lease(LeaseId lease, Timeout timeout) const {
-    return detail::renew_lease(engine_, lease, timeout);
+    return detail::call(
+        engine_, {client::RenewOne{lease}, engine_->time_for(timeout)},
+        [](const detail::Reply& reply) { return Milliseconds(reply[Field::ttl_ms].number()); });
 }
 
 Call<std::vector<LeaseId>> Client::renew_leases(const std::vector<LeaseId>& leases,
@@ -444,8 +444,7 @@ Call<LeaseId> Client::restore_lease(const SavedLease& saved, Timeout timeout) co
                                    .owner = saved.owner};
     detail::Body body = grant;
     if (grant.lease == 0) body.add(Field::lease_id, grant.lease);  // As in grant_lease_with_id().
-    return detail::call(engine_, {std::move(body), engine_->time_for(timeout)},
-                        [](const detail::Reply& reply) { return reply[Field::lease].number(); });
+    return detail::granted(engine_, std::move(body), timeout);
 }
 
 Call<Revision> Client::configure(std::string_view name, std::optional<std::uint64_t> value,

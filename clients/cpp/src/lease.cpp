@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 // lease: a lease that is kept alive.
 //
-// Owns: granting, renewing, revoking and listing the keys. Must not know: sockets, sessions.
+// Owns: its renewal, revoking and listing the keys. Must not know: sockets, sessions.
 
 #include "clients/cpp/src/activities.hpp"
 #include "clients/cpp/src/renewal.hpp"
@@ -54,16 +54,6 @@ private:
     std::optional<Renewal> renewal_;
     std::shared_ptr<void> alive_ = std::make_shared<char>();
 };
-
-Call<LeaseId> grant_lease(const SharedEngine& engine, Milliseconds ttl, Timeout timeout) {
-    return call(engine, {client::GrantLease{on_wire(ttl)}, engine->time_for(timeout)},
-                [](const Reply& reply) { return reply[Field::lease].number(); });
-}
-
-Call<Milliseconds> renew_lease(const SharedEngine& engine, LeaseId lease, Timeout timeout) {
-    return call(engine, {client::RenewOne{lease}, engine->time_for(timeout)},
-                [](const Reply& reply) { return Milliseconds(reply[Field::ttl_ms].number()); });
-}
 
 Call<DeletedKeys> revoke_lease(const SharedEngine& engine, LeaseId lease, Timeout timeout) {
     return call(engine, {client::Revoke{lease}, engine->time_for(timeout)}, read_deleted_keys);
