@@ -117,7 +117,7 @@ Status Bus::open() {
     worker_.add(client_port_.gate().source(), Rank::clients);
     worker_.add(peer_inbox_, Rank::rest);
     for (LocalClients* local : shared_.config.local_clients) {
-        local->attach({[this](ClientRequests requests) {
+        local->attach(worker_.strand(), {[this](ClientRequests requests) {
                            context_.send(shared_.address(ActorName::gateway), std::move(requests));
                        },
                        [this](const RepliesTaken& taken) { tell({ActorName::gateway}, taken); },

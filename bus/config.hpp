@@ -23,16 +23,20 @@ using namespace std::chrono_literals;
 
 class LocalClients;
 class PeerDialer;
+class RelayLanes;
+class StrandPool;
 
-// A thread and the actors that it serves, the most urgent first by ActorName's order.
+// A strand and the actors that it serves, the most urgent first by ActorName's order.
 struct WorkerSpec {
     std::string name;
     std::vector<ActorName> actors;
+    bool keeps_thread = false;  // All its turns run on one thread, which does nothing else.
 };
-// The first worker owns all network sockets. An actor that no worker serves does not exist.
+// The first worker owns all network sockets, and only the others may block. An actor that no worker
+// serves does not exist.
 using WorkerLayout = std::vector<WorkerSpec>;
 
-// Storage waits for the disk, so it has a thread of its own. All others share one: on few cores, a
+// Storage waits for the disk, so it has a worker of its own. All others share one: on few cores, a
 // hand-over between threads costs more than the work.
 inline WorkerLayout default_layout() {
     return {{"main",
@@ -41,11 +45,12 @@ inline WorkerLayout default_layout() {
             {"storage", {ActorName::storage}}};
 }
 
-// A user's machine may take any time, and must not delay heartbeats.
+// A user's machine may take any time, and must not delay heartbeats. It may also depend on its
+// thread.
 inline WorkerLayout layout_for_machine() {
     return {{"main", {ActorName::election, ActorName::replicator, ActorName::gateway}},
             {"storage", {ActorName::storage}},
-            {"machine", {ActorName::state_machine}}};
+            {"machine", {ActorName::state_machine}, /*keeps_thread=*/true}};
 }
 
 struct ClientPortOptions {
@@ -90,6 +95,7 @@ struct KeyOptions {
 // port tells a new member about the cluster, because that member knows only peer URLs.
 struct PeerUrlOptions {
     std::vector<std::string> more_binds;  // The peer port listens on these endpoints too.
+    RelayLanes* relay = nullptr;          // It is null without TLS, and must outlive the node.
     PeerDialer* dialer = nullptr;         // It must be set, and outlive the node.
     std::string_view tls_security = {};   // With TLS on all peer URLs, STATUS reports this word.
     std::string origin = {};              // The peer port answers kOriginQuestion with these bytes.
@@ -101,7 +107,7 @@ struct NodeConfig {
     std::vector<Member> members;     // all nodes of the cluster, this one included
     bool moved = false;              // the others may not know this node's address yet
     std::vector<Member> listed;      // other addresses of members, given by an operator
-    std::string peer_bind;           // where this node listens for peers
+    std::string peer_bind;           // where this node listens for peers; empty: only at a relay
     std::string client_bind;         // and for clients; empty: nowhere
     std::string trace_bind;          // and for tracers; empty: nowhere
     bool insecure_bind = false;      // may listen beyond loopback, though without keys
@@ -116,6 +122,7 @@ struct NodeConfig {
 
     WorkerLayout layout = default_layout();
     ThreadOptions threads;
+    std::shared_ptr<StrandPool> pool;  // It runs the workers and the ports. Null: the node makes one.
     LinkOptions link;
     ClientPortOptions client_port;
     // At these numbers the two other ports are closed to further connections; at least 1.

@@ -45,6 +45,7 @@ Result<std::unique_ptr<Node>> Node::open(NodeConfig config, const ActorFactory& 
     const std::uint64_t seed = config.seed.value_or(draw());
     const std::uint64_t life =
         config.life.value_or(std::max<std::uint64_t>(draw() & kIncarnationMask, 1));
+    if (!config.pool) config.pool = std::make_shared<StrandPool>();
     std::unique_ptr<Node> node(new Node(std::move(config), seed, life));
     if (auto fine = node->assemble(make); !fine) return fine.error();
     return node;

@@ -45,7 +45,7 @@ public:
         return recorded_by(shared_.recorders, keep);
     }
 
-    // Has the main thread hand the questions at the trace port to `take`, which must not wait, and
+    // Has the first worker hand the questions at the trace port to `take`, which must not wait, and
     // returns false if it has no room. To be called before start(). One other thread may publish
     // answers through the result, which must not outlive the node.
     std::unique_ptr<TraceOutlet> take_questions(std::function<bool(const TraceQuery&)> take) {
@@ -54,6 +54,9 @@ public:
     }
     // A fault, for demonstrations: bit N drops what node N sends. From any thread.
     void drop_messages_of(std::uint64_t peers) { shared_.deaf_to = peers; }
+
+    // A port that passes requests to the node should be a strand of this pool.
+    const std::shared_ptr<StrandPool>& pool() const { return shared_.config.pool; }
 
     BusCounts counts() const { return shared_.counters.read(); }
     const NodeMeters& meters() const { return shared_.meters; }

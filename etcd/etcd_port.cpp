@@ -88,7 +88,7 @@ public:
 
     // Only `raftbus etcd` serves /metrics on this port.
     void start(const node::Observed& node, std::function<void()> on_drained) override {
-        server_->start(std::move(on_drained));
+        server_->start(*node.node.pool(), std::move(on_drained));
         if (!options_.member) return;
         server_->scrapes().start([this, &node, size = DirectorySize(node.data)]() mutable {
             return etcd_metrics_text(node, server_->meters(), size());

@@ -30,8 +30,7 @@ Server::Server(const ServerOptions& options, LocalClients& gateway, spdlog::logg
       translator_(gateway, translator_options(options), steady_now()),
       compaction_(translator_, options.retention),
       sockets_(*this,
-               {.thread_name = "raftbus-etcd",
-                .tls = tls_ ? &*tls_ : nullptr,
+               {.tls = tls_ ? &*tls_ : nullptr,
                 .connections_max = options.connections_max,
                 .stall_max = kStallMax,
                 .limit_name = options.member ? "RAFTBUS_CONNECTIONS_MAX" : "--connections-max"}) {
@@ -75,9 +74,11 @@ Result<std::unique_ptr<Server>> Server::open(const ServerOptions& options, Local
     return server;
 }
 
-void Server::start(std::function<void()> on_drained) {
+void Server::start(StrandPool& pool, std::function<void()> on_drained) {
     on_drained_ = std::move(on_drained);
-    sockets_.start();
+    const std::shared_ptr<Strand> strand = pool.add(Strand::Kind::clients);
+    gateway_.set_receiver(strand);
+    sockets_.start(strand);
 }
 
 void Server::drain() noexcept {
@@ -135,11 +136,11 @@ void Server::on_woken() {
     scrapes_.deliver();
     if (!drain_wanted_ || drained_by_) return;
     drained_by_ = translator_.now() + kDrainWithin;
-    translator_.run_at(*drained_by_, [] {});  // The thread must have a turn then.
+    translator_.run_at(*drained_by_, [] {});  // The strand must have a turn then.
     translator_.enter(Translator::Phase::stopping);
 }
 
-// The gateway gets the new requests before this thread turns to the responses.
+// A busy gateway gets the new requests before this strand turns to the responses.
 void Server::end_turn(Moment now) {
     logins_.advance(now);
     translator_.advance(now);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
-// server: the etcd port. One thread handles its sockets, TLS, HTTP and translation, so no client
-// can delay the node's main thread (etcd/port_design.md).
+// server: the etcd port. One strand handles its sockets, TLS, HTTP and translation, so no client
+// can delay the node's actors (etcd/port_design.md).
 //
 // Owns: which session a client gets, the translator's turns, and the orderly stop. Must not know:
 // etcd's methods.
@@ -40,8 +40,8 @@ public:
     static Result<std::unique_ptr<Server>> open(const ServerOptions& options, LocalClients& gateway,
                                                 spdlog::logger& log);
 
-    // Starts the thread. Call it once. The thread calls `on_drained` after drain().
-    void start(std::function<void()> on_drained);
+    // Starts a strand of `pool`. Call it once. The strand calls `on_drained` after drain().
+    void start(StrandPool& pool, std::function<void()> on_drained);
     // Sends the clients to other nodes, and waits a moment for the calls in progress. It is safe in
     // a signal handler.
     void drain() noexcept;
@@ -61,6 +61,7 @@ private:
     std::string user_of(const net::Stream& stream, bool is_grpc) const;
     int wake_descriptor() const override { return gateway_.reply_descriptor(); }
     void on_woken() override;
+    void on_signal() override { on_woken(); }
     void begin_turn(Moment now) override { translator_.advance(now); }
     void end_turn(Moment now) override;
     void on_flushed() override;
@@ -82,7 +83,7 @@ private:
     std::optional<Moment> drained_by_;  // It is set once the port stops.
     std::function<void()> on_drained_;  // It is null once it was called.
     bool warned_of_revisions_ = false;
-    net::Server sockets_;  // Its thread uses the other members, so it comes last.
+    net::Server sockets_;  // Its strand uses the other members, so it comes last.
 };
 
 }  // namespace raftbus::etcd

@@ -90,8 +90,7 @@ Server::Server(const Endpoint& endpoint, Handler handler, ServerOptions options)
     : handler_(std::move(handler)),
       options_(std::move(options)),
       host_(endpoint.host == "localhost" ? "127.0.0.1" : endpoint.host),
-      sockets_(*this, {.thread_name = "raftbus-http",
-                       .tls = options_.tls,
+      sockets_(*this, {.tls = options_.tls,
                        .connections_max = kConnectionsMax,
                        .at_limit = net::ServerOptions::AtLimit::evict_oldest,
                        .stall_max = kSilenceMax}) {
@@ -105,7 +104,7 @@ Server::Server(const Endpoint& endpoint, Handler handler, ServerOptions options)
                                   "process uses the port: ss -ltnp 'sport = :{}'",
                                   endpoint.port));
     workers_.start("raftbus-http", kWorkers);
-    sockets_.start();
+    sockets_.start("raftbus-http");
 }
 
 std::string Server::url() const {

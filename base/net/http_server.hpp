@@ -10,6 +10,7 @@
 #include "base/net/server.hpp"
 #include "base/os/inbox.hpp"
 #include "base/os/task_threads.hpp"
+#include "base/os/wakeup.hpp"
 
 namespace raftbus::http {
 

@@ -13,7 +13,6 @@
 #include "base/check.hpp"
 #include "base/net/sockets.hpp"
 #include "base/os/clock.hpp"
-#include "base/os/thread.hpp"
 
 namespace raftbus::net {
 namespace {
@@ -22,7 +21,7 @@ using namespace std::chrono_literals;
 
 // These tags of epoll are not numbers of clients.
 constexpr std::uint64_t kListenerTag = UINT64_MAX, kServiceTag = UINT64_MAX - 1,
-                        kStopTag = UINT64_MAX - 2, kNamesTag = UINT64_MAX - 3;
+                        kNamesTag = UINT64_MAX - 2;
 constexpr Duration kCheckEvery = 1s, kComplainEvery = 10s;
 
 }  // namespace
@@ -44,21 +43,25 @@ Status Server::listen(const SocketAddress& address, TlsUse tls, bool checks_sour
     return addresses_.back().listener.listen(address);
 }
 
-void Server::start() {
+void Server::start(std::string thread_name) {
+    start(std::make_shared<StrandPool>(std::move(thread_name))->add(Strand::Kind::clients));
+}
+
+void Server::start(std::shared_ptr<Strand> strand) {
     for (const Address& address : addresses_)
         for (const int socket : address.listener.sockets())
             poll(EPOLL_CTL_ADD, socket, kListenerTag, EPOLLIN);
     poll(EPOLL_CTL_ADD, service_.wake_descriptor(), kServiceTag, EPOLLIN);
-    poll(EPOLL_CTL_ADD, stop_.fd(), kStopTag, EPOLLIN);
     if (sources_) poll(EPOLL_CTL_ADD, sources_->descriptor(), kNamesTag, EPOLLIN);
-    thread_ = std::jthread([this](const std::stop_token& stop) { run(stop); });
+    strand_ = std::move(strand);
+    strand_->start(epoll_, std::bind_front(&Server::turn, this));
 }
 
 void Server::stop() {
-    if (!thread_.joinable()) return;
-    thread_.request_stop();
-    stop_.wake();
-    thread_.join();
+    if (!strand_) return;
+    stopping_ = true;
+    strand_->signal();
+    strand_->join();
 }
 
 void Server::poll(int operation, int descriptor, std::uint64_t tag, std::uint32_t events) const {
@@ -75,27 +78,30 @@ void Server::set_accepting(bool accepting) {
             poll(EPOLL_CTL_MOD, socket, kListenerTag, accepting ? std::uint32_t{EPOLLIN} : 0);
 }
 
-void Server::run(const std::stop_token& stop) {
-    enter_thread(options_.thread_name);
-    while (!stop.stop_requested()) serve_once(timeout_ms());
-    serve_once(0);
+std::optional<Moment> Server::turn(Strand::Cause cause) {
+    if (!stopping_) {
+        serve_once(cause);
+        return next_turn();
+    }
+    serve_once({.readable = true, .signalled = true});
+    strand_->end();
+    return std::nullopt;
 }
 
 // An idle port without TLS never wakes up.
-int Server::timeout_ms() const {
-    if (!with_output_.empty() || !with_input_.empty()) return 0;
-    std::optional<Moment> next = service_.next_due();
-    if (options_.tls != nullptr || !clients_.empty() || !accepting_)
-        next = std::min(check_at_, next.value_or(check_at_));
-    if (!next) return -1;
-    return milliseconds_of(std::clamp<Duration>(*next - steady_now(), 0s, kCheckEvery) + 999us);
+std::optional<Moment> Server::next_turn() const {
+    if (!with_output_.empty() || !with_input_.empty()) return Strand::kAtOnce;
+    const std::optional<Moment> due = service_.next_due();
+    if (options_.tls == nullptr && clients_.empty() && accepting_) return due;
+    return std::min(check_at_, due.value_or(check_at_));
 }
 
-void Server::serve_once(int timeout_ms) {
+void Server::serve_once(Strand::Cause cause) {
     std::array<epoll_event, 256> events;
-    const int count = ::epoll_wait(epoll_, events.data(), events.size(), timeout_ms);
+    const int count = cause.readable ? ::epoll_wait(epoll_, events.data(), events.size(), 0) : 0;
     now_ = steady_now();
     service_.begin_turn(now_);
+    if (cause.signalled) service_.on_signal();
     for (const std::uint64_t number : std::exchange(with_input_, {})) on_event(number, EPOLLIN);
     for (const epoll_event& event :
          std::span(events).first(static_cast<std::size_t>(std::max(count, 0))))

@@ -1,26 +1,26 @@
 // SPDX-License-Identifier: MPL-2.0
-// server: a TCP port with its own thread, which serves all connections without blocking on any.
+// server: a TCP port on one strand, which serves all connections without blocking on any.
 //
-// Owns: that thread, the sockets, their limits and the certificates' reloading. Must not know: any
+// Owns: that strand, the sockets, their limits and the certificates' reloading. Must not know: any
 // protocol.
 #pragma once
 
+#include <atomic>
 #include <deque>
 #include <map>
 #include <optional>
 #include <set>
-#include <thread>
 #include <vector>
 
 #include "base/net/connection.hpp"
 #include "base/net/listener.hpp"
 #include "base/net/source_check.hpp"
 #include "base/net/tls_context.hpp"
-#include "base/os/wakeup.hpp"
+#include "base/os/strand.hpp"
 
 namespace raftbus::net {
 
-// What a port offers. The server calls these methods on its thread. In each turn it calls
+// What a port offers. The server calls these methods on its strand. In each turn it calls
 // begin_turn(), passes input to the sessions, calls end_turn(), and then sends the sessions'
 // output.
 class Service {
@@ -41,6 +41,8 @@ public:
     // Other threads make this descriptor readable when on_woken() has work to do.
     virtual int wake_descriptor() const = 0;
     virtual void on_woken() = 0;
+    // Somebody has signalled the server's strand.
+    virtual void on_signal() {}
 
     virtual void begin_turn(Moment) {}
     virtual void end_turn(Moment) {}
@@ -62,7 +64,6 @@ struct ServerOptions {
         evict_oldest,  // A committed connection is never evicted.
     };
 
-    std::string thread_name;
     TlsContext* tls = nullptr;  // It must be loaded, and outlive the server. Null means no TLS.
     TlsContext* client_tls = nullptr;  // The service's own context is reloaded along with `tls`.
     // The server performs only the TLS handshake and the SourceCheck, so its limits apply only to
@@ -92,8 +93,10 @@ public:
     // error gives only the reason. With `checks_source`, clients must pass the SourceCheck.
     Status listen(const SocketAddress& address, TlsUse tls, bool checks_source = false);
     Status listen(const Endpoint& address) { return listen({address}, TlsUse::required); }
-    void start();
-    // Ends the thread before the destructor does.
+    void start(std::shared_ptr<Strand> strand);
+    // Starts the server on a thread of its own.
+    void start(std::string thread_name);
+    // Ends the strand before the destructor does.
     void stop();
 
     // Returns the port of the address with this number.
@@ -101,9 +104,9 @@ public:
         return addresses_.at(address).listener.port();
     }
     // Passes the text to the service, unless there was a recent complaint. Only for the server's
-    // thread.
+    // strand.
     void complain(const std::string& text);
-    // Returns a non-blocking socket, or -1. Only for the server's thread.
+    // Returns a non-blocking socket, or -1. Only for the server's strand.
     int accept_from(int listener);
 
 private:
@@ -118,9 +121,9 @@ private:
     };
     using Clients = std::map<std::uint64_t, Client>;  // The keys grow with each connection.
 
-    void run(const std::stop_token& stop);
-    int timeout_ms() const;
-    void serve_once(int timeout_ms);
+    std::optional<Moment> turn(Strand::Cause cause);
+    std::optional<Moment> next_turn() const;
+    void serve_once(Strand::Cause cause);
     void on_event(std::uint64_t tag, std::uint32_t events);
     void accept_all(int listener, std::size_t address);
     Clients::iterator oldest_uncommitted();
@@ -139,7 +142,7 @@ private:
     const int epoll_;
     std::deque<Address> addresses_;
     std::optional<SourceCheck> sources_;  // It is set if an address needs it.
-    Wakeup stop_{[] {}};
+    std::atomic<bool> stopping_ = false;
     bool accepting_ = true;                // It is false while a further connection would not fit.
     std::set<std::uint64_t> with_output_;  // These clients are flushed at the end of the turn.
     std::vector<std::uint64_t> with_input_;  // These clients are read in the next turn.
@@ -147,7 +150,7 @@ private:
     Clients clients_;
     std::uint64_t last_client_ = 0;
     Moment now_, check_at_, complain_at_;  // `now_` is the start of the current turn.
-    std::jthread thread_;
+    std::shared_ptr<Strand> strand_;  // It is null before start().
 };
 
 }  // namespace raftbus::net

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <atomic>
 
 namespace raftbus {
 
@@ -12,18 +13,19 @@ public:
 
     // Becomes readable when there may be something new. A ZeroMQ socket signals that only once, and
     // a send on the same socket may consume the signal: so rely on it only after take() has
-    // returned false, and call set_ready(true) after each send.
-    virtual int fd() const = 0;
+    // returned false, and call set_ready(true) after each send. A source without a descriptor
+    // returns -1; its senders call set_ready(true), and signal its strand.
+    virtual int fd() const { return -1; }
     // Handles up to about `bound` waiting items. True: more may be waiting.
     virtual bool take(std::size_t bound) = 0;
 
     // Whether take() may find something. A source that is not ready is visited only once its
-    // descriptor becomes readable.
+    // descriptor becomes readable. Any thread may make a source ready.
     bool ready() const { return ready_; }
-    virtual void set_ready(bool ready) { ready_ = ready; }
+    void set_ready(bool ready) { ready_ = ready; }
 
 private:
-    bool ready_ = true;
+    std::atomic<bool> ready_ = true;
 };
 
 }  // namespace raftbus

@@ -3,12 +3,14 @@
 
 #include <dirent.h>
 #include <sched.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>
 #include <memory>
 #include <utility>
+#include <string>
 
 namespace raftbus {
 namespace {
@@ -31,14 +33,20 @@ void set_policy_of_all(Scheduling how) {
         if (const int thread = std::atoi(entry->d_name)) set_policy(thread, how);
 }
 
-// Of the calling thread since it began; nullopt: this kernel does not count.
-std::optional<Turns> turns_so_far() {
-    const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(
-        std::fopen("/proc/thread-self/schedstat", "re"), std::fclose);
-    unsigned long long ran = 0, waited = 0, count = 0;
-    if (!file || std::fscanf(file.get(), "%llu %llu %llu", &ran, &waited, &count) != 3)
-        return std::nullopt;
-    return Turns{count, std::chrono::nanoseconds(waited)};
+// Of these threads together, since they began; nullopt: this kernel does not count.
+std::optional<Turns> turns_so_far(const std::set<pid_t>& threads) {
+    Turns all;
+    for (const pid_t thread : threads) {
+        const std::string path = "/proc/self/task/" + std::to_string(thread) + "/schedstat";
+        const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(std::fopen(path.c_str(), "re"),
+                                                                   std::fclose);
+        unsigned long long ran = 0, waited = 0, count = 0;
+        if (!file || std::fscanf(file.get(), "%llu %llu %llu", &ran, &waited, &count) != 3)
+            return std::nullopt;
+        all.count += count;
+        all.waited += std::chrono::nanoseconds(waited);
+    }
+    return all;
 }
 
 }  // namespace
@@ -68,7 +76,8 @@ bool ThreadScheduling::begin() {
 
 void ThreadScheduling::look(Moment now) {
     if (how_ != Scheduling::automatic) return;
-    const std::optional<Turns> turns = turns_so_far();
+    if (threads_.insert(::gettid()).second) before_.reset();
+    const std::optional<Turns> turns = turns_so_far(threads_);
     const std::optional<Turns> before = std::exchange(before_, turns);
     if (!turns || !before) return;
     const Scheduling next =

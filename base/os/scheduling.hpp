@@ -10,9 +10,12 @@
 // Owns: the policy of all threads of the process. Must not know: what they do.
 #pragma once
 
+#include <sys/types.h>
+
 #include <chrono>
 #include <cstdint>
 #include <optional>
+#include <set>
 
 #include "base/os/thread_options.hpp"
 
@@ -54,13 +57,14 @@ public:
     // Sets the policy of all running threads; later threads inherit it. Returns false if the system
     // refuses.
     bool begin();
-    // To be called regularly, always in the same thread, whose waits are taken for those of all.
+    // To be called regularly, by a few lasting threads, whose waits are taken for those of all.
     void look(Moment now);
 
 private:
     const Scheduling how_;
     SchedulingRule rule_;
-    std::optional<Turns> before_;  // since the thread began
+    std::set<pid_t> threads_;      // These threads have called look().
+    std::optional<Turns> before_;  // of those threads, since they began
     Scheduling applied_ = Scheduling::batch;
 };
 

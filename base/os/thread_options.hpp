@@ -19,6 +19,7 @@ enum class Scheduling : std::uint8_t {
 struct ThreadOptions {
     // For all threads of the process. Makes no difference where each has a processor of its own.
     Scheduling scheduling = Scheduling::automatic;
+    // With either of the next two options, each worker keeps a thread of its own.
     // How long a thread without work polls for more before it sleeps; 0: not at all. Saves the
     // latency of a wake-up, but keeps a processor busy.
     Duration spin{0};

@@ -61,12 +61,21 @@ void LocalClients::trace(const LocalRoute& route, const client::AnsweredCall& ca
 
 void LocalClients::flush() {
     if (unflushed_.empty()) return;
-    {
-        const std::lock_guard lock(mutex_);
-        std::ranges::move(unflushed_, std::back_inserter(requests_));
-    }
+    const std::lock_guard lock(mutex_);
+    std::ranges::move(unflushed_, std::back_inserter(requests_));
     unflushed_.clear();
-    requests_ready_.wake();
+    signal_bus();
+}
+
+// The caller holds the mutex.
+void LocalClients::signal_bus() {
+    set_ready(true);
+    if (bus_) bus_->signal();
+}
+
+void LocalClients::set_receiver(std::shared_ptr<Strand> receiver) {
+    const std::lock_guard lock(mutex_);
+    receiver_ = std::move(receiver);
 }
 
 void LocalClients::set_flow(std::uint64_t route, LocalFlow flow) {
@@ -80,7 +89,7 @@ void LocalClients::set_flow(std::uint64_t route, LocalFlow flow) {
 std::vector<LocalClients::Reply> LocalClients::take_replies() {
     replies_ready_.take(1);
     const std::lock_guard lock(mutex_);
-    if (!queued_.clients.empty()) requests_ready_.wake();
+    if (!queued_.clients.empty()) signal_bus();
     std::ranges::move(std::exchange(queued_.clients, {}), std::back_inserter(taken_.clients));
     reply_bytes_ = 0;
     return std::exchange(replies_, {});
@@ -88,8 +97,13 @@ std::vector<LocalClients::Reply> LocalClients::take_replies() {
 
 // ---- the bus's thread
 
+void LocalClients::attach(std::shared_ptr<Strand> bus, Handlers handlers) {
+    handlers_ = std::move(handlers);
+    const std::lock_guard lock(mutex_);
+    bus_ = std::move(bus);
+}
+
 bool LocalClients::take(std::size_t) {
-    requests_ready_.take(1);
     std::vector<Request> burst;
     std::unique_lock lock(mutex_);
     for (std::size_t bytes = 0;
@@ -121,7 +135,8 @@ bool LocalClients::take(std::size_t) {
 }
 
 void LocalClients::enqueue(Reply reply) {
-    if (replies_.empty()) replies_ready_.wake();
+    if (replies_.empty() && receiver_) receiver_->signal();
+    if (replies_.empty() && !receiver_) replies_ready_.wake();
     reply_bytes_ += reply.body.size() + reply.shared.pairs.size();
     replies_.push_back(std::move(reply));
 }

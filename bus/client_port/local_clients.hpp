@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// local_clients: the queues between the bus and a translator that runs on another thread of the
+// local_clients: the queues between the bus and a translator that runs beside it in the
 // same process. They carry the native protocol, as the client port does.
 //
 // Owns: the queues, and the routes that mark their messages. Must not know: what the messages say.
@@ -14,6 +14,7 @@
 #include "bus/client_port/local_route.hpp"
 #include "messages/local/connections.hpp"
 #include "messages/local/watches.hpp"
+#include "base/os/strand.hpp"
 
 namespace raftbus {
 
@@ -28,6 +29,8 @@ public:
     void trace(const LocalRoute& route, const client::AnsweredCall& call) override;
     void flush() override;
     void set_flow(std::uint64_t route, LocalFlow flow) override;
+    // Replies then signal this strand, instead of making the descriptor readable.
+    void set_receiver(std::shared_ptr<Strand> receiver);
     // The descriptor becomes readable when there are replies, and after wake_receiver().
     int reply_descriptor() const { return replies_ready_.fd(); }
     void wake_receiver() { replies_ready_.wake(); }
@@ -45,13 +48,13 @@ public:
         std::function<void(const RepliesTaken&)> on_taken;
         std::function<void(std::string_view route, int socket)> on_route;
     };
-    void attach(Handlers handlers) { handlers_ = std::move(handlers); }
+    // `bus` calls take().
+    void attach(std::shared_ptr<Strand> bus, Handlers handlers);
     // These two methods keep the messages of local routes, and return the others. The second one
     // adds the local streams that it has cut short to `stopped`.
     ClientReplies divert(const ClientReplies& replies);
     StreamReplies divert(const StreamReplies& replies, std::vector<StreamStop>& stopped);
 
-    int fd() const override { return requests_ready_.fd(); }
     bool take(std::size_t bound) override;
 
 private:
@@ -63,15 +66,17 @@ private:
 
     SharedBytes packed(std::uint64_t route) const;
     std::optional<std::uint64_t> number_of(const SharedBytes& route) const;
+    void signal_bus();
     void enqueue(Reply reply);
 
     // Every local route begins with these random bytes, so no remote client can choose one.
     const std::string mark_;
-    Wakeup requests_ready_{[] {}}, replies_ready_{[] {}};
+    Wakeup replies_ready_{[] {}};
     std::vector<Request> unflushed_;  // Only the translator's thread uses these requests.
     Handlers handlers_;
 
     std::mutex mutex_;  // It guards the remaining members.
+    std::shared_ptr<Strand> bus_, receiver_;  // Either may be null.
     std::deque<Request> requests_;
     std::vector<Reply> replies_;
     std::uint64_t reply_bytes_ = 0;

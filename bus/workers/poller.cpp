@@ -7,23 +7,11 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
-#include <limits>
 #include <system_error>
 
 #include "base/check.hpp"
 
 namespace raftbus {
-namespace {
-
-// Milliseconds, rounded up, so that a timer is due when the sleep ends.
-int wait_ms(std::optional<Duration> limit) {
-    if (!limit) return -1;
-    const std::int64_t us = std::max<std::int64_t>(limit->count(), 0);
-    return static_cast<int>(
-        std::min<std::int64_t>((us + 999) / 1000, std::numeric_limits<int>::max()));
-}
-
-}  // namespace
 
 Poller::Poller() : epoll_(epoll_create1(EPOLL_CLOEXEC)) {
     if (epoll_ < 0) throw std::system_error(errno, std::generic_category(), "epoll_create1");
@@ -59,6 +47,7 @@ Poller::Entry& Poller::entry_of(EventSource& source) {
 
 void Poller::unwatch(EventSource& source) {
     Entry& entry = entry_of(source);
+    if (entry.fd < 0) return;
     CHECK(epoll_ctl(epoll_, EPOLL_CTL_DEL, entry.fd, nullptr) == 0);
     entry.fd = -1;
 }
@@ -67,8 +56,8 @@ void Poller::watch(EventSource& source) {
     Entry& entry = entry_of(source);
     entry.fd = source.fd();
     source.set_ready(true);
-    // The descriptor of a mailbox stays readable.
-    epoll_event event{.events = entry.actor ? EPOLLIN | EPOLLET : EPOLLIN, .data = {.ptr = &entry}};
+    if (entry.fd < 0) return;
+    epoll_event event{.events = EPOLLIN, .data = {.ptr = &entry}};
     CHECK(epoll_ctl(epoll_, EPOLL_CTL_ADD, entry.fd, &event) == 0);
 }
 
@@ -76,13 +65,11 @@ bool Poller::any_ready() const {
     return std::ranges::any_of(entries_, [](auto& e) { return e->source->ready(); });
 }
 
-bool Poller::wait(std::optional<Duration> limit) {
+void Poller::poll() {
     std::array<epoll_event, 32> events;
-    const int count =
-        epoll_wait(epoll_, events.data(), static_cast<int>(events.size()), wait_ms(limit));
+    const int count = epoll_wait(epoll_, events.data(), static_cast<int>(events.size()), 0);
     for (int i = 0; i < count; ++i)
         static_cast<Entry*>(events[i].data.ptr)->source->set_ready(true);
-    return count > 0;
 }
 
 }  // namespace raftbus

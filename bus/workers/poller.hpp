@@ -1,13 +1,11 @@
 // SPDX-License-Identifier: MPL-2.0
 // poller: a worker's sources in the order in which they are served, and which of them may have
-// something. Sleeps until one has.
+// something.
 //
 // A source stays ready from its first signal until take() finds it empty, so a busy worker makes no
-// system call for it, and a sleeping one makes one for all sources (zmq_poll would make one for
-// each).
+// system call for it, and an idle one makes one for all sources (zmq_poll would make one for each).
 #pragma once
 
-#include <cstdint>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -23,7 +21,7 @@ public:
         EventSource* source;
         int rank;
         std::optional<ActorName> actor;  // whose mailbox it is
-        int fd = -1;                     // being watched
+        int fd = -1;                     // being watched; -1: none
     };
 
     Poller();
@@ -44,9 +42,10 @@ public:
     void forget(EventSource& source);
 
     bool any_ready() const;
-    // Sleeps until a source has something, or `limit` has passed (nullopt: no limit). True: one
-    // has.
-    bool wait(std::optional<Duration> limit);
+    // The descriptor is readable while poll() would find something.
+    int descriptor() const { return epoll_; }
+    // Makes the sources ready whose descriptors are readable. It does not wait.
+    void poll();
 
 private:
     Entry& entry_of(EventSource& source);

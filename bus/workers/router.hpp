@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 // router: where a worker's messages go.
 //
-// Within the node every message goes to the receiver's mailbox, even if the same thread serves the
+// Within the node every message goes to the receiver's mailbox, even if the same worker serves the
 // receiver. Three kinds skip it when gateway and bus are on one worker, and stay values, since
 // there is one for every few messages of clients: ClientRequests, ClientReplies and StreamReplies.
 // They can overtake other messages between these two.
@@ -32,10 +32,8 @@ public:
 
 class Router {
 public:
-    Router(NodeShared& shared, LocalActors& local)
-        : shared_(shared),
-          local_(local),
-          outboxes_(shared.mailboxes, [&local](ActorName actor) { return local.serves(actor); }) {}
+    Router(NodeShared& shared, LocalActors& local, const Strand& strand)
+        : shared_(shared), local_(local), outboxes_(shared.mailboxes, strand) {}
 
     // Must be called before anything is sent to another node.
     void set_peers(PeerOutlet& peers) { peers_ = &peers; }

@@ -2,7 +2,7 @@
 // system_context: an actor's Context on a real machine.
 //
 // Owns: the envelope's number, cause and request; the actor's random numbers; what goes into the
-// flight recorder and the trace. Used by the thread of the actor's worker alone.
+// flight recorder and the trace. Only the actor's worker uses it.
 #pragma once
 
 #include <memory>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// timers: the pending timers of a worker's actors. Used by that worker's thread alone.
+// timers: the pending timers of a worker's actors. Only that worker uses them.
 #pragma once
 
 #include <map>

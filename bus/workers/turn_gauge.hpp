@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MPL-2.0
-// turn_gauge: the longest turn that a worker's thread has taken: one message, timer, job's end or
+// turn_gauge: the longest turn that a worker has taken: one message, timer, job's end or
 // drain of one actor. While it lasts, no heartbeats are sent.
 //
 // Owns: the measurement, in the thread's processor time, so that other programs do not distort it.
-// Reading that clock is a system call, so it is done after each millisecond of turns, and a turn
-// may include the time of short ones before it.
+// Reading that clock is a system call, so it is done only on a new thread and after each
+// millisecond of turns, and a turn may include the time of short ones before it.
 #pragma once
 
 #include <cstdint>
@@ -37,7 +37,7 @@ public:
         meters_.of(actor).turn_since.store(now, std::memory_order_relaxed);
         if (unmeasured_ >= kLook) look();
     }
-    // The thread sleeps, or does something that belongs to no turn.
+    // The thread does something that belongs to no turn.
     void end(Moment now) {
         if (began_ == Moment()) return;
         ActorMeters& meters = meters_.of(turn_.actor);
@@ -46,6 +46,11 @@ public:
         unmeasured_ += now - began_;
         if (now - began_ >= kLook) measure(now);
         began_ = Moment();
+    }
+    // The next turn may run on another thread, which has another clock.
+    void leave_thread(Moment now) {
+        end(now);
+        unmeasured_ = kLook;
     }
     const Turn& longest() const { return longest_; }
 

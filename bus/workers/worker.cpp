@@ -11,12 +11,26 @@
 #include "messages/text.hpp"
 
 namespace raftbus {
+namespace {
+
+// Only a thread that stays with its worker can be pinned for it, or poll for it.
+std::shared_ptr<Strand> strand_for(const WorkerSpec& spec, std::size_t index,
+                                   const NodeConfig& config) {
+    const bool keeps_thread = spec.keeps_thread || !config.threads.cpus.empty() ||
+                              config.threads.spin > Duration::zero();
+    const auto pool =
+        keeps_thread ? std::make_shared<StrandPool>("raftbus-" + spec.name) : config.pool;
+    return pool->add(index == 0 ? Strand::Kind::actors : Strand::Kind::blocking);
+}
+
+}  // namespace
 
 struct Worker::Slot {
-    Slot(NodeShared& shared, WorkerParts parts, ActorName actor, Mailbox::Deliver deliver)
+    Slot(NodeShared& shared, WorkerParts parts, ActorName actor, Strand& strand,
+         Mailbox::Deliver deliver)
         : name(actor),
           context(shared, parts, actor),
-          mailbox(shared.zmq, actor, std::move(deliver)) {}
+          mailbox(shared.zmq, actor, strand, std::move(deliver)) {}
 
     ActorName name;
     SystemContext context;
@@ -30,6 +44,7 @@ Worker::Worker(NodeShared& shared, std::size_t index, const WorkerSpec& spec)
     : shared_(shared),
       index_(index),
       name_(spec.name),
+      strand_(strand_for(spec, index, shared.config)),
       recorder_(shared.config.id),
       gauge_(shared.meters),
       wakeup_([this] {
@@ -50,7 +65,7 @@ Context& Worker::prepare(ActorName actor) {
     CHECK(!slot, "an actor lives once in a node");
     // The router is made later, when all mailboxes exist; contexts refer to it.
     slot = std::make_unique<Slot>(shared_, WorkerParts{index_, timers_, recorder_, post_, trace_},
-                                  actor, std::bind_front(&Worker::deliver_mail, this));
+                                  actor, *strand_, std::bind_front(&Worker::deliver_mail, this));
     shared_.mailboxes[static_cast<std::size_t>(actor)] = &slot->mailbox;
     sources_.add(slot->mailbox, rank_of(actor), actor);
     return slot->context;
@@ -65,20 +80,20 @@ void Worker::add(EventSource& source, Rank rank) {
 }
 
 void Worker::open_post() {
-    post_ = std::make_unique<Router>(shared_, *this);
+    post_ = std::make_unique<Router>(shared_, *this, *strand_);
 }
 
 void Worker::start() {
-    thread_ = std::thread([this] { run(); });
+    strand_->start(sources_.descriptor(), std::bind_front(&Worker::turn, this));
 }
 
 void Worker::end() noexcept {
     ending_.store(true, std::memory_order_release);
-    wakeup_.wake();
+    strand_->end();
 }
 
 void Worker::join() {
-    if (thread_.joinable()) thread_.join();
+    strand_->join();
 }
 
 Worker::Slot& Worker::served(ActorName actor) {
@@ -87,22 +102,24 @@ Worker::Slot& Worker::served(ActorName actor) {
     return *found;
 }
 
-void Worker::run() {
-    enter_thread("raftbus-" + name_);
+std::optional<Moment> Worker::turn(Strand::Cause cause) try {
+    if (!std::exchange(started_, true)) start_actors();
+    if (cause.readable) sources_.poll();
+    round();
+    return next_turn();
+} catch (const std::exception& error) {
+    fail(error);
+    end();
+    return std::nullopt;
+}
+
+void Worker::start_actors() {
     const std::vector<int>& cpus = shared_.config.threads.cpus;
     if (!cpus.empty() && !pin_thread(cpus[index_ % cpus.size()]))
         shared_.log.write(
             LogLevel::warning, ActorName::bus,
             fmt::format("cannot pin thread {} to CPU {}; the thread may run on any CPU", name_,
                         cpus[index_ % cpus.size()]));
-    try {
-        run_actors();
-    } catch (const std::exception& error) {
-        fail(error);
-    }
-}
-
-void Worker::run_actors() {
     for (const auto& slot : slots_) {
         if (!slot) continue;
         handling_ = slot.get();
@@ -110,26 +127,10 @@ void Worker::run_actors() {
         slot->actor->start();
         slot->touched = true;
     }
-    for (;;) {
-        round();
-        if (ending_.load(std::memory_order_acquire)) return;
-        sleep();
-    }
-}
-
-// Work that continues from round to round must not keep the node from hearing its peers.
-void Worker::poll_if_busy(Moment now) {
-    constexpr Duration kPollEvery = std::chrono::milliseconds(1);
-    if (!busy_since_) busy_since_ = now;
-    if (now - *busy_since_ < kPollEvery) return;
-    sources_.wait(Duration::zero());
-    busy_since_ = now;
 }
 
 void Worker::round() {
-    const Moment now = steady_now();
-    poll_if_busy(now);
-    fire_timers(now);
+    fire_timers(steady_now());
     for (const auto& entry : sources_.entries()) {
         if (ending_.load(std::memory_order_acquire)) return;
         visit(*entry);
@@ -214,26 +215,24 @@ bool Worker::deliver(const Envelope& envelope, const AnyMessage& message) {
     return taken;
 }
 
-void Worker::sleep() {
+std::optional<Moment> Worker::next_turn() {
     for (const auto& slot : slots_)
-        if (slot && slot->touched) return;
-    if (sources_.any_ready()) return;
-    gauge_.end(steady_now());
-    std::optional<Duration> limit;
-    if (const auto next = timers_.next()) limit = *next - steady_now();
-    if (limit && *limit <= Duration::zero()) return;
-    busy_since_.reset();
+        if (slot && slot->touched) return Strand::kAtOnce;
+    if (sources_.any_ready()) return Strand::kAtOnce;
+    const Moment now = steady_now();
+    gauge_.leave_thread(now);
+    const std::optional<Moment> due = timers_.next();
     const Duration spin = shared_.config.threads.spin;
-    if (spin > Duration::zero() && something_within(std::min(spin, limit.value_or(spin)))) return;
-    if (limit) *limit = std::max(*limit - spin, Duration::zero());
-    sources_.wait(limit);
+    if (spin > Duration::zero() && something_before(std::min(now + spin, due.value_or(now + spin))))
+        return Strand::kAtOnce;
+    return due;
 }
 
-// Polls for that long. True: a source is ready, or the worker is to end.
-bool Worker::something_within(Duration limit) {
-    const Moment end = steady_now() + limit;
+// Polls until then. True: a source is ready, or the worker is to end.
+bool Worker::something_before(Moment end) {
     do {
-        if (sources_.wait(Duration::zero()) || ending_.load(std::memory_order_acquire)) return true;
+        sources_.poll();
+        if (sources_.any_ready() || ending_.load(std::memory_order_acquire)) return true;
     } while (steady_now() < end);
     return false;
 }

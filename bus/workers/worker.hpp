@@ -1,23 +1,23 @@
 // SPDX-License-Identifier: MPL-2.0
-// worker: a thread and the actors that it serves.
+// worker: a strand and the actors that it serves.
 //
 // Owns: their mailboxes and timers, the order in which sources are served, and the moment at which
 // an actor hears that it is drained. Must not know: what the messages mean.
 //
 // A round visits every source that may have something, the most urgent first, takes at most a burst
-// from each, and after each mailbox calls on_drained() if its actor was given anything. The worker
-// sleeps only when a round has left nothing. While it is busy it polls once a millisecond.
+// from each, and after each mailbox calls on_drained() if its actor was given anything. A round is
+// one turn of the strand, which is idle only when a round has left nothing.
 #pragma once
 
 #include <array>
 #include <atomic>
 #include <memory>
-#include <thread>
 
 #include "base/os/wakeup.hpp"
 #include "bus/workers/poller.hpp"
 #include "bus/workers/system_context.hpp"
 #include "bus/workers/turn_gauge.hpp"
+#include "base/os/strand.hpp"
 
 namespace raftbus {
 
@@ -52,15 +52,16 @@ public:
 
     // ---- from any thread
     void start();
-    // Ends the thread after the message that it is handling.
+    // Ends the worker after the message that it is handling.
     void end() noexcept;
     void join();
-    // Calls woken() in the worker's thread. Safe in signal handlers.
+    // Calls woken() in one of the worker's turns. Safe in signal handlers.
     void wake() noexcept { wakeup_.wake(); }
     void on_wake(std::function<void()> woken) { woken_ = std::move(woken); }
     const FlightRecorder& recorder() const { return recorder_; }
+    const std::shared_ptr<Strand>& strand() const { return strand_; }
 
-    // ---- in the worker's own thread
+    // ---- in the worker's own turns
     bool serves(ActorName actor) const override { return slot(actor) != nullptr; }
     bool deliver(const Envelope& envelope, const AnyMessage& message) override;
     Poller& sources() { return sources_; }
@@ -73,22 +74,22 @@ private:
     }
     Slot& served(ActorName actor);
 
-    void run();
-    void run_actors();
+    std::optional<Moment> turn(Strand::Cause cause);
+    void start_actors();
     void round();
-    void poll_if_busy(Moment now);
     void fire_timers(Moment now);
     void visit(Poller::Entry& entry);
     void deliver_mail(const Delivery& mail);
     void job_done(ActorName actor, JobId id);
     void begin_bus_event();
-    void sleep();
-    bool something_within(Duration limit);
+    std::optional<Moment> next_turn();
+    bool something_before(Moment end);
     void fail(const std::exception& error);
 
     NodeShared& shared_;
     const std::size_t index_;
     const std::string name_;
+    const std::shared_ptr<Strand> strand_;
     Timers timers_;
     FlightRecorder recorder_;
     TurnGauge gauge_;
@@ -100,9 +101,8 @@ private:
     Wakeup wakeup_;
     JobInbox jobs_;
     Poller sources_;
-    std::optional<Moment> busy_since_;  // the first round after the sources were last polled
+    bool started_ = false;  // The actors' start() has run.
     std::atomic<bool> ending_{false};
-    std::thread thread_;
 };
 
 }  // namespace raftbus

@@ -44,8 +44,7 @@ private:
 
 ConversionProbes::ConversionProbes(const EtcdMemberSettings& member)
     : tls_(member.server.tls),
-      sockets_(*this, {.thread_name = "raftbus-probes",
-                       .tls = tls_ ? &*tls_ : nullptr,
+      sockets_(*this, {.tls = tls_ ? &*tls_ : nullptr,
                        .connections_max = kProbeConnectionsMax,
                        .at_limit = net::ServerOptions::AtLimit::evict_oldest,
                        .stall_max = kProbeStallMax}) {
@@ -62,7 +61,7 @@ ConversionProbes::ConversionProbes(const EtcdMemberSettings& member)
                                       bound.error().message),
                           fmt::format("choose another address with {}", flag_of(offer)));
     }
-    sockets_.start();
+    sockets_.start("raftbus-probes");
 }
 
 std::unique_ptr<net::Session> ConversionProbes::open_session(const net::Stream& /*stream*/,

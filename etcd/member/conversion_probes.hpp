@@ -10,6 +10,7 @@
 
 #include "base/net/server.hpp"
 #include "etcd/member/member_settings.hpp"
+#include "base/os/wakeup.hpp"
 
 namespace raftbus::etcd::member {
 
