@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 // One node: what actors say to each other, on one worker and on two.
+#include <set>
 #include <thread>
 
 #include "tests/bus/toy_node.hpp"
@@ -115,14 +116,33 @@ TEST_F(OneNode, JobsRunElsewhereOneAfterTheOtherAndReportBack) {
                 order->push_back(i);
             });
     };
-    toys.scripts[C].job_done = [=](Context& me, JobId id) {
-        EXPECT_EQ(std::this_thread::get_id(), *actor_thread);
-        me.tell(A, AskReport{id});
-    };
+    toys.scripts[C].job_done = [](Context& me, JobId id) { me.tell(A, AskReport{id}); };
     toys.start();
     for (const std::uint64_t id : {1, 2, 3}) EXPECT_EQ(toys.received<AskReport>(A).second.ask, id);
     EXPECT_EQ(*order, (std::vector<int>{1, 2, 3}));
     EXPECT_NE(*actor_thread, *job_thread);
+}
+
+TEST_F(OneNode, AWorkerThatKeepsItsThreadSharesItWithNoOther) {
+    constexpr std::uint64_t kRounds = 200;
+    toys.config.layout = {{"main", {A}}, {"machine", {C}, /*keeps_thread=*/true}};
+    std::set<std::thread::id> of_a, of_c;
+    toys.scripts[A].start = [](Context& me) { me.tell(C, AskReport{1}); };
+    toys.scripts[A].receive = [&](Context& me, const Envelope&, const AnyMessage& message) {
+        if (!message.is<AskReport>()) return;
+        of_a.insert(std::this_thread::get_id());
+        const std::uint64_t round = message.get<AskReport>().ask;
+        if (round < kRounds) me.tell(C, AskReport{round + 1});
+    };
+    toys.scripts[C].receive = [&](Context& me, const Envelope&, const AnyMessage& message) {
+        of_c.insert(std::this_thread::get_id());
+        if (message.is<AskReport>()) me.tell(A, message.get<AskReport>());
+    };
+    toys.start();
+    for (std::uint64_t round = 1; round <= kRounds; ++round) toys.received<AskReport>(A);
+    toys.kill();
+    ASSERT_EQ(of_c.size(), 1U);
+    EXPECT_FALSE(of_a.contains(*of_c.begin()));
 }
 
 TEST_F(OneNode, EnvelopesSayWhatCausedThemAndWhichRequestTheyServe) {

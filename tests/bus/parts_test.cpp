@@ -13,7 +13,6 @@
 #include "bus/peers/reachability.hpp"
 #include "bus/peers/refusal_text.hpp"
 #include "bus/workers/mailbox.hpp"
-#include "bus/workers/poller.hpp"
 #include "bus/workers/timers.hpp"
 #include "bus/workers/turn_gauge.hpp"
 #include "messages/catalog.hpp"
@@ -32,74 +31,64 @@ Moment at(Duration since) {
 // ---- mailboxes
 
 struct OneMailbox {
-    OneMailbox() {
-        poller.add(mailbox, 0, ActorName::storage);
-        mailbox.set_ready(false);
-    }
+    OneMailbox() { mailbox.set_ready(false); }
 
-    static void send(Mailbox::Lane& lane, std::uint64_t ask) {
+    static void send(Outboxes& outboxes, std::uint64_t ask) {
         const Envelope envelope{.from = {NodeId(1), ActorName::replicator},
                                 .to = {NodeId(1), ActorName::storage}};
-        lane.send(encode(envelope, AskReport{ask}));
+        outboxes.send(ActorName::storage, encode(envelope, AskReport{ask}));
     }
-    bool rings() { return poller.wait(Duration::zero()); }
+    Mailboxes mailboxes() {
+        Mailboxes all{};
+        all[static_cast<std::size_t>(ActorName::storage)] = &mailbox;
+        return all;
+    }
 
+    const std::shared_ptr<StrandPool> pool = std::make_shared<StrandPool>();
+    const std::shared_ptr<Strand> reader = pool->add(Strand::Kind::blocking),
+                                  other = pool->add(Strand::Kind::actors);
     zmq::context_t context;
     std::vector<std::uint64_t> taken;
-    Mailbox mailbox{context, ActorName::storage, [this](const Delivery& delivery) {
+    Mailbox mailbox{context, ActorName::storage, *reader, [this](const Delivery& delivery) {
                         taken.push_back(delivery.message.get<AskReport>().ask);
                     }};
-    Mailbox::Lane& near = mailbox.add_lane(Mailbox::Thread::same);
-    Mailbox::Lane& far = mailbox.add_lane(Mailbox::Thread::other);
-    Poller poller;
+    Outboxes near{mailboxes(), *reader}, far{mailboxes(), *other};
 };
 
-TEST(Mailbox, ANeighboursMessagesAreCountedAndRingNoBell) {
+TEST(Mailbox, MessagesAreCountedAndKeepTheirOrder) {
     OneMailbox one;
-    for (std::uint64_t round = 0; round < 3; ++round) {
+    for (Outboxes* const sender : {&one.near, &one.far, &one.near}) {
         one.taken.clear();
         one.mailbox.set_ready(false);
-        for (std::uint64_t i = 1; i <= 5; ++i) OneMailbox::send(one.near, i);
+        for (std::uint64_t i = 1; i <= 5; ++i) OneMailbox::send(*sender, i);
         EXPECT_TRUE(one.mailbox.ready());
-        EXPECT_FALSE(one.rings());
         EXPECT_TRUE(one.mailbox.take(2)) << "three are left";
         EXPECT_FALSE(one.mailbox.take(64));
         EXPECT_EQ(one.taken, (std::vector<std::uint64_t>{1, 2, 3, 4, 5}));
     }
 }
 
-TEST(Mailbox, MessagesOfOtherThreadsRingTheBellOnce) {
-    OneMailbox one;
-    for (std::uint64_t round = 0; round < 3; ++round) {
-        one.taken.clear();
-        OneMailbox::send(one.far, 1);
-        EXPECT_TRUE(one.rings());
-        for (std::uint64_t i = 2; i <= 5; ++i) OneMailbox::send(one.far, i);
-        EXPECT_FALSE(one.rings());
-        EXPECT_TRUE(one.mailbox.take(2));
-        EXPECT_FALSE(one.mailbox.take(64));
-        EXPECT_EQ(one.taken, (std::vector<std::uint64_t>{1, 2, 3, 4, 5}));
-        EXPECT_FALSE(one.rings());
-    }
-}
-
-// A lost wake-up would leave the receiver asleep, and the sender waiting for it.
-TEST(Mailbox, ASleepingReceiverMissesNoMessage) {
+// A lost wake-up would leave the receiver idle, and the sender waiting for it.
+TEST(Mailbox, AnIdleReceiverMissesNoMessage) {
     constexpr std::uint64_t kMessages = 20'000;
     OneMailbox one;
+    const Wakeup never_readable([] {});
     std::atomic<std::uint64_t> received = 0;
-    const std::jthread sender([&](const std::stop_token& stop) {
-        for (std::uint64_t i = 0; i < kMessages && !stop.stop_requested(); ++i) {
-            OneMailbox::send(one.far, i);
-            while (i % 8 == 0 && received <= i && !stop.stop_requested()) std::this_thread::yield();
-        }
-    });
-    while (received < kMessages) {
-        if (!one.mailbox.take(64) && one.taken.size() == received) {
-            ASSERT_TRUE(one.poller.wait(60s)) << received;
-        }
+    one.reader->start(never_readable.fd(), [&](Strand::Cause) -> std::optional<Moment> {
+        if (!one.mailbox.ready()) return std::nullopt;
+        one.mailbox.set_ready(false);
+        if (one.mailbox.take(64)) one.mailbox.set_ready(true);
         received = one.taken.size();
+        return Strand::kAtOnce;
+    });
+    const Moment end = steady_now() + 120s;
+    for (std::uint64_t i = 1; i <= kMessages; ++i) {
+        OneMailbox::send(one.far, i);
+        while (i % 8 == 0 && received < i && steady_now() < end) std::this_thread::yield();
     }
+    one.reader->end();
+    one.reader->join();
+    EXPECT_EQ(one.taken.size(), kMessages);
     EXPECT_TRUE(std::ranges::is_sorted(one.taken));
 }
 
@@ -199,6 +188,17 @@ TEST(TurnGauge, ATurnTakesNoMoreThanPassed) {
     EXPECT_EQ(gauge.longest().took, 1'500us);
     gauge.end(at(9s));
     EXPECT_EQ(gauge.longest().took, 1'500us) << "between turns the thread sleeps";
+}
+
+TEST(TurnGauge, ATurnIsNotChargedForWhatItsThreadDidBefore) {
+    NodeMeters meters;
+    TurnGauge gauge(meters);
+    gauge.begin(at(1s), ActorName::election, TurnKind::drained);
+    gauge.leave_thread(at(1s));
+    work(50ms);
+    gauge.begin(at(2s), ActorName::election, TurnKind::drained);
+    gauge.end(at(3s));
+    EXPECT_LT(gauge.longest().took, 50ms);
 }
 
 TEST(TurnGauge, TheGatewayIsToldOfALongTurn) {

@@ -196,7 +196,8 @@ class Health(unittest.TestCase):
 
     def test_a_node_whose_main_thread_hangs_is_not_live(self):
         seize, interrupt, any_child = 0x4206, 0x4207, 0x40000000  # These are constants of ptrace and wait.
-        with with_http(Cluster(1)) as cluster:
+        own_threads = "--cpus", str(min(os.sched_getaffinity(0)))  # Otherwise another thread would take over.
+        with with_http(Cluster(1, options=own_threads)) as cluster:
             cluster.wait_until_ready()
             node, libc = cluster.node(1), ctypes.CDLL(None)
             thread, = (int(name.parent.name) for name in pathlib.Path(f"/proc/{node.process.pid}/task").glob("*/comm")

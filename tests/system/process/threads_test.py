@@ -87,6 +87,5 @@ class SignalMasks(unittest.TestCase):
         crashes = signal.SIGSEGV, signal.SIGBUS, signal.SIGFPE, signal.SIGILL, signal.SIGABRT
         with Cluster(size=1) as cluster:
             node = cluster.node(cluster.wait_until_ready())
-            for thread in "raftbus-main", "raftbus-storage":
-                # A thread blocks all signals for a moment while it starts another one.
-                eventually(lambda: blocked_signals(node)[thread].isdisjoint(crashes), f"{thread} accepts {crashes}")
+            # A thread blocks all signals for a moment while it starts another one.
+            eventually(lambda: blocked_signals(node)["raftbus-pool"].isdisjoint(crashes), f"it accepts {crashes}")
