@@ -12,7 +12,9 @@ namespace {
 // The head of any other message is a msgpack array, so it begins with neither byte.
 constexpr char kPingMark = '?', kPongMark = '!';
 constexpr std::size_t kPingBytesMax = 20;
-constexpr Duration kPingEvery = std::chrono::seconds(1);
+// etcd adds a sample to its metric at the same interval.
+constexpr Duration kPingEvery = std::chrono::seconds(30);
+constexpr Duration kPingAgainAfter = std::chrono::seconds(1);
 
 Duration::rep ping_time(Moment now) {
     return std::chrono::duration_cast<Duration>(now.time_since_epoch()).count();
@@ -21,10 +23,11 @@ Duration::rep ping_time(Moment now) {
 }  // namespace
 
 void RoundTrips::ping(Moment now) {
-    if (now < ping_at_) return;
-    ping_at_ = now + kPingEvery;
-    for (const auto& [peer, times] : measured_)
+    for (auto& [peer, measured] : measured_) {
+        if (now < measured.ping_at) continue;
+        measured.ping_at = now + kPingAgainAfter;
         send(peer, kPingMark, std::to_string(ping_time(steady_now())));
+    }
 }
 
 bool RoundTrips::take(NodeId peer, std::string_view head) {
@@ -39,9 +42,10 @@ bool RoundTrips::take(NodeId peer, std::string_view head) {
     Duration::rep sent = 0;
     std::from_chars(time.data(), time.data() + time.size(), sent);
     const Duration::rep now = ping_time(steady_now());
-    if (const auto times = measured_.find(peer);
-        times != measured_.end() && sent > 0 && sent <= now)
-        times->second.add(Duration(now - sent));
+    const auto measured = measured_.find(peer);
+    if (measured == measured_.end() || sent <= 0 || sent > now) return true;
+    measured->second.times.add(Duration(now - sent));
+    measured->second.ping_at = steady_now() + kPingEvery;
     return true;
 }
 
@@ -54,8 +58,8 @@ void RoundTrips::send(NodeId peer, char kind, std::string_view time) {
 }
 
 TimeBuckets RoundTrips::of(NodeId peer) const {
-    const auto times = measured_.find(peer);
-    return times == measured_.end() ? TimeBuckets() : times->second;
+    const auto measured = measured_.find(peer);
+    return measured == measured_.end() ? TimeBuckets() : measured->second.times;
 }
 
 }  // namespace raftbus

@@ -2,7 +2,7 @@
 // round_trips: measures the time that a message takes to a peer and back, for the metrics.
 //
 // A ping carries its sender's clock, and the peer returns that time in a pong. Both travel like any
-// other message, in place of its head.
+// other message, in place of its head. Pings do not test the links, so they are rare.
 #pragma once
 
 #include <map>
@@ -19,7 +19,7 @@ public:
     explicit RoundTrips(PeerLinks& links) : links_(links) {}
 
     void on_admitted(NodeId peer) { measured_.try_emplace(peer); }
-    // Call it regularly. It pings each peer about once a second.
+    // Call it regularly. It pings each peer once a second until the peer answers, and then pauses.
     void ping(Moment now);
     // Returns false if the head of the peer's message is neither a ping nor a pong.
     bool take(NodeId peer, std::string_view head);
@@ -28,9 +28,13 @@ public:
 private:
     void send(NodeId peer, char kind, std::string_view time);
 
+    struct Measured {
+        TimeBuckets times;
+        Moment ping_at;
+    };
+
     PeerLinks& links_;
-    std::map<NodeId, TimeBuckets> measured_;  // Exactly the admitted peers have an entry.
-    Moment ping_at_;
+    std::map<NodeId, Measured> measured_;  // Exactly the admitted peers have an entry.
 };
 
 }  // namespace raftbus
