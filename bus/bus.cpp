@@ -111,13 +111,15 @@ Status Bus::open() {
     peer_port_.set_post(worker_.post());
     for (EventSource* link : links_.sources()) worker_.add(*link, Rank::control);
     worker_.add(peer_port_, Rank::peers);
+    if (RelayLanes* const relay = shared_.config.relay()) attach_relay(relay->bus());
     worker_.add(peer_limit_.source(), Rank::control);
     worker_.add(client_port_, Rank::clients);
     for (EventSource* source : zap_.sources()) worker_.add(*source, Rank::clients);
     worker_.add(client_port_.gate().source(), Rank::clients);
     worker_.add(peer_inbox_, Rank::rest);
     for (LocalClients* local : shared_.config.local_clients) {
-        local->attach(worker_.strand(), {[this](ClientRequests requests) {
+        local->attach(worker_.strand(),
+                      {[this](ClientRequests requests) {
                            context_.send(shared_.address(ActorName::gateway), std::move(requests));
                        },
                        [this](const RepliesTaken& taken) { tell({ActorName::gateway}, taken); },
@@ -129,14 +131,25 @@ Status Bus::open() {
     return Done{};
 }
 
+void Bus::attach_relay(RelayLanes::End& lanes) {
+    lanes.attach(worker_.strand(), [this](RelayNote note, std::uint64_t number, Frames& frames) {
+        if (note == RelayNote::incoming)
+            peer_port_.take_relayed(number, frames);
+        else
+            links_.on_relay_note(note, number, frames);
+    });
+    worker_.add(lanes, Rank::peers);
+    lanes.send(RelayNote::port_opened);
+}
+
 // Each endpoint of a socket keeps the mechanism with which it was bound.
 Status Bus::bind() {
     const NodeConfig& config = shared_.config;
     const bool insecure = config.insecure_bind;
-    Status bound = peers_at_.bind(config.peer_bind, keys_.peer_secret(), insecure);
-    if (config.peer_urls)
-        for (const std::string& endpoint : config.peer_urls->more_binds)
-            if (bound) bound = peers_at_.bind(endpoint, keys_.peer_secret(), insecure);
+    Status bound = Done{};
+    for (const std::string& endpoint :
+         config.peer_urls ? config.peer_urls->binds : std::vector{config.peer_bind})
+        if (bound) bound = peers_at_.bind(endpoint, keys_.peer_secret(), insecure);
     Listener plain(client_port_.socket(), kPlainClientsRole);
     if (bound && !config.plain_client_bind.empty())
         bound = client_port_.bind(plain, config.plain_client_bind, {});
@@ -190,6 +203,7 @@ void Bus::check_keys() {
 
 void Bus::close() {
     links_.close();
+    if (RelayLanes* const relay = shared_.config.relay()) relay->bus().send(RelayNote::port_closed);
     peer_limit_.close();
     trace_limit_.close();
     peer_port_.socket().close();
@@ -235,7 +249,7 @@ void Bus::start() {
         fmt::format("node {} of cluster \"{}\" serves {}peers at {}{}", shared_.config.id.value,
                     shared_.config.cluster,
                     client_endpoint().empty() ? "" : "clients at " + listed(clients_at_) + ", ",
-                    listed(peers_at_),
+                    peer_endpoint().empty() ? "its peer URLs" : listed(peers_at_),
                     trace_endpoint().empty() ? "" : ", traces at " + listed(traces_at_)));
 }
 

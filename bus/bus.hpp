@@ -30,7 +30,7 @@ class Bus final : public ActorOf<Bus, Messages<ClientReplies, Stopped, Reconfigu
                                                KeysInForce, GatewayReport>>,
                   public LinkEvents {
 public:
-    // `worker` serves the bus. `finished` is called in its thread when the node has stopped.
+    // `worker` serves the bus. `finished` is called in its turn when the node has stopped.
     Bus(NodeShared& shared, Worker& worker, Context& context, std::function<void()> finished);
 
     // Binds the ports. To be called once, before the worker starts.
@@ -76,6 +76,7 @@ private:
     };
 
     Status bind();
+    void attach_relay(RelayLanes::End& lanes);
     void check_keys();
     void warn_of_plain_ports();
     bool has(ActorName actor) const;

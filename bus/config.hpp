@@ -94,11 +94,12 @@ struct KeyOptions {
 // How a node of `raftbus etcd` differs. Its client and trace ports are Unix sockets, and its peer
 // port tells a new member about the cluster, because that member knows only peer URLs.
 struct PeerUrlOptions {
-    std::vector<std::string> more_binds;  // The peer port listens on these endpoints too.
-    RelayLanes* relay = nullptr;          // It is null without TLS, and must outlive the node.
-    PeerDialer* dialer = nullptr;         // It must be set, and outlive the node.
-    std::string_view tls_security = {};   // With TLS on all peer URLs, STATUS reports this word.
-    std::string origin = {};              // The peer port answers kOriginQuestion with these bytes.
+    std::vector<std::string>
+        binds;                    // The peer port listens on these endpoints, instead of peer_bind.
+    RelayLanes* relay = nullptr;  // It is null without TLS, and must outlive the node.
+    PeerDialer* dialer = nullptr;        // It must be set, and outlive the node.
+    std::string_view tls_security = {};  // With TLS on all peer URLs, STATUS reports this word.
+    std::string origin = {};             // The peer port answers kOriginQuestion with these bytes.
 };
 
 struct NodeConfig {
@@ -107,7 +108,7 @@ struct NodeConfig {
     std::vector<Member> members;     // all nodes of the cluster, this one included
     bool moved = false;              // the others may not know this node's address yet
     std::vector<Member> listed;      // other addresses of members, given by an operator
-    std::string peer_bind;           // where this node listens for peers; empty: only at a relay
+    std::string peer_bind;           // where this node listens for peers
     std::string client_bind;         // and for clients; empty: nowhere
     std::string trace_bind;          // and for tracers; empty: nowhere
     bool insecure_bind = false;      // may listen beyond loopback, though without keys
@@ -122,7 +123,8 @@ struct NodeConfig {
 
     WorkerLayout layout = default_layout();
     ThreadOptions threads;
-    std::shared_ptr<StrandPool> pool;  // It runs the workers and the ports. Null: the node makes one.
+    std::shared_ptr<StrandPool>
+        pool;  // It runs the workers and the ports. Null: the node makes one.
     LinkOptions link;
     ClientPortOptions client_port;
     // At these numbers the two other ports are closed to further connections; at least 1.
@@ -141,6 +143,8 @@ struct NodeConfig {
     // Called once, from the thread that failed, after the reason is in the log. By default it ends
     // the process with status 70. If it returns, no further message leaves the node.
     std::function<void(const std::string&)> on_fatal;
+
+    RelayLanes* relay() const { return peer_urls ? peer_urls->relay : nullptr; }
 
     // As STATUS says it.
     std::string_view security() const {

@@ -150,7 +150,7 @@ private:
     Clients clients_;
     std::uint64_t last_client_ = 0;
     Moment now_, check_at_, complain_at_;  // `now_` is the start of the current turn.
-    std::shared_ptr<Strand> strand_;  // It is null before start().
+    std::shared_ptr<Strand> strand_;       // It is null before start().
 };
 
 }  // namespace raftbus::net

@@ -2,8 +2,8 @@
 // event_source: something that a worker receives from.
 #pragma once
 
-#include <cstddef>
 #include <atomic>
+#include <cstddef>
 
 namespace raftbus {
 

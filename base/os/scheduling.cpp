@@ -9,8 +9,8 @@
 #include <cstdio>
 #include <cstdlib>
 #include <memory>
-#include <utility>
 #include <string>
+#include <utility>
 
 namespace raftbus {
 namespace {

@@ -12,6 +12,9 @@ namespace raftbus {
 
 class FrameScanner {
 public:
+    // The flags in the first byte of a frame.
+    static constexpr std::uint8_t kMore = 1, kLong = 2, kCommand = 4;
+
     enum class Found {
         nothing,  // The bytes ended within a frame.
         header,   // A header is complete, and body_left() is the length of its frame.
@@ -42,10 +45,9 @@ public:
         }
     }
     std::uint64_t body_left() const { return body_left_; }
+    std::uint8_t flags() const { return flags_; }
 
 private:
-    static constexpr std::uint8_t kMore = 1, kLong = 2;
-
     std::uint8_t flags_ = 0;        // The first byte of the current frame.
     std::uint8_t length_left_ = 0;  // Bytes of the length field that have not arrived.
     bool in_body_ = false;

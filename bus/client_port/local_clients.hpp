@@ -10,11 +10,11 @@
 #include <mutex>
 #include <unordered_map>
 
+#include "base/os/strand.hpp"
 #include "base/os/wakeup.hpp"
 #include "bus/client_port/local_route.hpp"
 #include "messages/local/connections.hpp"
 #include "messages/local/watches.hpp"
-#include "base/os/strand.hpp"
 
 namespace raftbus {
 
@@ -75,7 +75,7 @@ private:
     std::vector<Request> unflushed_;  // Only the translator's thread uses these requests.
     Handlers handlers_;
 
-    std::mutex mutex_;  // It guards the remaining members.
+    std::mutex mutex_;                        // It guards the remaining members.
     std::shared_ptr<Strand> bus_, receiver_;  // Either may be null.
     std::deque<Request> requests_;
     std::vector<Reply> replies_;

@@ -12,12 +12,14 @@
 
 namespace raftbus {
 
-// A local endpoint whose connections lead to one address of one peer, until it is destroyed.
+// A way to one address of one peer, until it is destroyed.
 class PeerTunnel {
 public:
     virtual ~PeerTunnel() = default;
-    // Returns the ZeroMQ endpoint to connect to.
+    // Returns the ZeroMQ endpoint to connect to, or the empty string if the tunnel has a number.
     virtual std::string endpoint() const = 0;
+    // Returns the number of the link on the RelayLanes, or 0 if the tunnel has an endpoint.
+    virtual std::uint64_t relayed_link() const { return 0; }
     // Returns why the last connection did not reach the peer; empty if it did.
     virtual std::string trouble() const = 0;
 };
@@ -46,7 +48,8 @@ public:
     // Returns the transports to try in turn at one endpoint of the peer. The list is not empty.
     virtual std::vector<PeerTransport> transports_to(const Member& peer, const std::string& host,
                                                      std::uint16_t port) const = 0;
-    // Returns null for plain TCP, which needs no tunnel. `peer` is 0 if its id is unknown.
+    // Returns null for plain TCP, which needs no tunnel. `peer` is 0 for an inquiry, whose
+    // tunnel always has an endpoint.
     virtual Result<std::unique_ptr<PeerTunnel>> open(NodeId peer, const PeerRoute& route) = 0;
 
 protected:

@@ -16,16 +16,16 @@ constexpr int kLinkEvents = ZMQ_EVENT_CONNECT_DELAYED | ZMQ_EVENT_CONNECT_RETRIE
                             ZMQ_EVENT_CONNECTED | ZMQ_EVENT_CLOSED | ZMQ_EVENT_DISCONNECTED |
                             ZMQ_EVENT_HANDSHAKE_SUCCEEDED | ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL |
                             ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL | ZMQ_EVENT_HANDSHAKE_FAILED_AUTH;
-constexpr std::int64_t kAnswerBytesMax = 64 << 10;
-constexpr FrameLimits kAnswerLimits{.frames_max = 16, .bytes_max = kAnswerBytesMax};
+constexpr FrameLimits kAnswerLimits{.frames_max = kAnswerFramesMax, .bytes_max = kAnswerBytesMax};
 constexpr std::size_t kAnswersPerCheck = 10'000;
 
 }  // namespace
 
-PeerLink::PeerLink(zmq::context_t& context, const Member& peer, Target target, auth::ClientKey key,
-                   const LinkOptions& options, std::string preamble, LinkEvents& events,
-                   std::uint64_t number)
+PeerLink::PeerLink(zmq::context_t& context, RelayLanes* relay, const Member& peer, Target target,
+                   auth::ClientKey key, const LinkOptions& options, std::string preamble,
+                   LinkEvents& events, std::uint64_t number)
     : context_(context),
+      relay_(relay),
       peer_(peer),
       target_(std::move(target)),
       key_(std::move(key)),
@@ -46,6 +46,18 @@ PeerLink::~PeerLink() {
 }
 
 void PeerLink::open() {
+    relayed_ = target_.tunnel ? target_.tunnel->relayed_link() : 0;
+    CHECK(relayed_ == 0 || relay_ != nullptr);
+    if (relayed_)
+        relay_->bus().send(RelayNote::connect, relayed_);
+    else
+        open_socket();
+    failed_ = false;
+    in_vain_ = rejected_ = false;
+    stirred_ = true;
+}
+
+void PeerLink::open_socket() {
     socket_ = zmq::socket_t(context_, zmq::socket_type::dealer);
     socket_.set(zmq::sockopt::linger, 0);
     // Nothing is queued for a peer that is not connected: it would arrive stale.
@@ -55,7 +67,7 @@ void PeerLink::open() {
     // ends the process (libzmq issues 3937, 4767): so the queue has no limit. A program that is not
     // a peer is not sent more than check() reads.
     socket_.set(zmq::sockopt::rcvhwm, 0);
-    socket_.set(zmq::sockopt::maxmsgsize, kAnswerBytesMax);
+    socket_.set(zmq::sockopt::maxmsgsize, std::int64_t{kAnswerBytesMax});
     socket_.set(zmq::sockopt::ipv6, address().contains('['));
     socket_.set(zmq::sockopt::heartbeat_ivl, milliseconds_of(options_.heartbeat));
     socket_.set(zmq::sockopt::heartbeat_timeout, milliseconds_of(options_.heartbeat_timeout));
@@ -72,12 +84,10 @@ void PeerLink::open() {
     monitor_.connect(monitor);
     connect_with(socket_, key_);
     socket_.connect(target_.tunnel ? target_.tunnel->endpoint() : address());
-    failed_ = false;
-    in_vain_ = rejected_ = false;
-    stirred_ = true;
 }
 
 void PeerLink::close() {
+    if (relayed_) relay_->bus().send(RelayNote::disconnect, std::exchange(relayed_, 0));
     if (socket_.handle() != nullptr) zmq_socket_monitor(socket_.handle(), nullptr, 0);
     monitor_.close();
     socket_.close();
@@ -103,11 +113,17 @@ std::string PeerLink::trouble() const {
 
 SendResult PeerLink::send(Frames& message) {
     message[0] = copied_frame(preamble_);
-    return send_frames(socket_, message);
+    if (!relayed_) return send_frames(socket_, message);
+    if (!up_) {
+        message.clear();
+        return SendResult::full;
+    }
+    relay_->bus().send(RelayNote::outgoing, relayed_, message);
+    return SendResult::sent;
 }
 
 bool PeerLink::check(Moment now) {
-    hear_answers();
+    if (!relayed_) hear_answers();
     if (up_ || stirred_) last_sign_ = now;
     stirred_ = false;
     return failed_ || now - last_sign_ >= options_.rebuild_after;
@@ -121,7 +137,19 @@ void PeerLink::hear_answers() {
     }
 }
 
+// The relay reports what the monitor of a socket would.
+void PeerLink::on_relay_note(RelayNote note, Frames& frames) {
+    if (note == RelayNote::dialled) on_monitor_event(ZMQ_EVENT_CONNECTED);
+    if (note == RelayNote::up) on_monitor_event(ZMQ_EVENT_HANDSHAKE_SUCCEEDED);
+    if (note == RelayNote::garbled) on_monitor_event(ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL);
+    if (note == RelayNote::lost) on_monitor_event(ZMQ_EVENT_DISCONNECTED);
+    if (note != RelayNote::link_answer) return;
+    frames.erase(frames.begin());
+    events_.on_peer_answer(peer_.node, frames);
+}
+
 bool PeerLink::take(std::size_t bound) {
+    if (relayed_) return false;
     Frames frames;
     for (std::size_t i = 0; i < bound; ++i) {
         if (!receive_frames(monitor_, frames)) return false;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// link: the outgoing connection to one peer: a DEALER and its monitor.
+// link: the outgoing connection to one peer: a DEALER and its monitor, or a link of the relay.
 //
 // Owns: the socket's options, the state of the connection, and a new socket when libzmq has given
 // up the old one. Must not know: what it carries.
@@ -20,6 +20,7 @@
 #include "bus/config.hpp"
 #include "bus/frames.hpp"
 #include "bus/peers/dialer.hpp"
+#include "bus/peers/relay_lanes.hpp"
 
 namespace raftbus {
 
@@ -41,10 +42,11 @@ public:
         PeerTransport transport = {};
     };
 
-    // `number`: names the monitor; unique among the links of this node. Throws zmq::error_t.
-    PeerLink(zmq::context_t& context, const Member& peer, Target target, auth::ClientKey key,
-             const LinkOptions& options, std::string preamble, LinkEvents& events,
-             std::uint64_t number);
+    // `number`: names the monitor; unique among the links of this node. `relay` may be null unless
+    // a tunnel needs it. Throws zmq::error_t.
+    PeerLink(zmq::context_t& context, RelayLanes* relay, const Member& peer, Target target,
+             auth::ClientKey key, const LinkOptions& options, std::string preamble,
+             LinkEvents& events, std::uint64_t number);
     ~PeerLink() override;
 
     const Member& peer() const { return peer_; }
@@ -78,18 +80,25 @@ public:
         lose();
     }
 
+    // The link's number on the RelayLanes; 0: it has a socket of its own.
+    std::uint64_t relayed() const { return relayed_; }
+    // Takes a note of the relay about this link's connection.
+    void on_relay_note(RelayNote note, Frames& frames);
+
     // Source: the monitor.
-    int fd() const override { return monitor_.get(zmq::sockopt::fd); }
+    int fd() const override { return relayed_ ? -1 : monitor_.get(zmq::sockopt::fd); }
     bool take(std::size_t bound) override;
 
 private:
     void open();
+    void open_socket();
     void hear_answers();
     void on_monitor_event(std::uint16_t event);
     void lose();
     std::string_view connect_trouble() const;
 
     zmq::context_t& context_;
+    RelayLanes* const relay_;
     const Member peer_;
     Target target_;
     auth::ClientKey key_;
@@ -98,6 +107,7 @@ private:
     LinkEvents& events_;
     zmq::socket_t socket_;
     zmq::socket_t monitor_;
+    std::uint64_t relayed_ = 0;  // If it is not 0, neither socket exists.
     const std::uint64_t number_;
     std::uint64_t built_ = 0;  // how often; part of the monitor's name
     bool up_ = false;          // the handshake has succeeded and nothing broke since

@@ -14,11 +14,16 @@ namespace raftbus {
 // The flags and commands that advice to the operator refers to.
 enum class Terms : std::uint8_t { node, etcd };
 
+// The limits of a message from a peer, and of the answer with which a peer refuses one.
+inline constexpr std::size_t kPeerFramesMax = 8'192, kPeerMessageBytesMax = 256 << 20;
+inline constexpr std::size_t kAnswerFramesMax = 16, kAnswerBytesMax = 64 << 10;
+
 // The defaults detect a silent peer within 1.25 s, and connect again 0.1 s after the network has
 // healed.
 struct LinkOptions {
     using Milliseconds = std::chrono::milliseconds;
 
+    // A link sends ZMTP's PING at this interval, and ends if no answer comes within the timeout.
     Duration heartbeat = Milliseconds(250);
     Duration heartbeat_timeout = Milliseconds(1'000);
     Duration connect_timeout = Milliseconds(500);
@@ -39,6 +44,8 @@ struct LinkOptions {
 // The election timeout is at least two round trips. ZeroMQ's handshake takes up to five round
 // trips. Through a TLS tunnel, it also includes the handshakes of TCP and TLS, which need CPU time
 // too. A ping waits behind the entries on its link, so a busy link must not count as a silent one.
+// One ping in each election timeout suffices. A longer interval shortens the ping's timeout, so
+// that a dead link is found as soon, but that timeout stays above two election timeouts.
 inline LinkOptions link_options_for(Duration election_timeout, bool tunnelled) {
     constexpr Duration kTunnelHandshakeMin = std::chrono::seconds(5);
     LinkOptions link;
@@ -46,6 +53,9 @@ inline LinkOptions link_options_for(Duration election_timeout, bool tunnelled) {
         timeout = std::max(timeout, least);
     };
     raise(link.heartbeat_timeout, 3 * election_timeout);
+    const Duration dead_after = link.heartbeat + link.heartbeat_timeout;
+    raise(link.heartbeat, election_timeout);
+    link.heartbeat_timeout = dead_after - link.heartbeat;
     raise(link.connect_timeout, election_timeout);
     raise(link.takeover, election_timeout);
     raise(link.handshake_timeout, 3 * election_timeout);

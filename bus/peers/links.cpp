@@ -220,9 +220,9 @@ std::unique_ptr<PeerLink> PeerLinks::made(const Wanted& wanted, Moment now) {
     std::optional<PeerLink::Target> target = target_of(wanted, now);
     if (!target) return nullptr;
     try {
-        return std::make_unique<PeerLink>(shared_.zmq, member, std::move(*target), key,
-                                          shared_.config.link, preamble_for(member.node), events_,
-                                          ++links_made_);
+        return std::make_unique<PeerLink>(shared_.zmq, shared_.config.relay(), member,
+                                          std::move(*target), key, shared_.config.link,
+                                          preamble_for(member.node), events_, ++links_made_);
     } catch (const zmq::error_t& error) {
         complain(member, error.what(), now);
         return nullptr;
@@ -367,6 +367,16 @@ void PeerLinks::send(NodeId peer, Frames& message) {
     if (!sent) return;
     traffic.frames += frames;
     traffic.bytes += bytes;
+}
+
+void PeerLinks::on_relay_note(RelayNote note, std::uint64_t number, Frames& frames) {
+    for (auto& [peer, wanted] : wanted_)
+        for (PeerLink* const link : {wanted.link.get(), wanted.next.get()}) {
+            if (link == nullptr || link->relayed() != number) continue;
+            if (note != RelayNote::dropped) return link->on_relay_note(note, frames);
+            shared_.counters.peer_unsent.add();
+            ++wanted.traffic.dropped;
+        }
 }
 
 std::map<NodeId, PeerTraffic> PeerLinks::traffic() const {

@@ -33,6 +33,9 @@ public:
     // The same for a message in frames; frame 0 is reserved for the preamble.
     void send(NodeId peer, Frames& message);
 
+    // Takes a note of the relay about the link with this number, which may have ended.
+    void on_relay_note(RelayNote note, std::uint64_t number, Frames& frames);
+
     // To be called regularly, and when the resolver has answered; not while sources are being
     // visited. `watched` serves the links.
     void check(Moment now, Poller& watched);

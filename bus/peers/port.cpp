@@ -19,7 +19,7 @@ constexpr std::size_t kHeadFrame = 2;
 // Heads are short, since bodies of 1 KiB are frames of their own. Decoded, a head may take dozens
 // of times its size in memory.
 constexpr std::size_t kHeadBytesMax = 8 << 20;
-constexpr FrameLimits kLimits{.frames_max = 8192, .bytes_max = 256 << 20};
+constexpr FrameLimits kLimits{.frames_max = kPeerFramesMax, .bytes_max = kPeerMessageBytesMax};
 
 constexpr int kPeerKeepaliveIdleSeconds = 10;
 constexpr int kPeerKeepaliveIntervalSeconds = 5;
@@ -77,6 +77,7 @@ PeerPort::PeerPort(NodeShared& shared, const KnownKeys& keys, Complaints& compla
 
 bool PeerPort::take(std::size_t bound) {
     const Moment now = steady_now();
+    relayed_ = 0;
     for (std::size_t i = 0; i < bound; ++i) {
         switch (receive_frames(socket_, frames_, kLimits)) {
             case Receipt::nothing:
@@ -90,6 +91,22 @@ bool PeerPort::take(std::size_t bound) {
         }
     }
     return true;
+}
+
+void PeerPort::take_relayed(std::uint64_t connection, Frames& frames) {
+    CHECK(connection != 0);
+    relayed_ = connection;
+    frames_.swap(frames);
+    take_message(steady_now());
+}
+
+// Answers the message that is being handled. `answer` has no routing id.
+void PeerPort::send_answer(Frames answer) {
+    if (relayed_)
+        return shared_.config.relay()->bus().send(RelayNote::port_answer, relayed_, answer);
+    answer.insert(answer.begin(), std::move(frames_[0]));
+    send_frames(socket_, answer);
+    set_ready(true);
 }
 
 void PeerPort::take_message(Moment now) {
@@ -159,10 +176,8 @@ void PeerPort::refuse(RefusalCause cause, const Preamble& preamble, Moment now) 
                               .spoken = admission_.spoken(),
                               .formed = admission_.formed()};
     Frames answer;
-    answer.push_back(std::move(frames_[0]));
     answer.push_back(copied_frame(encode_refusal(refusal)));
-    send_frames(socket_, answer);
-    set_ready(true);
+    send_answer(std::move(answer));
 }
 
 // An empty frame and a body at the end make it a client's request. Without an answer here, that
@@ -179,10 +194,9 @@ bool PeerPort::answer_client() {
             .message = fmt::format("this is the peer port of node {}; clients must connect to {}",
                                    shared_.config.id.value, shared_.config.client_bind)});
     Frames answer;
-    for (std::size_t i = 0; i <= end; ++i) answer.push_back(std::move(frames_[i]));
+    for (std::size_t i = 1; i <= end; ++i) answer.push_back(std::move(frames_[i]));
     answer.push_back(copied_frame(body));
-    send_frames(socket_, answer);
-    set_ready(true);
+    send_answer(std::move(answer));
     return true;
 }
 
@@ -191,15 +205,13 @@ bool PeerPort::answer_starting_member() {
     const std::string_view question = view_of(frames_[1]);
     if (question != kMembersQuestion && question != kOriginQuestion) return false;
     Frames answer;
-    answer.push_back(std::move(frames_[0]));
     if (question == kOriginQuestion) {
         answer.push_back(copied_frame(shared_.config.peer_urls->origin));
     } else {
         answer.push_back(copied_frame(shared_.config.cluster));
         answer.push_back(copied_frame(encode_configuration(admission_.configuration())));
     }
-    send_frames(socket_, answer);
-    set_ready(true);
+    send_answer(std::move(answer));
     return true;
 }
 

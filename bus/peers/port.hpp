@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// port: receives the messages of all peers, on one ROUTER socket.
+// port: receives the messages of all peers, on one ROUTER socket and from the relay.
 //
 // Owns: the checks between the network and the actors. What passes them is a message from an
 // admitted peer to an actor of this node, of a type that is accepted from peers. Everything else is
@@ -46,8 +46,11 @@ public:
 
     int fd() const override { return socket_.get(zmq::sockopt::fd); }
     bool take(std::size_t bound) override;
+    // Takes a message that has arrived on the relay's connection with this number.
+    void take_relayed(std::uint64_t connection, Frames& frames);
 
 private:
+    void send_answer(Frames answer);
     void take_message(Moment now);
     void take_admitted(const Preamble& preamble, Moment now);
     void refuse(RefusalCause cause, const Preamble& preamble, Moment now);
@@ -64,7 +67,8 @@ private:
     PeerAdmission admission_;
     zmq::socket_t socket_;
     Router* post_ = nullptr;
-    Frames frames_;
+    Frames frames_;                  // The message that is being handled.
+    std::uint64_t relayed_ = 0;      // Its connection at the relay; 0: it came from the socket.
     std::map<NodeId, Heard> heard_;  // only of admitted peers
 };
 

@@ -16,8 +16,8 @@ namespace {
 // Only a thread that stays with its worker can be pinned for it, or poll for it.
 std::shared_ptr<Strand> strand_for(const WorkerSpec& spec, std::size_t index,
                                    const NodeConfig& config) {
-    const bool keeps_thread = spec.keeps_thread || !config.threads.cpus.empty() ||
-                              config.threads.spin > Duration::zero();
+    const bool keeps_thread =
+        spec.keeps_thread || !config.threads.cpus.empty() || config.threads.spin > Duration::zero();
     const auto pool =
         keeps_thread ? std::make_shared<StrandPool>("raftbus-" + spec.name) : config.pool;
     return pool->add(index == 0 ? Strand::Kind::actors : Strand::Kind::blocking);

@@ -13,11 +13,11 @@
 #include <atomic>
 #include <memory>
 
+#include "base/os/strand.hpp"
 #include "base/os/wakeup.hpp"
 #include "bus/workers/poller.hpp"
 #include "bus/workers/system_context.hpp"
 #include "bus/workers/turn_gauge.hpp"
-#include "base/os/strand.hpp"
 
 namespace raftbus {
 

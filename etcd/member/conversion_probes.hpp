@@ -9,8 +9,8 @@
 #include <optional>
 
 #include "base/net/server.hpp"
-#include "etcd/member/member_settings.hpp"
 #include "base/os/wakeup.hpp"
+#include "etcd/member/member_settings.hpp"
 
 namespace raftbus::etcd::member {
 

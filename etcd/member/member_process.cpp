@@ -74,6 +74,14 @@ std::string bind_text(const etcd::Url& url) {
     return url.address.port == 0 ? fmt::format("tcp://{}:*", url.address.host) : url.address.text();
 }
 
+// Returns the endpoints of the peer URLs without TLS, on which ZeroMQ listens itself.
+std::vector<std::string> plain_binds(const EtcdMemberSettings& member) {
+    std::vector<std::string> binds;
+    for (const etcd::Url& url : member.peer_listeners)
+        if (!url.tls) binds.push_back(bind_text(url));
+    return binds;
+}
+
 // Returns the security mode of a member whose peer URLs all have TLS.
 std::string_view tls_security_of(const EtcdMemberSettings& member) {
     const bool is_local = std::ranges::all_of(
@@ -128,10 +136,9 @@ void EtcdMemberProcess::open_peer_listeners() {
 }
 
 PeerAccess EtcdMemberProcess::peer_access(const node::NodeSettings& settings) const {
-    NodeConfig config;
-    configure(config);
-    PeerAccess access{{config.peer_bind}, *dialer_, settings.raft.election_timeout_min};
-    std::ranges::copy(config.peer_urls->more_binds, std::back_inserter(access.binds));
+    PeerAccess access{plain_binds(member_), *dialer_, settings.raft.election_timeout_min};
+    if (access.binds.size() < member_.peer_listeners.size())
+        access.binds.push_back("ipc://" + sockets_.path_of(TlsTunnels::kPeerSocket));
     return access;
 }
 
@@ -219,16 +226,13 @@ NodeId EtcdMemberProcess::prepare_identity(const node::NodeSettings& settings) c
 
 void EtcdMemberProcess::configure(NodeConfig& config) const {
     config.link = member_.link;
-    config.peer_urls = PeerUrlOptions{.dialer = dialer_.get(), .origin = origin_};
-    if (member_.peer_schemes().tls_only) config.peer_urls->tls_security = tls_security_of(member_);
-    std::vector<std::string>& binds = config.peer_urls->more_binds;
-    for (const etcd::Url& url : member_.peer_listeners)
-        if (!url.tls) binds.push_back(bind_text(url));
-    if (binds.size() < member_.peer_listeners.size())
-        binds.push_back("ipc://" + sockets_.path_of(TlsTunnels::kPeerSocket));
+    const std::vector<std::string> binds = plain_binds(member_);
     config.insecure_bind = !std::ranges::all_of(binds, is_loopback);
-    config.peer_bind = binds.front();
-    binds.erase(binds.begin());
+    config.peer_urls = PeerUrlOptions{.binds = binds, .dialer = dialer_.get(), .origin = origin_};
+    if (member_.peer_schemes().tls_only) config.peer_urls->tls_security = tls_security_of(member_);
+    if (!tunnels_) return;
+    config.peer_urls->relay = &tunnels_->lanes();
+    config.pool = tunnels_->pool();
 }
 
 node::NodeHooks EtcdMemberProcess::hooks(const std::string& data) const {

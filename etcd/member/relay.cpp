@@ -25,17 +25,18 @@ Relay::Relay(RelayOptions options)
       server_tls_(options_.server, net::TlsRole::relay_server),
       client_tls_(options_.client, net::TlsRole::relay_client),
       epoll_(::epoll_create1(EPOLL_CLOEXEC)),
-      sockets_(*this, {.thread_name = "raftbus-relay",
-                       .tls = &server_tls_,
+      bridge_(options_.link, [this](std::uint64_t connection) { with_output_.insert(connection); }),
+      sockets_(*this, {.tls = &server_tls_,
                        .client_tls = &client_tls_,
                        .hands_over = true,
                        .connections_max = options_.connections_max,
                        .at_limit = net::ServerOptions::AtLimit::evict_oldest,
-                       .stall_max = options_.handshake_timeout,
+                       .stall_max = options_.link.handshake_timeout,
                        .advice_on_sources = options_.advice_on_hosts}) {
     CHECK(options_.services.empty() || !options_.server.authority.empty());
     CHECK(options_.connections_max > 0);
-    CHECK(options_.connect_timeout > Duration() && options_.handshake_timeout > Duration());
+    CHECK(options_.link.connect_timeout > Duration() &&
+          options_.link.handshake_timeout > Duration());
 }
 
 Relay::~Relay() {
@@ -44,13 +45,15 @@ Relay::~Relay() {
     if (epoll_ >= 0) ::close(epoll_);
 }
 
-Status Relay::start() {
+Status Relay::start(StrandPool& pool) {
     for (net::TlsContext* const tls : {&server_tls_, &client_tls_}) {
         if (const Result<bool> loaded = tls->reload(); !loaded) return loaded.error();
         if (const std::string fault = tls->fault_of_purpose(); !fault.empty())
             options_.on_complaint(fault);
     }
-    sockets_.start();
+    const std::shared_ptr<Strand> strand = pool.add(Strand::Kind::peers);
+    bridge_.attach(strand);
+    sockets_.start(strand);
     return Done{};
 }
 
@@ -63,14 +66,14 @@ bool Relay::poll(int operation, int socket, Source source, std::uint64_t number,
 // ---- entrances
 
 Result<Relay::EntranceId> Relay::open_entrance(const std::string& path, Route route) {
-    const Result<int> socket = net::listen_unix(path);
+    const Result<int> socket = path.empty() ? -1 : net::listen_unix(path);
     if (!socket) return Error{"cannot create the socket " + path + ": " + socket.error().message};
     std::unique_lock lock(mutex_);
     const EntranceId id = ++last_entrance_;
     hosts_.insert(route.host);
     entrances_[id] = {*socket, path, std::move(route)};
     lock.unlock();
-    if (poll(EPOLL_CTL_ADD, *socket, Source::entrance, id, EPOLLIN)) return id;
+    if (path.empty() || poll(EPOLL_CTL_ADD, *socket, Source::entrance, id, EPOLLIN)) return id;
     const Error error{"cannot poll the socket " + path + ": " + std::strerror(errno)};
     close_entrance(id);
     return error;
@@ -83,10 +86,11 @@ void Relay::redirect(EntranceId id, Route route) {
 
 void Relay::close_entrance(EntranceId id) {
     const std::scoped_lock lock(mutex_);
-    const Entrance& entrance = entrances_.at(id);
-    ::epoll_ctl(epoll_, EPOLL_CTL_DEL, entrance.socket, nullptr);
-    ::close(entrance.socket);
-    ::unlink(entrance.path.c_str());
+    if (const Entrance& entrance = entrances_.at(id); entrance.socket >= 0) {
+        ::epoll_ctl(epoll_, EPOLL_CTL_DEL, entrance.socket, nullptr);
+        ::close(entrance.socket);
+        ::unlink(entrance.path.c_str());
+    }
     entrances_.erase(id);
 }
 
@@ -101,16 +105,25 @@ void Relay::note_trouble(EntranceId id, std::string trouble) {
         entrance->second.trouble = std::move(trouble);
 }
 
-// ---- the relay's thread
+// ---- the relay's strand
 
 std::optional<Moment> Relay::next_due() const {
-    return backlog_.empty() ? std::nullopt : std::optional(now_);
+    return backlog_.empty() ? bridge_.next_due() : now_;
 }
 
 void Relay::begin_turn(Moment now) {
     now_ = now;
+    bridge_.begin_turn(now);
     for (const std::uint64_t number : std::exchange(backlog_, {}))
         advance(number, Splice::Side::secure, EPOLLIN);
+}
+
+void Relay::end_turn(Moment) {
+    bridge_.advance();
+    for (const std::uint64_t number : std::exchange(with_output_, {}))
+        advance(number, Splice::Side::local, EPOLLIN);
+    for (const EntranceId link : bridge_.links_to_dial())
+        connect(link, bridge_.dial(link, ++last_connection_));
 }
 
 void Relay::on_woken() {
@@ -133,22 +146,30 @@ void Relay::take_outgoing(EntranceId id) {
     const auto entrance = entrances_.find(id);
     if (entrance == entrances_.end()) return;
     const int local = sockets_.accept_from(entrance->second.socket);
-    const Route route = entrance->second.route;
     lock.unlock();
     // The entrance stays readable. The pause is short, because open connections wait too.
     if (local < 0) return std::this_thread::sleep_for(std::chrono::milliseconds(1));
+    ++last_connection_;
+    connect(id, make_socket_end(local));
+}
+
+// Begins the connection whose number is last_connection_. The entrance may have been closed.
+void Relay::connect(EntranceId id, std::unique_ptr<LocalEnd> local) {
+    std::unique_lock lock(mutex_);
+    const auto entrance = entrances_.find(id);
+    if (entrance == entrances_.end()) return;
+    const Route route = entrance->second.route;
+    lock.unlock();
     const Result<int> socket = connections_.size() < options_.connections_max
                                    ? net::connect_to(route.address)
                                    : Error{"this node has too many TLS connections to peers"};
-    if (!socket) {
-        ::close(local);
-        return note_trouble(id, socket.error().message);
-    }
+    if (!socket) return note_trouble(id, socket.error().message);
     net::tune_connection(*socket, kRelayIdle, kRelayProbeEvery);
     auto stream = std::make_unique<net::Stream>(*socket, client_tls_.get());
     stream->act_as_client(route.host, route.service);
-    auto splice = std::make_unique<Splice>(std::move(stream), local, /*connecting=*/true);
-    watch(connections_.emplace(++last_connection_, Carried{std::move(splice), id, now_}).first);
+    auto splice =
+        std::make_unique<Splice>(std::move(stream), std::move(local), /*connecting=*/true);
+    watch(connections_.emplace(last_connection_, Carried{std::move(splice), id, now_}).first);
 }
 
 void Relay::advance(std::uint64_t number, Splice::Side side, std::uint32_t events) {
@@ -175,11 +196,17 @@ void Relay::take_over(std::unique_ptr<net::Stream> stream) {
         return refuse("its certificate is not valid for the host of another member");
     if (connections_.size() >= options_.connections_max)
         return refuse(std::to_string(options_.connections_max) + " connections are open");
-    const Result<int> local = net::connect_unix(wants_service ? service->second : options_.target);
-    if (!local) return;  // The target does not exist while the node starts or stops.
+    ++last_connection_;
+    std::unique_ptr<LocalEnd> local = wants_service ? nullptr : bridge_.accept(last_connection_);
+    if (!local) {
+        const auto socket = net::connect_unix(wants_service ? service->second : options_.target);
+        if (!socket) return;  // The target does not exist while the node starts or stops.
+        local = make_socket_end(*socket);
+    }
     net::tune_connection(stream->socket(), kRelayIdle, kRelayProbeEvery);
-    auto splice = std::make_unique<Splice>(std::move(stream), *local, /*connecting=*/false);
-    backlog_.insert(++last_connection_);  // Data may have arrived with the end of the handshake.
+    auto splice =
+        std::make_unique<Splice>(std::move(stream), std::move(local), /*connecting=*/false);
+    backlog_.insert(last_connection_);  // Data may have arrived with the end of the handshake.
     watch(connections_.emplace(last_connection_, Carried{std::move(splice), 0, now_}).first);
 }
 
@@ -201,7 +228,7 @@ void Relay::watch(Connections::iterator connection) {
         const int socket = carried.splice->socket(side);
         const std::uint32_t awaited = carried.splice->awaited(side);
         std::optional<std::uint32_t>& events = carried.events[static_cast<std::size_t>(side)];
-        if (events == awaited) continue;
+        if (socket < 0 || events == awaited) continue;
         if (!poll(events ? EPOLL_CTL_MOD : EPOLL_CTL_ADD, socket,
                   side == Splice::Side::secure ? Source::secure : Source::local, connection->first,
                   awaited))
@@ -215,7 +242,8 @@ void Relay::close(Connections::iterator connection) {
     const EntranceId entrance = connection->second.entrance;
     if (entrance != 0 && !splice.has_received()) note_trouble(entrance, splice.failure());
     for (const Splice::Side side : {Splice::Side::secure, Splice::Side::local})
-        ::epoll_ctl(epoll_, EPOLL_CTL_DEL, splice.socket(side), nullptr);
+        if (splice.socket(side) >= 0)
+            ::epoll_ctl(epoll_, EPOLL_CTL_DEL, splice.socket(side), nullptr);
     connections_.erase(connection);
 }
 
@@ -223,8 +251,8 @@ void Relay::on_check() {
     for (auto next = connections_.begin(); next != connections_.end();) {
         const auto connection = next++;
         const Carried& carried = connection->second;
-        const Duration timeout =
-            carried.splice->connecting() ? options_.connect_timeout : options_.handshake_timeout;
+        const Duration timeout = carried.splice->connecting() ? options_.link.connect_timeout
+                                                              : options_.link.handshake_timeout;
         if (!carried.splice->established() && now_ - carried.begun >= timeout) close(connection);
     }
 }

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MPL-2.0
-// relay: carries connections between Unix sockets of different machines over TLS, for programs
-// that have no TLS of their own.
+// relay: carries connections between machines over TLS, which ZeroMQ lacks. The node's connections
+// to its peers end at the PeerBridge, and all others at Unix sockets.
 //
-// Owns: the carried connections, and the Unix sockets that lead to other machines. A net::Server
-// admits the incoming connections, and lends its thread. Must not know: the carried protocol.
+// Owns: the carried connections, and the entrances that lead to other machines. A net::Server
+// admits the incoming connections, and lends its strand. Must not know: the carried protocol.
 #pragma once
 
 #include <functional>
@@ -13,7 +13,7 @@
 
 #include "base/net/server.hpp"
 #include "base/types.hpp"
-#include "etcd/member/splice.hpp"
+#include "etcd/member/peer_bridge.hpp"
 
 namespace raftbus::etcd::member {
 
@@ -22,7 +22,8 @@ struct RelayOptions {
     // An incoming connection must pass the SourceCheck.
     bool checks_hosts = false;
     std::string advice_on_hosts = {};  // The next step for an operator after such a failure.
-    // An incoming connection leads to this Unix socket, unless it asks for a service.
+    // While no node runs, an incoming connection leads to this Unix socket, unless it asks for a
+    // service.
     std::string target;
     // The Unix sockets of the services, by their names in ALPN. A service admits only a certificate
     // that is valid for the host of an entrance, because the authority may also sign other ones.
@@ -31,10 +32,9 @@ struct RelayOptions {
     // This limit applies to the established connections, and separately to the incoming handshakes.
     // A further connection is refused, whereas a further handshake replaces the oldest one.
     std::size_t connections_max = 0;
-    // An outgoing connection must be accepted within the first time. The TLS handshake of any
-    // connection must be complete within the second time. Both times count from its beginning.
-    Duration connect_timeout{}, handshake_timeout{};
-    // The relay's thread calls these functions; the second one at most once in ten seconds.
+    // The timeouts for connecting and for the handshake count from the beginning of a connection.
+    LinkOptions link;
+    // The relay's strand calls these functions; the second one at most once in ten seconds.
     std::function<void(const Result<bool>& reloaded)> on_reload;
     std::function<void(const std::string& text)> on_complaint;
 };
@@ -57,11 +57,13 @@ public:
     Status listen(const net::SocketAddress& address) {
         return sockets_.listen(address, net::TlsUse::required, options_.checks_hosts);
     }
-    Status start();
+    Status start(StrandPool& pool);
+    RelayLanes& lanes() { return bridge_.lanes(); }
     const net::TlsContext& tls() const { return server_tls_; }
 
-    // ---- entrances: Unix sockets that lead to another machine. Any thread may call these methods.
+    // ---- entrances: ways to another machine. Any thread may call these methods.
 
+    // Opens a Unix socket. If `path` is empty, the result is the number of a link on the lanes.
     Result<EntranceId> open_entrance(const std::string& path, Route route);
     // These two methods do not affect the connections that are open.
     void redirect(EntranceId id, Route route);
@@ -71,7 +73,7 @@ public:
 
 private:
     struct Entrance {
-        int socket = -1;
+        int socket = -1;  // The entrance of a link has none.
         std::string path;
         Route route;
         std::string trouble = {};
@@ -92,12 +94,14 @@ private:
     int wake_descriptor() const override { return epoll_; }
     void on_woken() override;
     void begin_turn(Moment now) override;
+    void end_turn(Moment now) override;
     void on_check() override;
     std::optional<Moment> next_due() const override;
     void on_complaint(const std::string& text) override { options_.on_complaint(text); }
     void on_reload(const Result<bool>& reloaded) override { options_.on_reload(reloaded); }
 
     void take_outgoing(EntranceId id);
+    void connect(EntranceId id, std::unique_ptr<LocalEnd> local);
     void advance(std::uint64_t number, Splice::Side side, std::uint32_t events);
     bool is_of_known_host(const net::Stream& stream);
     void watch(Connections::iterator connection);
@@ -110,9 +114,11 @@ private:
     net::TlsContext server_tls_, client_tls_;
     const int epoll_;  // It polls the entrances and the carried connections.
 
-    // Only the relay's thread uses these members.
+    // Only the relay's strand uses these members.
+    PeerBridge bridge_;
     Connections connections_;
-    std::set<std::uint64_t> backlog_;  // These connections continue without an event.
+    std::set<std::uint64_t> backlog_;      // These connections continue without an event.
+    std::set<std::uint64_t> with_output_;  // The bridge has something for these connections.
     std::uint64_t last_connection_ = 0;
     Moment now_;
 

@@ -6,35 +6,29 @@
 #include "base/net/sockets.hpp"
 
 namespace raftbus::etcd::member {
+namespace {
 
-bool Splice::advance(Side side, std::uint32_t events) {
-    const bool broken = (events & (EPOLLERR | EPOLLHUP)) != 0;
-    if (!established()) return side == Side::secure ? establish() : !broken;
-    const bool writable = (events & EPOLLOUT) != 0;
-    // A socket that is not read would report its end again in every turn.
-    if (broken && !(side == Side::secure ? inbound_ : outbound_).empty()) return false;
-    if ((side == Side::local || writable) && !pump(local_, outbound_, *secure_)) return false;
-    if ((side == Side::secure || writable) && !pump(*secure_, inbound_, local_)) return false;
-    has_backlog_ = inbound_.empty() && !inbound_.drained;
-    return true;
-}
+class SocketEnd final : public LocalEnd {
+public:
+    explicit SocketEnd(int socket) : stream_(socket, nullptr) {}
 
-bool Splice::establish() {
-    if (phase_ == Phase::connecting) {
-        connect_error_ = net::connect_error(secure_->socket());
-        if (!connect_error_.empty()) return false;
-        phase_ = Phase::shaking_hands;
-    }
-    const std::ptrdiff_t result = secure_->shake_hands();
-    if (result <= 0) return result == 0;
-    phase_ = Phase::established;
-    has_backlog_ = true;  // Data may have arrived together with the end of the handshake.
-    return true;
+    std::ptrdiff_t receive(std::span<char> buffer) override { return stream_.receive(buffer); }
+    std::ptrdiff_t send(std::string_view bytes) override { return stream_.send(bytes); }
+    int socket() const override { return stream_.socket(); }
+
+private:
+    net::Stream stream_;
+};
+
+}  // namespace
+
+std::unique_ptr<LocalEnd> make_socket_end(int socket) {
+    return std::make_unique<SocketEnd>(socket);
 }
 
 // Reads until the source has nothing more. To learn that from a read that fails would cost one more
 // system call for each message.
-void Splice::fill(net::Stream& source, Buffer& buffer) {
+void Splice::fill(auto& source, Buffer& buffer) {
     if (!buffer.bytes)
         buffer.bytes = std::make_unique_for_overwrite<char[]>(net::Stream::kBufferBytes);
     buffer.begin = buffer.end = 0;
@@ -50,7 +44,7 @@ void Splice::fill(net::Stream& source, Buffer& buffer) {
     }
 }
 
-bool Splice::pump(net::Stream& source, Buffer& buffer, net::Stream& destination) {
+bool Splice::pump(auto& source, Buffer& buffer, auto& destination) {
     constexpr int kBuffersPerTurn = 4;
     for (int turn = 0; turn < kBuffersPerTurn; ++turn) {
         const bool fills = buffer.empty();
@@ -64,6 +58,34 @@ bool Splice::pump(net::Stream& source, Buffer& buffer, net::Stream& destination)
         if (buffer.ended) return false;
         if (fills && buffer.drained) break;
     }
+    return true;
+}
+
+bool Splice::advance(Side side, std::uint32_t events) {
+    const bool broken = (events & (EPOLLERR | EPOLLHUP)) != 0;
+    if (!established())
+        return !local_->abandoned() && (side == Side::secure ? establish() : !broken);
+    const bool writable = (events & EPOLLOUT) != 0;
+    // A socket that is not read would report its end again in every turn.
+    if (broken && !(side == Side::secure ? inbound_ : outbound_).empty()) return false;
+    if ((side == Side::secure || writable) && !pump(*secure_, inbound_, *local_)) return false;
+    const bool has_output = side == Side::local || writable || local_->has_read_ahead();
+    if (has_output && !pump(*local_, outbound_, *secure_)) return false;
+    has_backlog_ =
+        (inbound_.empty() && !inbound_.drained) || (outbound_.empty() && local_->has_read_ahead());
+    return !local_->abandoned();
+}
+
+bool Splice::establish() {
+    if (phase_ == Phase::connecting) {
+        connect_error_ = net::connect_error(secure_->socket());
+        if (!connect_error_.empty()) return false;
+        phase_ = Phase::shaking_hands;
+    }
+    const std::ptrdiff_t result = secure_->shake_hands();
+    if (result <= 0) return result == 0;
+    phase_ = Phase::established;
+    has_backlog_ = true;  // Data may have arrived together with the end of the handshake.
     return true;
 }
 

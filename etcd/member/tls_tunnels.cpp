@@ -31,8 +31,7 @@ RelayOptions relay_options(const EtcdMemberSettings& settings, const SocketDirec
                          .checks_hosts = tls.checks_hosts,
                          .target = sockets.path_of(TlsTunnels::kPeerSocket),
                          .connections_max = relayed_connections_max(),
-                         .connect_timeout = settings.link.connect_timeout,
-                         .handshake_timeout = settings.link.handshake_timeout};
+                         .link = settings.link};
     options.advice_on_hosts =
         "if that is a member, add the address to its certificate, or set "
         "--peer-skip-client-san-verification on all members";
@@ -62,14 +61,15 @@ public:
         owner_.release(peer_);
     }
 
-    std::string endpoint() const override { return "ipc://" + path_; }
+    std::string endpoint() const override { return path_.empty() ? "" : "ipc://" + path_; }
+    std::uint64_t relayed_link() const override { return path_.empty() ? entrance_ : 0; }
     std::string trouble() const override { return owner_.relay_.trouble_at(entrance_); }
 
 private:
     TlsTunnels& owner_;
     const NodeId peer_;
     const Relay::EntranceId entrance_;
-    const std::string path_;
+    const std::string path_;  // It is empty for a link of the node.
 };
 
 TlsTunnels::TlsTunnels(const EtcdMemberSettings& settings, const SocketDirectory& sockets,
@@ -86,10 +86,10 @@ TlsTunnels::TlsTunnels(const EtcdMemberSettings& settings, const SocketDirectory
                 "choose another address with --listen-peer-urls");
         log.info("serving peers on {}", url.text());
     }
-    or_refuse(relay_.start());
+    or_refuse(relay_.start(*pool_));
 }
 
-// An established connection has two sockets, and a handshake has one.
+// An established connection has up to two sockets, and a handshake has one.
 std::uint64_t TlsTunnels::files_max() {
     return 3 * relayed_connections_max();
 }
@@ -99,7 +99,7 @@ Result<std::unique_ptr<PeerTunnel>> TlsTunnels::open(NodeId peer, const PeerRout
         {to_peer.address, to_peer.transport.unix_socket ? to_peer.socket_name() : ""},
         to_peer.host};
     const std::scoped_lock lock(mutex_);
-    const std::string path = sockets_.path_of(fmt::format("link-{}", ++last_tunnel_));
+    const std::string path = peer ? "" : sockets_.path_of(fmt::format("link-{}", ++last_tunnel_));
     const auto entrance = relay_.open_entrance(path, route);
     if (!entrance) return entrance.error();
     ++tools_[peer].tunnels;

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// tls_tunnels: TLS on the peer URLs. A relay carries the links between the nodes' ZeroMQ sockets,
-// which listen for it in the socket directory.
+// tls_tunnels: TLS on the peer URLs. A relay carries the links between the nodes.
 //
 // While a peer has a tunnel, the socket directory also has that peer's client and trace sockets, so
 // that the tools see the whole cluster from any member. These sockets need no password, so they
@@ -20,7 +19,7 @@ namespace raftbus::etcd::member {
 
 class TlsTunnels {
 public:
-    // The name of the socket that the node's peer port must listen on.
+    // The name of the socket at which a member answers its peers until its node runs.
     static constexpr std::string_view kPeerSocket = "peers";
 
     // Loads the certificates, and listens on the peer URLs with TLS. The last two arguments must
@@ -28,9 +27,12 @@ public:
     TlsTunnels(const EtcdMemberSettings& settings, const SocketDirectory& sockets,
                spdlog::logger& log);
 
-    // A tunnel to node 0 has no sockets for the tools.
+    // A tunnel to node 0 has a Unix socket, and none for the tools.
     Result<std::unique_ptr<PeerTunnel>> open(NodeId peer, const PeerRoute& to_peer);
     const net::TlsContext& tls() const { return relay_.tls(); }
+    // The node needs the relay's lanes, and should share its threads.
+    RelayLanes& lanes() { return relay_.lanes(); }
+    const std::shared_ptr<StrandPool>& pool() const { return pool_; }
     // Returns the maximum number of files that the relay opens, besides those of the members.
     static std::uint64_t files_max();
 
@@ -47,6 +49,7 @@ private:
 
     const SocketDirectory& sockets_;
     const bool serves_tools_;
+    const std::shared_ptr<StrandPool> pool_ = std::make_shared<StrandPool>();
     Relay relay_;
     std::mutex mutex_;  // It guards the remaining members.
     std::map<NodeId, ToolEntrances> tools_;
