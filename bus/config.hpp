@@ -23,16 +23,20 @@ using namespace std::chrono_literals;
 
 class LocalClients;
 class PeerDialer;
+class RelayLanes;
+class StrandPool;
 
-// A thread and the actors that it serves, the most urgent first by ActorName's order.
+// A strand and the actors that it serves, the most urgent first by ActorName's order.
 struct WorkerSpec {
     std::string name;
     std::vector<ActorName> actors;
+    bool keeps_thread = false;  // All its turns run on one thread, which does nothing else.
 };
-// The first worker owns all network sockets. An actor that no worker serves does not exist.
+// The first worker owns all network sockets, and only the others may block. An actor that no worker
+// serves does not exist.
 using WorkerLayout = std::vector<WorkerSpec>;
 
-// Storage waits for the disk, so it has a thread of its own. All others share one: on few cores, a
+// Storage waits for the disk, so it has a worker of its own. All others share one: on few cores, a
 // hand-over between threads costs more than the work.
 inline WorkerLayout default_layout() {
     return {{"main",
@@ -41,11 +45,12 @@ inline WorkerLayout default_layout() {
             {"storage", {ActorName::storage}}};
 }
 
-// A user's machine may take any time, and must not delay heartbeats.
+// A user's machine may take any time, and must not delay heartbeats. It may also depend on its
+// thread.
 inline WorkerLayout layout_for_machine() {
     return {{"main", {ActorName::election, ActorName::replicator, ActorName::gateway}},
             {"storage", {ActorName::storage}},
-            {"machine", {ActorName::state_machine}}};
+            {"machine", {ActorName::state_machine}, /*keeps_thread=*/true}};
 }
 
 struct ClientPortOptions {
@@ -89,10 +94,12 @@ struct KeyOptions {
 // How a node of `raftbus etcd` differs. Its client and trace ports are Unix sockets, and its peer
 // port tells a new member about the cluster, because that member knows only peer URLs.
 struct PeerUrlOptions {
-    std::vector<std::string> more_binds;  // The peer port listens on these endpoints too.
-    PeerDialer* dialer = nullptr;         // It must be set, and outlive the node.
-    std::string_view tls_security = {};   // With TLS on all peer URLs, STATUS reports this word.
-    std::string origin = {};              // The peer port answers kOriginQuestion with these bytes.
+    std::vector<std::string>
+        binds;                    // The peer port listens on these endpoints, instead of peer_bind.
+    RelayLanes* relay = nullptr;  // It is null without TLS, and must outlive the node.
+    PeerDialer* dialer = nullptr;        // It must be set, and outlive the node.
+    std::string_view tls_security = {};  // With TLS on all peer URLs, STATUS reports this word.
+    std::string origin = {};             // The peer port answers kOriginQuestion with these bytes.
 };
 
 struct NodeConfig {
@@ -116,6 +123,8 @@ struct NodeConfig {
 
     WorkerLayout layout = default_layout();
     ThreadOptions threads;
+    std::shared_ptr<StrandPool>
+        pool;  // It runs the workers and the ports. Null: the node makes one.
     LinkOptions link;
     ClientPortOptions client_port;
     // At these numbers the two other ports are closed to further connections; at least 1.
@@ -134,6 +143,8 @@ struct NodeConfig {
     // Called once, from the thread that failed, after the reason is in the log. By default it ends
     // the process with status 70. If it returns, no further message leaves the node.
     std::function<void(const std::string&)> on_fatal;
+
+    RelayLanes* relay() const { return peer_urls ? peer_urls->relay : nullptr; }
 
     // As STATUS says it.
     std::string_view security() const {

@@ -9,6 +9,7 @@
 #include <optional>
 
 #include "base/net/server.hpp"
+#include "base/os/wakeup.hpp"
 #include "etcd/member/member_settings.hpp"
 
 namespace raftbus::etcd::member {
