@@ -7,7 +7,8 @@
 namespace raftbus {
 namespace {
 
-constexpr Duration kBetweenRenewals = 10ms;
+// An entry that is slow or lost delays the next one for at most this long.
+constexpr Duration kOverdueAfter = 10ms;
 constexpr std::size_t kRenewedTogether = 4'096;  // leases, unless one request has more
 
 }  // namespace
@@ -35,9 +36,10 @@ bool GatewayRenewals::covered(const std::vector<std::uint64_t>& leases) const {
 
 void GatewayRenewals::send_waiting() {
     for (const auto& [entry, outcome] : std::exchange(decided_, {})) answer(entry, outcome);
+    if (!sent_.contains(newest_)) pause_.stop();
     if (gathering_.empty() || pause_.running()) return;
     for (auto& [caller, entry] : std::exchange(gathering_, {})) send(std::move(entry));
-    pause_.start(kBetweenRenewals);
+    pause_.start(kOverdueAfter);
 }
 
 void GatewayRenewals::send(Entry entry) {
@@ -51,6 +53,7 @@ void GatewayRenewals::send(Entry entry) {
     command.author = parts_.author(entry.caller);
     parts_.writes.add(key, command);
     sent_.emplace(key, std::move(entry));
+    newest_ = key;
 }
 
 void GatewayRenewals::on_outcome(RequestKey entry, Outcome outcome) {

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: MPL-2.0
 // renewals: RENEW, without an entry of the log for each.
 //
-// Renewals are gathered, and one entry carries those of many requests. That entry lets each lease
-// live a little longer than its time (renewal_slack). A renewal that arrives within half of that
-// slack is covered already: it only has to read that the lease was not revoked. Nothing is promised
-// that is not in the log, so a change of leader neither ends a lease early nor prolongs it.
+// A renewal is proposed at once, unless the previous entry of renewals is under way. Then renewals
+// are gathered until that entry ends or is overdue, and one entry carries them all.
+//
+// An entry lets each lease live a little longer than its time (renewal_slack). A renewal that
+// arrives within half of that slack is covered already: it only has to read that the lease was not
+// revoked. Nothing is promised that is not in the log, so a change of leader neither ends a lease
+// early nor prolongs it.
 //
 // Owns: the renewals that wait, and which leases were renewed just now. Must not know: how writes
 // and reads get to the leader.
@@ -68,12 +71,13 @@ private:
     Context& context_;
     const Parts parts_;
     std::map<std::pair<std::uint32_t, std::uint32_t>, Entry> gathering_;  // by caller
-    Timer pause_;                                                         // between two entries
+    RequestKey newest_;                 // The entry that was sent last.
+    Timer pause_;                       // It runs while renewals wait for that entry to end.
     std::map<RequestKey, Entry> sent_;  // by the request of this node's own that carries each
     std::vector<std::pair<Entry, Outcome>> decided_;
     absl::btree_map<std::uint64_t, Moment> covered_until_;  // by lease
     std::deque<std::pair<Moment, std::uint64_t>> to_forget_;
-    RAFTBUS_STATE(gathering_, pause_, sent_, decided_, covered_until_, to_forget_);
+    RAFTBUS_STATE(gathering_, newest_, pause_, sent_, decided_, covered_until_, to_forget_);
 };
 
 }  // namespace raftbus

@@ -49,7 +49,28 @@ TEST_F(GatewayStore, RenewalsShareAnEntryAndEachIsToldOfItsLeases) {
     expect_failure(replies[2].second, "LEASE_EXPIRED", "no");
 }
 
-TEST_F(GatewayStore, EntriesOfRenewalsAreTenMillisecondsApart) {
+// No time passes in this test, so no timer fires.
+TEST_F(GatewayStore, ALoneRenewalWaitsForNoTimer) {
+    for (std::uint64_t lease = 11; lease <= 13; ++lease) {
+        node.ask(renew(1, lease));
+        EXPECT_EQ(proposed(), Numbers{lease});
+        renewed({1'000});
+        EXPECT_EQ(node.reply().at("ttl_ms"), 1'000);
+        EXPECT_FALSE(node.context.timers.contains(gateway_timer::kRenewals));
+    }
+}
+
+TEST_F(GatewayStore, RenewalsGatherUntilThePreviousEntryEnds) {
+    node.ask(renew(1, 11));
+    EXPECT_EQ(proposed(), Numbers{11});
+    node.ask(renew(2, 12));
+    node.ask(renew(3, 13));
+    EXPECT_EQ(node.count<Propose>(), 0U);
+    renewed({1'000});
+    EXPECT_EQ(proposed(), (Numbers{12, 13}));
+}
+
+TEST_F(GatewayStore, ALostEntryDelaysRenewalsOnceAndForTenMilliseconds) {
     node.ask(renew(1, 11));
     EXPECT_EQ(proposed(), Numbers{11});
     node.ask(renew(2, 12));
@@ -58,6 +79,9 @@ TEST_F(GatewayStore, EntriesOfRenewalsAreTenMillisecondsApart) {
     EXPECT_EQ(node.count<Propose>(), 0U);
     node.pass(1ms);
     EXPECT_EQ(proposed(), (Numbers{12, 13}));
+    renewed({1'000, 1'000});
+    node.ask(renew(4, 14));
+    EXPECT_EQ(proposed(), Numbers{14});
 }
 
 // The slack of 800 ms is 100 ms. It counts from when the entry was sent, not from its outcome.
@@ -82,7 +106,6 @@ TEST_F(GatewayStore, ARefusedEntryFailsAllItsRenewalsAndCoversNone) {
     const auto replies = node.take_replies();
     ASSERT_EQ(replies.size(), 2U);
     for (const auto& reply : replies) expect_failure(reply.second, "NO_SPACE", "no");
-    node.pass(10ms);
     node.ask(renew(3, 11));
     EXPECT_EQ(proposed(), Numbers{11});
 }
