@@ -151,7 +151,8 @@ private:
                (named({"state_wanted", "as_of"}) && is_default<LogIndex>(type, object)) ||
                (&type == &kTableOf<MemberLabels> &&
                 static_cast<const MemberLabels*>(object)->empty()) ||
-               (named({"highest_removed"}) && is_default<NodeId>(type, object)) ||
+               (named({"highest_removed", "recipient"}) && is_default<NodeId>(type, object)) ||
+               (named({"asker_term"}) && is_default<Term>(type, object)) ||
                (named({"promised"}) && is_default<Duration>(type, object)) ||
                (named({"overloaded", "nearly_full", "reverse", "previous", "room_wanted",
                        "declined", "handover", "new_term"}) &&

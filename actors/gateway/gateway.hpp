@@ -10,13 +10,14 @@
 //   PeerLost, PeerSpeaks, PeersUnreachable, AskReport, Stop (bus);
 //   LeaderChanged, ElectionReport (election);
 //   CampaignReply (elections of all nodes); ReplicatorReport, StateFlushed, ClusterChanged,
-//   FoundersAwaited (replicator); ProposeRefused, BodyPieceReply, ReadIndexReply, ReadRefused,
-//   MembersChanged, ChangeRefused (the leader's replicator); StateRead, OutcomesReady, StateReport,
+//   FoundersAwaited (replicator); ReadIndexReply, ReadRefused (its own or the leader's
+//   replicator); ProposeRefused, BodyPieceReply, MembersChanged, ChangeRefused (the leader's
+//   replicator); StateRead, OutcomesReady, StateReport,
 //   StateJudged, BackupRead, AuditRead, KeyringChanged, SettingsChanged, Watching, WatchEvents,
 //   WatchEnded (state machine); LogRead (storage); Introduction, NodeKeys (peers' gateways).
 // Sends: ClientReplies, StreamReplies, KeysInForce, GatewayReport, Stopped (bus);
-//   Campaign (elections of all nodes);
-//   Propose, BodyPiece, ReadIndex, ChangeMembers (the leader's replicator); AskReport
+//   Campaign (elections of all nodes); ReadIndex (its own or the leader's replicator);
+//   Propose, BodyPiece, ChangeMembers (the leader's replicator); AskReport
 //   (election, replicator, state machine); ReadState, DropRead, ReadBackup, ReadAudit, FlushState,
 //   Watch, Unwatch, WatchCredit (state machine); ReadLog (storage); Introduction, NodeKeys (peers'
 //   gateways).

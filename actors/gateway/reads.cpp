@@ -183,7 +183,10 @@ void GatewayReads::ask(ReadMode mode) {
     Group group = std::exchange(waiting(mode), {});
     if (group.empty()) return;
     last_read_ = last_read_.next();
-    context_.send({leader_.leader, ActorName::replicator}, ReadIndex{last_read_, mode},
+    // A question that this node's replicator forwards counts toward the quorum. HEARTBEAT reports
+    // which node has answered and the time of a whole round, so it takes the direct way.
+    const NodeId first_hop = group.heartbeats.empty() ? context_.self().node : leader_.leader;
+    context_.send({first_hop, ActorName::replicator}, ReadIndex{last_read_, mode, leader_.leader},
                   context_.cause_for(group.request));
     group.patience = std::max(group.patience, first_patience_);
     const Moment again_at = context_.now() + group.patience;

@@ -284,10 +284,28 @@ void Replicator::release_early() {
 }
 
 void Replicator::on(const ReadIndex& read, const Envelope& envelope) {
-    if (Leader* leading = this->leading())
+    if (envelope.from.node == self_ && read.recipient && read.recipient != self_)
+        forward(read);
+    else if (Leader* leading = this->leading())
         leading->on(read, envelope);
     else
         context_.send(envelope.from, ReadRefused{read.read, Refusal::not_leader});
+}
+
+// Design rules 1 and 3. The term states that this node has not voted in a later one, as a
+// HeartbeatReply does. The saved term alone would not: a vote may leave before TermSaved arrives.
+void Replicator::forward(const ReadIndex& read) {
+    const Term term = saved_term_ == fence_ ? fence_ : Term();
+    context_.send({read.recipient, ActorName::replicator},
+                  ReadIndex{read.read, read.mode, read.recipient, term, options_.disk});
+}
+
+void Replicator::on(const ReadIndexReply& reply, const Envelope&) {
+    context_.tell(ActorName::gateway, reply);
+}
+
+void Replicator::on(const ReadRefused& refused, const Envelope&) {
+    context_.tell(ActorName::gateway, refused);
 }
 
 void Replicator::on(const TransferLeadership& wish, const Envelope& envelope) {

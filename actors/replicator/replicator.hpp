@@ -10,13 +10,14 @@
 //   StateInstalled, StateJudged, MachineHashed (state machine); CompareDigestReply (state machines
 //   of all nodes); AskToSave (state machine, followers' replicators);
 //   AppendEntries, AppendEntriesReply, Heartbeat, HeartbeatReply, InstallSnapshot,
-//   InstallSnapshotReply, NewerTerm, TransferLeadership, BodyPiece, BodyPieceReply (network);
-//   Propose, ReadIndex, ChangeMembers (gateways of all nodes); AskReport (gateway); PeerUp,
-//   PeerLost, PeerSpeaks, RemovalTold, KeptOut (bus).
-// Sends: Fenced, TermSeen, LeaderHeard (election); NewerTerm (peers); ProposeRefused, ReadRefused,
-//   ChangeRefused (gateways of all nodes); ReplicatorReport, StateFlushed, FoundersAwaited
-//   (gateway); LogCompacted (state machine); and what Follower, Leader, RaftLog, VotePromise and
-//   ConfigurationNews send.
+//   InstallSnapshotReply, NewerTerm, TransferLeadership, BodyPiece, BodyPieceReply, ReadIndexReply,
+//   ReadRefused (network); Propose, ChangeMembers (gateways of all nodes); ReadIndex (the same, and
+//   followers' replicators);
+//   AskReport (gateway); PeerUp, PeerLost, PeerSpeaks, RemovalTold, KeptOut (bus).
+// Sends: Fenced, TermSeen, LeaderHeard (election); NewerTerm, ReadIndex (peers); ProposeRefused,
+//   ReadRefused, ChangeRefused (gateways of all nodes); ReadIndexReply, ReplicatorReport,
+//   StateFlushed, FoundersAwaited (gateway); LogCompacted (state machine); and what Follower,
+//   Leader, RaftLog, VotePromise and ConfigurationNews send.
 // Implements: the fence of docs/internals/architecture.md, rules 1 to 8. There are two terms:
 // `fence`, below
 //   which nothing is done, and `saved`, the newest that election has saved. Work is done only in a
@@ -48,7 +49,8 @@ using ReplicatorInbox =
              ReadIndex, AskReport, PeerUp, PeerLost, InstallSnapshot, InstallSnapshotReply,
              SnapshotRead, SnapshotWritten, StateInstalled, Flushed, Compacted, ChangeMembers,
              RemovalTold, CompareDigestReply, StateJudged, PeerSpeaks, KeptOut, BodyPiece,
-             BodyPieceReply, Sideloaded, LogRoom, PromiseSaved, MachineHashed, AskToSave>;
+             BodyPieceReply, Sideloaded, LogRoom, PromiseSaved, MachineHashed, AskToSave,
+             ReadIndexReply, ReadRefused>;
 
 class Replicator : public ActorOf<Replicator, ReplicatorInbox> {
 public:
@@ -80,6 +82,8 @@ public:
     void on(const TransferLeadership&, const Envelope&);
     void on(const Propose&, const Envelope&);
     void on(const ReadIndex&, const Envelope&);
+    void on(const ReadIndexReply&, const Envelope&);
+    void on(const ReadRefused&, const Envelope&);
     void on(const AskReport&, const Envelope&);
     void on(const PeerUp&, const Envelope&);
     void on(const PeerLost&, const Envelope&);
@@ -132,6 +136,7 @@ private:
     std::optional<Refusal> answer_to(const Propose& propose, const Envelope& envelope);
     void follow(const AppendEntries& append, const Envelope& envelope);
     void release_early();
+    void forward(const ReadIndex& read);
     bool admit(Term term, const Envelope& envelope);
     void hold(const Envelope& envelope, FromLeader message);
     void release_held();

@@ -125,7 +125,8 @@ std::string leader_text(const blocking::Reply& reply, const observe::TracePath& 
     if (reply.error() == ErrorCode::no_leader) return "no leader";
     const auto led =
         std::find_if(path.events.rbegin(), path.events.rend(), [](const TraceEvent& event) {
-            return event.type == AppendEntries::kName || event.type == Heartbeat::kName;
+            return event.type == AppendEntries::kName || event.type == Heartbeat::kName ||
+                   (event.type == ReadIndexReply::kName && event.other.node != event.node);
         });
     if (led != path.events.rend())
         return fmt::format("leader {} term {}", to_text(led->message.sender.node), led->term.value);

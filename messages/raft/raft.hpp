@@ -299,17 +299,26 @@ enum class ReadMode : std::uint8_t {
     confirm,  // a round of heartbeats shows that no other node leads (Raft §8, Diss. §6.4)
     lease,    // the leader's lease shows it (Diss. §6.4.1)
 };
-// gateway -> leader's replicator: Asks the leader which index a read must wait for. A read that
-// starts now is linearizable once that index is applied (Raft paper, section 8; dissertation,
-// section 6.4).
+// gateway, follower's replicator -> replicator: Asks the leader which index a read must wait for. A
+// read that starts now is linearizable once that index is applied (Raft paper, section 8;
+// dissertation, section 6.4). A follower's replicator forwards the question of its gateway, and
+// then counts toward the quorum that confirms the leader.
 struct ReadIndex {
     ReadNumber read;  // The gateway's number for this group of reads.
-    // How the leader verifies that it still leads: `confirm` uses a round of heartbeats, and
-    // `lease` skips that round while the leader's lease is valid.
+    // How the leader verifies that it still leads: `confirm` asks a quorum, and `lease` skips that
+    // step while the leader's lease is valid.
     ReadMode mode = ReadMode::confirm;
-    RAFTBUS_FIELDS(ReadIndex, read, mode);
+    // The node that should answer, or 0 for the receiver. A replicator forwards only the questions
+    // of its own node.
+    NodeId recipient = {};
+    // The term in which the forwarding replicator works, or 0 while it is between two terms.
+    Term asker_term = {};
+    // The ID of the forwarding node's data directory, which reveals a replaced disk.
+    std::uint64_t disk = 0;
+    RAFTBUS_FIELDS(ReadIndex, read, mode, recipient, asker_term, disk);
 };
-// leader's replicator -> gateway: Returns the index that a read must wait for.
+// replicator -> gateway, follower's replicator: Returns the index that a read must wait for. A
+// replicator that has forwarded the question passes the leader's answer on to its gateway.
 struct ReadIndexReply {
     ReadNumber read;  // The gateway's number for this group of reads.
     LogIndex index;   // The leader's commit index when the read arrived.
@@ -318,7 +327,8 @@ struct ReadIndexReply {
     std::uint64_t round_trip_us = 0;
     RAFTBUS_FIELDS(ReadIndexReply, read, index, term, round_trip_us);
 };
-// replicator -> gateway: Refuses a ReadIndex. The gateway asks another node, or asks again later.
+// replicator -> gateway, follower's replicator: Refuses a ReadIndex. The gateway asks another node,
+// or asks again later.
 struct ReadRefused {
     ReadNumber read;                    // The gateway's number for this group of reads.
     Refusal why = Refusal::not_leader;  // The reason, such as not-leader or busy.

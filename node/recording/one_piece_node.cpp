@@ -57,7 +57,8 @@ OnePieceNode::OnePieceNode(const Outset& outset)
       durable_(log_.last.index),
       commit_(outset.observed.commit),
       led_(outset.observed.leads ? hard_state_.term : Term()),
-      voter_sets_(outset.observed.configuration->voter_sets()),
+      configuration_(*outset.observed.configuration),
+      voter_sets_(configuration_.voter_sets()),
       ends_{log_.last} {
     heard().acknowledged = outset.acknowledged;
     leader_has(hard_state_.term, {outset.matched, log_.at(outset.matched).value_or(Term())});
@@ -89,7 +90,9 @@ void OnePieceNode::hears(Address from, const AnyMessage& message) {
         raise_to(heard_[answer->term].acknowledged[from.node], answer->matched);
         raise_to(heard_[answer->term].answered[from.node], answer->round);
     } else if (const auto* read = message.get_if<ReadIndex>()) {
-        if (led_) reads_.try_emplace({from.node, read->read}, Read{commit_, round_, read->mode});
+        asked_to_read(from.node, *read);
+    } else if (const auto* confirmation = message.get_if<ReadIndexReply>()) {
+        to_pass_on_ = *confirmation;
     } else if (message.is<HardStateSaved>()) {
         saved_ = hard_state_;
     } else if (const auto* appended = message.get_if<Appended>()) {
@@ -110,6 +113,13 @@ void OnePieceNode::written(StorageNumber request, bool durably) {
     writes_.erase(write);
 }
 
+void OnePieceNode::asked_to_read(NodeId by, const ReadIndex& read) {
+    const bool forwards = by == self_ && read.recipient && read.recipient != self_;
+    if (!led_ || forwards) return;
+    const NodeId asker = read.asker_term == led_ ? by : NodeId();
+    reads_.try_emplace({by, read.read}, Read{commit_, round_, read.mode, asker, read.disk});
+}
+
 // ---- how its state may change
 
 void OnePieceNode::becomes(const Observed& now) {
@@ -118,7 +128,9 @@ void OnePieceNode::becomes(const Observed& now) {
     if (now.log.last != log_.last) change_log(now.log);
     log_ = now.log;
     if (now.commit != commit_) commit(now);
-    voter_sets_ = now.configuration->voter_sets();
+    if (configuration_ == *now.configuration) return;
+    configuration_ = *now.configuration;
+    voter_sets_ = configuration_.voter_sets();
 }
 
 // Raft §5.2.
@@ -207,8 +219,10 @@ void OnePieceNode::says(Address to, const AnyMessage& message) {
             acknowledge(reply->term, matched->index);
     } else if (const auto* answer = message.get_if<HeartbeatReply>()) {
         acknowledge(answer->term, answer->matched);
+    } else if (const auto* question = message.get_if<ReadIndex>()) {
+        if (question->asker_term) demand_term(question->asker_term, "it confirms its own read");
     } else if (const auto* read = message.get_if<ReadIndexReply>()) {
-        answer_read(to, *read);
+        if (std::exchange(to_pass_on_, std::nullopt) != *read) answer_read(to, *read);
     } else if (const auto* refused = message.get_if<ReadRefused>()) {
         reads_.erase({to.node, refused->read});
     } else if (const auto* write = message.get_if<Append>(); write && !write->batches.empty()) {
@@ -284,7 +298,9 @@ void OnePieceNode::answer_read(Address to, const ReadIndexReply& reply) {
     const Read& read = asked.mapped();
     if (reply.index < read.commit) not_raft("it answers a read with less than was committed");
     const auto confirms = [&](NodeId node) {
-        return node == self_ || heard().answered[node] > read.round;
+        const bool asked_itself =
+            node == read.asker && configuration_.counts(node, read.asker_disk);
+        return node == self_ || asked_itself || heard().answered[node] > read.round;
     };
     if (read.mode == ReadMode::confirm && !majority(voter_sets_, confirms))
         not_raft("it answers a read without a majority's word that it still leads");

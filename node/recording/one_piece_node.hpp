@@ -81,10 +81,13 @@ private:
         LogIndex commit;  // when it came
         Round round;      // the last one that was sent before it came
         ReadMode mode = ReadMode::confirm;
+        NodeId asker;  // It forwarded the read in this leader's term; 0: no node did.
+        std::uint64_t asker_disk = 0;
     };
 
     void leader_has(Term term, EntryId entry);
     void written(StorageNumber request, bool durably);
+    void asked_to_read(NodeId by, const ReadIndex& read);
 
     void lead();
     void change_log(const LogTerms& next);
@@ -110,6 +113,7 @@ private:
     LogTerms log_;
     LogIndex durable_, commit_;
     Term led_;  // 0: it does not lead
+    Configuration configuration_;
     std::vector<std::vector<NodeId>> voter_sets_;
     // The log's ends with which it may have entered its term. A snapshot, and the entries of the
     // term's own leader, may change the log while a vote is being decided; they count as later.
@@ -121,6 +125,7 @@ private:
     std::deque<Write> writes_;
     Round round_;  // the last that it has sent
     std::map<std::pair<NodeId, ReadNumber>, Read> reads_;
+    std::optional<ReadIndexReply> to_pass_on_;  // Another node has given this answer.
 };
 
 }  // namespace raftbus::recording

@@ -189,6 +189,9 @@ Broken ClusterRules::on_said(NodeId id, const AnyMessage& message, Address to, M
             return check_acknowledged(id, reply->term, matched->index, sent);
     } else if (auto* read = message.get_if<ReadIndex>()) {
         reads_[{id, read->read}] = commit();
+        if (read->asker_term && read->disk == node.directory &&
+            read->asker_term < node.disk.hard_state(sent).term)
+            return named(id, "confirms its own read in a term that it has left");
     } else if (auto* answer = message.get_if<ReadIndexReply>()) {
         return check_read(id, *answer, to.node);
     } else if (auto* beat = message.get_if<HeartbeatReply>()) {

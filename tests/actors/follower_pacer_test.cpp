@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
-// Which followers a busy leader serves at once, and when the others get their entries.
+// Which followers a busy leader serves at once, when the others get their entries, and which
+// followers confirm a read.
 
 #include <gtest/gtest.h>
 
@@ -24,8 +25,9 @@ constexpr Term kTerm{1};
 // Node 1 leads. The test plays its other actors and its followers.
 class BusyLeader : public ::testing::Test {
 protected:
-    void lead(std::uint32_t nodes = 3, Duration delay = kDelay) {
+    void lead(std::uint32_t nodes = 3, Duration delay = kDelay, const Nodes& learners = {}) {
         options_ = stage_options(nodes);
+        for (const std::uint32_t node : learners) options_.members.at(node - 1).voter = false;
         options_.pacing.delay = delay;
         replicator_.emplace(context_, options_, kCommandPolicy, RecoveredLog(), LogIndex(0),
                             WallTime());
@@ -42,7 +44,7 @@ protected:
         for (std::uint32_t i = 0; i < options_.pacing.burst_messages; ++i) answer(write());
     }
 
-    // These three methods return the followers that were sent entries or a heartbeat.
+    // These methods return the followers that were sent entries or a heartbeat.
     Nodes write(std::uint32_t origin = 1, std::size_t value_bytes = 0) {
         std::string body;
         const std::string value(value_bytes, 'v');
@@ -52,9 +54,14 @@ protected:
         give(Propose{kTerm, proposal_, 1, crc, SharedBytes::own(std::move(body))}, gateway(origin));
         return collect();
     }
-    Nodes read(std::uint32_t origin = 1) {
+    Nodes read() {
         read_ = read_.next();
-        give(ReadIndex{read_}, gateway(origin));
+        give(ReadIndex{read_}, gateway(1));
+        return collect();
+    }
+    Nodes read_at(std::uint32_t asker, Term term = kTerm) {
+        read_ = read_.next();
+        give(ReadIndex{.read = read_, .asker_term = term}, replicator(asker));
         return collect();
     }
     Nodes pass(Duration time) {
@@ -231,7 +238,7 @@ TEST_F(BusyLeader, SendsItsEntriesToAFollowerThatServesARead) {
     lead();
     become_busy();
     answer(write());
-    EXPECT_EQ(read(3), Nodes{3});
+    EXPECT_EQ(read_at(3), Nodes{3});
     EXPECT_EQ(received_[3].index, last());
 }
 
@@ -241,6 +248,118 @@ TEST_F(BusyLeader, DefersNobodyDuringALeadershipTransfer) {
     answer(write());
     give(TransferLeadership{NodeId(3)}, election(3));
     EXPECT_EQ(collect(), Nodes{3});
+}
+
+// The followers know the commit index, so each further heartbeat serves a read.
+class LeadersReads : public BusyLeader {
+protected:
+    void begin(std::uint32_t nodes = 3, const Nodes& learners = {}) {
+        lead(nodes, kDelay, learners);
+        answer(pass(options_.heartbeat));
+    }
+};
+
+TEST_F(LeadersReads, AtTheLeaderAskOneOfTwoFollowersAndLeaveNoTimer) {
+    begin();
+    const auto timers = context_.timers;
+    for (int reads = 1; reads <= 3; ++reads) {
+        EXPECT_EQ(read(), Nodes{2});
+        answer({2});
+        EXPECT_EQ(reads_answered_, reads);
+        EXPECT_EQ(context_.timers, timers);
+    }
+}
+
+TEST_F(LeadersReads, WaitForASilentFollowerOnlyOnce) {
+    begin();
+    EXPECT_EQ(read(), Nodes{2});
+    EXPECT_EQ(pass(kDelay / 2), Nodes{});
+    EXPECT_EQ(read(), Nodes{2});
+    EXPECT_EQ(pass(kDelay / 2), Nodes{3}) << "the second read does not postpone the retry";
+    answer({3});
+    EXPECT_EQ(reads_answered_, 2);
+    EXPECT_EQ(read(), Nodes{3});
+}
+
+TEST_F(LeadersReads, DoNotWaitForAFollowerThatDisconnects) {
+    begin();
+    EXPECT_EQ(read(), Nodes{2});
+    give(PeerLost{NodeId(2)}, bus(1));
+    EXPECT_EQ(collect(), Nodes{3});
+}
+
+TEST_F(LeadersReads, AskAllFollowersIfNoneAnswersInTime) {
+    begin();
+    EXPECT_EQ(pass(options_.heartbeat + kDelay), (Nodes{2, 3}));
+    EXPECT_EQ(read(), (Nodes{2, 3}));
+}
+
+TEST_F(LeadersReads, DoNotKeepTheRegularHeartbeatsFromTheOtherFollower) {
+    begin();
+    int heartbeats = 0;
+    for (int step = 0; step < 100; ++step) {
+        EXPECT_EQ(read(), Nodes{2});
+        answer({2});
+        const Nodes served = pass(options_.heartbeat / 10);
+        heartbeats += served.contains(3);
+        answer(served);
+    }
+    EXPECT_EQ(heartbeats, 10);
+}
+
+TEST_F(LeadersReads, DoNotMakeACommitNoticeAskForAReply) {
+    begin();
+    options_.pacing.commit_delay = 2ms;
+    const Round answered = received_[3].round;
+    answer(read());
+    answer(write());
+    EXPECT_EQ(pass(2ms), (Nodes{2, 3}));
+    EXPECT_EQ(received_[3].round, answered);
+}
+
+TEST_F(LeadersReads, OfAFollowerOfThreeNeedNoRound) {  // L5
+    begin();
+    EXPECT_EQ(read_at(3), Nodes{});
+    EXPECT_EQ(reads_answered_, 1);
+}
+
+TEST_F(LeadersReads, OfAFollowerOfFiveNeedOneMoreFollower) {  // L5
+    begin(5);
+    EXPECT_EQ(read_at(2), Nodes{3});
+    EXPECT_EQ(reads_answered_, 0);
+    answer({3});
+    EXPECT_EQ(reads_answered_, 1);
+}
+
+TEST_F(LeadersReads, OfAFollowerInAnotherTermNeedARound) {  // L5
+    begin();
+    for (const Term term : {Term(), kTerm.next()}) EXPECT_EQ(read_at(3, term), Nodes{2});
+    EXPECT_EQ(reads_answered_, 0);
+}
+
+TEST_F(LeadersReads, OfALearnerNeedARound) {  // L5
+    begin(4, {4});
+    EXPECT_EQ(read_at(4), Nodes{2});
+    EXPECT_EQ(reads_answered_, 0);
+}
+
+TEST_F(LeadersReads, OfAFollowerNeedBothMajoritiesOfAJointConfiguration) {  // L5
+    begin();
+    give(ChangeMembers{ChangeNumber(1), {ChangeKind::remove, {NodeId(3)}}}, gateway(1));
+    collect();
+    ASSERT_TRUE(replicator_->log().configuration().joint());
+    EXPECT_EQ(read_at(3), Nodes{2});
+    EXPECT_EQ(reads_answered_, 0) << "the new voters are nodes 1 and 2";
+    read_at(2);
+    EXPECT_EQ(reads_answered_, 1);
+}
+
+TEST_F(LeadersReads, AreNotConfirmedByTheQuestionOfAnotherRead) {  // L5
+    begin(5);
+    EXPECT_EQ(read(), (Nodes{2, 3}));
+    answer({2});
+    read_at(4);
+    EXPECT_EQ(reads_answered_, 0);
 }
 
 // Node 1 has died, and node 2 has the first turn to campaign. Returns how long node 3 still waits

@@ -138,6 +138,8 @@ void World::collect() {
         if (sent.message.is<Introduction>() || sent.message.is<DropRead>()) continue;
         if (auto* read = sent.message.get_if<ReadState>())
             reads_.push_back(std::move(*read));
+        else if (const auto* question = sent.message.get_if<ReadIndex>())
+            to_replicator_[question->recipient.value].push_back(*question);
         else
             to_replicator_[sent.to.node.value].push_back(std::move(sent.message));
     }

@@ -128,8 +128,33 @@ TEST(GatewayReads, ANewLeaderIsAskedAtOnce) {
     node.ask(get(1, "a"));
     node.sent<ReadIndex>();
     node.leader(8, 3);
-    EXPECT_EQ(node.context.sent.back().to.node, NodeId(3));
-    EXPECT_EQ(node.count<ReadIndex>(), 1u);
+    EXPECT_EQ(node.sent<ReadIndex>().recipient, NodeId(3));
+}
+
+TEST(GatewayReads, AQuestionPassesThisNodesReplicatorUnlessItMeasuresARound) {
+    GatewayScene node;
+    const auto first_hop = [&](const Json& request) {
+        node.context.sent.clear();
+        node.ask(request);
+        const Address to = node.context.sent.at(0).to;
+        EXPECT_EQ(node.sent<ReadIndex>().recipient, NodeId(2));
+        return to;
+    };
+    node.leader(7, 2);
+    EXPECT_EQ(first_hop(get(1, "a")), (Address{NodeId(1), ActorName::replicator}));
+    EXPECT_EQ(first_hop({{"op", "HEARTBEAT"}}), (Address{NodeId(2), ActorName::replicator}));
+}
+
+// The term in a question is older than a read that arrives after the question has left.
+TEST(GatewayReads, ALaterReadGetsAQuestionOfItsOwn) {
+    GatewayScene node;
+    node.leader(7, 2);
+    node.ask(get(1, "a"));
+    const auto first = node.sent<ReadIndex>();
+    node.ask(get(2, "b"));
+    EXPECT_NE(node.sent<ReadIndex>().read, first.read);
+    confirm(node, first.read, 40);
+    EXPECT_EQ(node.sent<ReadState>().queries.size(), 1u);
 }
 
 TEST(GatewayReads, TheDeadlineSaysWhetherThereWasALeader) {

@@ -97,6 +97,19 @@ TEST_F(Forming, TheFirstLeaderDrawsAnIdOnceAMajorityAnswers) {
     EXPECT_TRUE(now().formed);
 }
 
+TEST_F(Forming, OnlyTheBoundDirectoryConfirmsItsOwnRead) {  // L5
+    lead();
+    settle(2, kTwo);
+    const auto answered_at_once = [&](std::uint32_t node, std::uint64_t disk) {
+        give(ReadIndex{.read = ReadNumber(disk), .asker_term = Term(1), .disk = disk},
+             at(node, ActorName::replicator));
+        return !context_.take<ReadIndexReply>().empty();
+    };
+    EXPECT_FALSE(answered_at_once(2, kTwo + 100)) << "the directory was replaced";
+    EXPECT_FALSE(answered_at_once(3, kThree)) << "node 3 is not bound yet";
+    EXPECT_TRUE(answered_at_once(2, kTwo));
+}
+
 TEST_F(Forming, ProposalsWaitUntilItIsFormed) {
     lead();
     propose();

@@ -484,6 +484,52 @@ TEST_F(Figure2, Read_OneRoundServesAllThatWait) {
     EXPECT_EQ(context_.take<ReadIndexReply>().size(), 5u);
 }
 
+TEST_F(Figure2, Read_AFollowerAddsOnlyATermThatItWorksIn) {  // L5
+    begin();
+    options_.disk = 77;
+    enter(1);
+    const auto forwarded = [&] {
+        context_.sent.clear();
+        give(ReadIndex{.read = ReadNumber(1), .recipient = NodeId(2)}, gateway(1));
+        EXPECT_EQ(context_.sent.at(0).to, replicator(2));
+        return only<ReadIndex>();
+    };
+    EXPECT_EQ(forwarded().asker_term, Term(1));
+    EXPECT_EQ(forwarded().disk, 77u);
+    give(Fence{Term(2)}, election(1));
+    EXPECT_EQ(forwarded().asker_term, Term()) << "it may have voted in term 2";
+    give(TermSaved{Term(2)}, election(1));
+    EXPECT_EQ(forwarded().asker_term, Term(2));
+}
+
+TEST_F(Figure2, Read_AFollowerForwardsForNoOtherNode) {
+    begin();
+    enter(1);
+    give(ReadIndex{.read = ReadNumber(1), .recipient = NodeId(2)}, replicator(3));
+    EXPECT_EQ(only<ReadRefused>().why, Refusal::not_leader);
+    EXPECT_TRUE(context_.take<ReadIndex>().empty());
+}
+
+TEST_F(Figure2, Read_AFollowerPassesTheAnswersToItsGateway) {
+    begin();
+    enter(1);
+    give(ReadIndexReply{ReadNumber(1), LogIndex(5), Term(1)}, replicator(2));
+    give(ReadRefused{ReadNumber(2)}, replicator(2));
+    for (const Sent& sent : context_.sent) EXPECT_EQ(sent.to, gateway(1));
+    EXPECT_EQ(only<ReadIndexReply>().index, LogIndex(5));
+    EXPECT_EQ(only<ReadRefused>().read, ReadNumber(2));
+}
+
+TEST_F(Figure2, Read_AnAskerWaitsForTheNoOpButForNoRound) {  // L2, L5
+    begin();
+    lead(1);
+    sync();
+    give(ReadIndex{.read = ReadNumber(1), .asker_term = Term(1)}, replicator(2));
+    EXPECT_TRUE(context_.take<ReadIndexReply>().empty());
+    give(AppendEntriesReply{Term(1), Matched{LogIndex(1)}}, replicator(3));
+    EXPECT_EQ(only<ReadIndexReply>().index, LogIndex(1));
+}
+
 TEST_F(Figure2, Read_WithALeaseTheRoundIsSkippedWhileItHolds) {
     begin();
     options_.lease = 200ms;

@@ -290,8 +290,12 @@ TEST(PeerProgress, ASlowPeerIsNotALostMessage) {
 
 // ---- heartbeat_rounds
 
-WaitingRead waiting(std::uint64_t number) {
-    return {from({NodeId(1), ActorName::gateway}), ReadNumber(number), kNow, LogIndex(0)};
+WaitingRead waiting(std::uint64_t number, Asker asker = {}) {
+    return {from({NodeId(1), ActorName::gateway}), ReadNumber(number), kNow, LogIndex(0), asker};
+}
+// A majority has answered that round, with or without an asker.
+std::vector<WaitingRead> confirm(HeartbeatRounds& rounds, Round answered) {
+    return rounds.confirm([answered](const Asker&) { return answered; });
 }
 
 TEST(HeartbeatRounds, ARoundConfirmsWhatHadArrivedBeforeIt) {
@@ -301,12 +305,12 @@ TEST(HeartbeatRounds, ARoundConfirmsWhatHadArrivedBeforeIt) {
     const Round round = rounds.begin(kNow, LogIndex(10));
     rounds.add(waiting(2));
     EXPECT_TRUE(rounds.wanted());
-    EXPECT_TRUE(rounds.confirm(earlier).empty());
-    const auto done = rounds.confirm(round);
+    EXPECT_TRUE(confirm(rounds, earlier).empty());
+    const auto done = confirm(rounds, round);
     ASSERT_EQ(done.size(), 1u);
     EXPECT_EQ(done[0].read, ReadNumber(1));
     EXPECT_EQ(done[0].index, LogIndex(10));
-    EXPECT_EQ(rounds.confirm(rounds.begin(kNow, LogIndex(12))).at(0).index, LogIndex(12));
+    EXPECT_EQ(confirm(rounds, rounds.begin(kNow, LogIndex(12))).at(0).index, LogIndex(12));
 }
 
 TEST(HeartbeatRounds, AbandonReturnsAllReads) {
@@ -316,7 +320,7 @@ TEST(HeartbeatRounds, AbandonReturnsAllReads) {
     rounds.add(waiting(2));
     EXPECT_EQ(rounds.abandon().size(), 2u);
     EXPECT_FALSE(rounds.wanted());
-    EXPECT_TRUE(rounds.confirm(round).empty());
+    EXPECT_TRUE(confirm(rounds, round).empty());
 }
 
 TEST(HeartbeatRounds, ALeaseCountsFromWhenItsRoundWasSent) {
@@ -324,7 +328,7 @@ TEST(HeartbeatRounds, ALeaseCountsFromWhenItsRoundWasSent) {
     EXPECT_FALSE(rounds.lease_holds(100ms, kNow));
     const Round first = rounds.begin(kNow, std::nullopt);
     rounds.begin(kNow + 50ms, std::nullopt);
-    rounds.confirm(first);
+    confirm(rounds, first);
     EXPECT_FALSE(rounds.lease_holds(100ms, kNow + 99ms)) << "answered, and nothing promised";
     rounds.promise(first);
     EXPECT_TRUE(rounds.lease_holds(100ms, kNow + 99ms));
@@ -346,9 +350,9 @@ TEST(HeartbeatRounds, ALeaseHoldsHoweverManyRoundsAreUnderWay) {
 TEST(HeartbeatRounds, ReadsWaitForARoundThatKnowsTheCommitIndex) {
     HeartbeatRounds rounds;
     rounds.add(waiting(1));
-    EXPECT_TRUE(rounds.confirm(rounds.begin(kNow, std::nullopt)).empty());
+    EXPECT_TRUE(confirm(rounds, rounds.begin(kNow, std::nullopt)).empty());
     EXPECT_TRUE(rounds.wanted());
-    const auto done = rounds.confirm(rounds.begin(kNow, LogIndex(7)));
+    const auto done = confirm(rounds, rounds.begin(kNow, LogIndex(7)));
     ASSERT_EQ(done.size(), 1u);
     EXPECT_EQ(done[0].index, LogIndex(7));
     EXPECT_FALSE(rounds.wanted());
@@ -356,7 +360,22 @@ TEST(HeartbeatRounds, ReadsWaitForARoundThatKnowsTheCommitIndex) {
 
 TEST(HeartbeatRounds, ARoundThatWasNotSentIsNotConfirmed) {
     HeartbeatRounds rounds;
-    EXPECT_THROW(rounds.confirm(Round(1)), CheckFailed);
+    rounds.add(waiting(1));
+    const Round round = rounds.begin(kNow, LogIndex(1));
+    EXPECT_THROW(confirm(rounds, round.next()), CheckFailed);
+}
+
+TEST(HeartbeatRounds, ARoundHasAnAskerOnlyIfAllItsReadsHaveIt) {
+    const Asker two{NodeId(2)}, three{NodeId(3)};
+    HeartbeatRounds rounds;
+    rounds.add(waiting(1, two));
+    rounds.add(waiting(2, three));
+    rounds.begin(kNow, LogIndex(1));
+    EXPECT_EQ(rounds.common_asker(), Asker());
+    rounds.add(waiting(3, two));
+    rounds.add(waiting(4, two));
+    rounds.begin(kNow, LogIndex(1));
+    EXPECT_EQ(rounds.common_asker(), two);
 }
 
 // ---- leader_preference

@@ -103,6 +103,9 @@ private:
         } else if (verb == "read") {
             stage_->send({node(1), ActorName::gateway}, {node(2), ActorName::replicator},
                          ReadIndex{ReadNumber(++reads_)});
+        } else if (verb == "forwardread") {
+            stage_->send({node(1), ActorName::gateway}, {node(1), ActorName::replicator},
+                         ReadIndex{.read = ReadNumber(++reads_), .recipient = node(2)});
         } else if (verb == "leaseread") {
             stage_->send({node(1), ActorName::gateway}, {node(2), ActorName::replicator},
                          ReadIndex{ReadNumber(++reads_), ReadMode::lease});

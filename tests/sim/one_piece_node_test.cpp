@@ -128,6 +128,36 @@ TEST_F(OnePiece, AReadNeedsARoundThatBeganAfterIt) {
     answer(3, 4);
 }
 
+TEST_F(OnePiece, AnAskerConfirmsOnlyItsOwnReadAndOnlyInTheLeadersTerm) {
+    lead_term_2();
+    node_.hears(kTwo, AppendEntriesReply{Term(2), Matched{LogIndex(4)}});
+    commit(4);
+    const auto ask = [&](std::uint64_t read, std::uint64_t term) {
+        node_.hears(kTwo, ReadIndex{.read = ReadNumber(read), .asker_term = Term(term)});
+    };
+    const auto answer = [&](std::uint64_t read) {
+        node_.says(kTwo, ReadIndexReply{ReadNumber(read), LogIndex(4), Term(2)});
+    };
+    ask(1, 0);
+    ask(2, 3);
+    ask(3, 2);
+    EXPECT_NOT_RAFT(answer(1), "without a majority's word");
+    EXPECT_NOT_RAFT(answer(2), "without a majority's word");
+    answer(3);
+}
+
+TEST_F(OnePiece, AFollowerAsksInItsTermAndPassesOnOnlyWhatItWasAnswered) {
+    const ReadIndex question{.read = ReadNumber(1), .asker_term = Term(1)};
+    const ReadIndexReply reply{ReadNumber(1), LogIndex(2), Term(1)};
+    constexpr Address kGateway{NodeId(1), ActorName::gateway};
+    node_.says(kTwo, question);
+    EXPECT_NOT_RAFT(node_.says(kGateway, reply), "without leading it");
+    node_.hears(kTwo, reply);
+    node_.says(kGateway, reply);
+    enter(2, 0);
+    EXPECT_NOT_RAFT(node_.says(kTwo, question), "after it has entered term 2");
+}
+
 #undef EXPECT_NOT_RAFT
 
 }  // namespace one_piece_node_test

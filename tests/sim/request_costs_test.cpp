@@ -4,6 +4,8 @@
 //
 // The counts cover three nodes, the simulator and the client, and differ by less than a thousandth
 // between runs. They depend on the standard library, so other compilers skip the comparison.
+//
+// The messages between nodes that a read causes are counted too, with any compiler.
 #include <gtest/gtest.h>
 
 #include <cstdlib>
@@ -31,13 +33,11 @@ constexpr bool kRecordedCompiler = false;
 
 Cost allocated;  // The total since the start. The simulator has only one thread.
 
-class RequestCosts : public ::testing::Test, private ClientEvents {
+class Requests : public ::testing::Test, private ClientEvents {
 protected:
     static constexpr int kRounds = 20, kInFlight = 64;
 
     void SetUp() override {
-        if (!kRecordedCompiler)
-            GTEST_SKIP() << "the values were recorded with GCC 16 on x86-64, without ASan";
         cluster.listen(this);
         cluster.start();
         cluster.run(5s);
@@ -53,9 +53,10 @@ protected:
     }
     static std::string key(int number) { return "key/" + std::to_string(1'000 + number); }
 
-    void send(const Value::Map& request) {
+    void send(const Value::Map& request) { send_to(leader, request); }
+    void send_to(NodeId node, const Value::Map& request) {
         ++awaited;
-        cluster.request(leader, {route_, SharedBytes::own(pack(request))});
+        cluster.request(node, {route_, SharedBytes::own(pack(request))});
     }
     void await_all() {
         ASSERT_TRUE(cluster.run_until([this] { return awaited == 0; }, 5s));
@@ -90,6 +91,35 @@ private:
 
     const SharedBytes route_ = SharedBytes::copy("client");
 };
+
+class RequestCosts : public Requests {
+protected:
+    void SetUp() override {
+        if (!kRecordedCompiler)
+            GTEST_SKIP() << "the values were recorded with GCC 16 on x86-64, without ASan";
+        Requests::SetUp();
+    }
+};
+
+// A read that shares a round of the leader's timer causes no message of its own.
+TEST_F(Requests, AGetAtAnyOfThreeVotersCausesTwoMessagesBetweenNodes) {
+    int messages = 0;
+    cluster.on_delivery = [&](const Delivery& delivery) {
+        const Envelope& envelope = delivery.envelope;
+        messages += envelope.request && envelope.from.node != envelope.to.node;
+    };
+    for (std::uint32_t node = 1; node <= 3; ++node) {
+        int most = 0;
+        for (int round = 0; round < kRounds; ++round) {
+            send_to(NodeId(node), {{"op", "GET"}, {"key", "k"}});
+            await_all();
+            cluster.run(13ms);
+            most = std::max(most, std::exchange(messages, 0));
+        }
+        EXPECT_EQ(most, 2) << "at node " << node;
+    }
+    cluster.on_delivery = nullptr;
+}
 
 TEST_F(RequestCosts, OfASet) {
     expect_cost(kSet, [&](int number) {

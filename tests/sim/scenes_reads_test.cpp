@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// Scenes of reads: L1 to L4 of docs/internals/development.md, "Scenarios". (L2 message by message:
+// Scenes of reads: L1 to L5 of docs/internals/development.md, "Scenarios". (L2 message by message:
 // tests/scenarios/read_needs_the_no_op.txt.)
 
 #include "tests/sim/scene.hpp"
@@ -84,6 +84,30 @@ TEST_P(Reads, L3_ConfirmationsTwiceLateAndInAnyOrderMakeNoStaleRead) {
         const auto read = scene.client.ask(NodeId((i + 1) % 3 + 1), Get{}, "k", 10s);
         ASSERT_TRUE(read["ok"].is_true()) << read["error"].text();
         ASSERT_EQ(read["value"].text(), value);
+    }
+}
+
+// Two of five nodes keep their term, and the follower among them still asks the old leader.
+TEST_P(Reads, L5_AFollowerInAMinorityDoesNotConfirmItsOwnRead) {
+    Scene scene(5, seed());
+    const std::uint32_t old = scene.wait_for_leader();
+    scene.client.set("k", "old");
+    scene.wait_until_equal();
+    const std::uint32_t follower = scene.others(old).front();
+    scene.isolate({old, follower});
+    EXPECT_FALSE(scene.client.ask(NodeId(follower), Get{}, "k", 200ms)["ok"].is_true());
+}
+
+TEST_P(Reads, L5_AreAnsweredWhileEitherFollowerIsPaused) {
+    Scene scene(3, seed());
+    const std::uint32_t leader = scene.wait_for_leader();
+    scene.client.set("k", "v");
+    for (const std::uint32_t paused : scene.others(leader)) {
+        scene.wait_until_equal();
+        scene.cluster.pause(paused);
+        for (const std::uint32_t node : scene.others(paused))
+            EXPECT_EQ(scene.client.ask(NodeId(node), Get{}, "k")["value"].text(), "v");
+        scene.cluster.resume(paused);
     }
 }
 

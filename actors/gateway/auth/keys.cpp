@@ -100,7 +100,8 @@ void GatewayKeys::send_waiting() {
 
 void GatewayKeys::ask() {
     if (!leader_ || !in_force()) return;
-    context_.send({leader_, ActorName::replicator}, ReadIndex{confirmations_.ask(context_.now())});
+    context_.tell(ActorName::replicator,
+                  ReadIndex{.read = confirmations_.ask(context_.now()), .recipient = leader_});
 }
 
 }  // namespace raftbus

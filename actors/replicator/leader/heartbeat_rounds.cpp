@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "actors/replicator/leader/heartbeat_rounds.hpp"
 
-#include <algorithm>
+#include <ranges>
 
 #include "base/check.hpp"
 
@@ -21,22 +21,41 @@ Round HeartbeatRounds::begin(Moment now, std::optional<LogIndex> commit) {
     return newest_;
 }
 
-std::vector<WaitingRead> HeartbeatRounds::confirm(Round round) {
-    CHECK(round <= newest_, "only a round that was sent is answered");
+std::vector<WaitingRead> HeartbeatRounds::confirm(
+    absl::FunctionRef<Round(const Asker&)> answered_with) {
     std::vector<WaitingRead> done;
-    for (; !in_round_.empty() && in_round_.front().round <= round; in_round_.pop_front())
-        done.push_back(std::move(in_round_.front().read));
+    for (; !in_round_.empty(); in_round_.pop_front()) {
+        InRound& oldest = in_round_.front();
+        const Round answered = answered_with(oldest.read.asker);
+        CHECK(answered <= newest_, "only a round that was sent is answered");
+        if (answered < oldest.round) break;
+        done.push_back(std::move(oldest.read));
+    }
     return done;
 }
 
-RequestId HeartbeatRounds::request() const {
-    const RequestId first = arrived_.empty() ? RequestId() : arrived_.front().asked.request;
-    const auto same = [&](const WaitingRead& read) { return read.asked.request == first; };
-    return std::ranges::all_of(arrived_, same) ? first : RequestId();
+template <class Part>
+auto HeartbeatRounds::common_in_last_round(Part part_of) const {
+    CHECK(!in_round_.empty());
+    const InRound& last = in_round_.back();
+    auto common = part_of(last.read);
+    for (const InRound& other : std::views::reverse(in_round_)) {
+        if (other.round != last.round) break;
+        if (part_of(other.read) != common) return decltype(common)();
+    }
+    return common;
+}
+
+Asker HeartbeatRounds::common_asker() const {
+    return common_in_last_round([](const WaitingRead& read) { return read.asker; });
+}
+
+RequestId HeartbeatRounds::common_request() const {
+    return common_in_last_round([](const WaitingRead& read) { return read.asked.request; });
 }
 
 std::vector<WaitingRead> HeartbeatRounds::abandon() {
-    std::vector<WaitingRead> all = confirm(newest_);
+    std::vector<WaitingRead> all = confirm([this](const Asker&) { return newest_; });
     all.append_range(arrived_);
     arrived_.clear();
     return all;

@@ -7,8 +7,11 @@
 //
 // A linearizable read is answered once a majority has answered a round that began after the read
 // arrived, and with the commit index of that moment. Rounds are numbered, so a late answer to an
-// earlier round confirms nothing.
+// earlier round confirms nothing. A follower that has asked for the read need not answer: its
+// question confirms that read, and no other.
 #pragma once
+
+#include <absl/functional/function_ref.h>
 
 #include <deque>
 #include <optional>
@@ -20,12 +23,21 @@
 
 namespace raftbus {
 
+// A follower that was in the leader's term when it forwarded a read.
+struct Asker {
+    NodeId node;             // 0: there is no such follower
+    std::uint64_t disk = 0;  // The id of its data directory.
+    bool operator==(const Asker&) const = default;
+    RAFTBUS_STATE(node, disk);
+};
+
 struct WaitingRead {
     Envelope asked;
     ReadNumber read;
     Moment arrived;
     LogIndex index;  // the answer: the commit index
-    RAFTBUS_STATE(asked, read, arrived, index);
+    Asker asker;
+    RAFTBUS_STATE(asked, read, arrived, index, asker);
 };
 
 class HeartbeatRounds {
@@ -33,9 +45,9 @@ public:
     // Begins the next round and returns its number. It serves all reads that have arrived, which
     // will be answered with this commit index. Without one they wait for a later round.
     Round begin(Moment now, std::optional<LogIndex> commit);
-    // A majority has answered `round`, and with it all earlier ones. Returns the reads that this
-    // confirms, in order of arrival.
-    std::vector<WaitingRead> confirm(Round round);
+    // Returns the reads that are confirmed, in order of arrival. `answered_with` returns the newest
+    // round that a majority has answered, if the given asker counts as having answered all rounds.
+    std::vector<WaitingRead> confirm(absl::FunctionRef<Round(const Asker&)> answered_with);
     // A majority has answered `round` and promised to vote for nobody for as long as a lease lasts.
     void promise(Round round);
     Round newest() const { return newest_; }
@@ -43,8 +55,14 @@ public:
     void add(WaitingRead read) { arrived_.push_back(std::move(read)); }
     // Some reads wait for a round to begin.
     bool wanted() const { return !arrived_.empty(); }
-    // The client request that they serve; none if there are several.
-    RequestId request() const;
+    // Returns the oldest read whose round has begun and is not confirmed; null if there is none.
+    const WaitingRead* oldest_unconfirmed() const {
+        return in_round_.empty() ? nullptr : &in_round_.front().read;
+    }
+    // These two return what all reads of the last round with reads have in common, or else 0. Some
+    // read must be unconfirmed.
+    Asker common_asker() const;
+    RequestId common_request() const;
     // Returns all reads that wait, to be refused.
     std::vector<WaitingRead> abandon();
 
@@ -64,6 +82,9 @@ private:
         WaitingRead read;
         RAFTBUS_STATE(round, read);
     };
+    template <class Part>
+    auto common_in_last_round(Part part_of) const;
+
     Round newest_;
     static constexpr std::size_t kUnpromisedMax = 256;
     std::deque<Sent> unpromised_;       // ascending; of many, only the oldest

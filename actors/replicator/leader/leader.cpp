@@ -67,13 +67,10 @@ void Leader::drained() {
     resign_if_not_voter();
     // A round gives its reads the commit index of now. A leader that is the only voter confirms it
     // at once, so this comes before the reads are answered.
-    const bool reads_need_round = rounds_.wanted() && committed_in_term();
-    const RequestId reader = reads_need_round ? rounds_.request() : RequestId();
-    if (reads_need_round) begin_round();
-    pace_followers();
-    for (auto& [node, peer] : peers_)
-        if (peer.pace.round_owed && !peer.pace.deferred) heartbeat(node, peer, reader);
+    if (rounds_.wanted() && committed_in_term()) begin_round();
     confirm_reads();
+    ask_followers_for_reads();
+    pace_followers();
     // Answered reads and watches wait for a commit index at their nodes. Entries carry it; a
     // heartbeat does where none are sent.
     for (auto& [node, peer] : peers_) {
@@ -84,7 +81,7 @@ void Leader::drained() {
             (peer.commit_wanted > peer.commit_told || pacer_.commit_is_due(peer, commit)))
             heartbeat(node, peer);
     }
-    pacer_.end_burst(peers_, rounds_.newest());
+    pacer_.end_burst(peers_);
     snapshots_.drained();                       // after the peers that need one were found
     forget_departed_peers();                    // after they were sent the commit of their removal
     transfer_.tell_successor(transfer_view());  // after the last entry that it needs was appended
@@ -496,22 +493,29 @@ void Leader::begin_round() {
     // What the log said before an entry of this term was committed may be less than is committed.
     const auto commit = committed_in_term() ? std::optional(log_.commit()) : std::nullopt;
     rounds_.begin(context_.now(), commit);
-    for (auto& [node, peer] : peers_) peer.pace.round_owed = true;
 }
 
+// These rounds reach all peers, whichever of them confirm the reads. Leases, the check of the
+// quorum and the detection of lost messages rely on that.
 void Leader::start_round() {
     begin_round();
-    for (auto& [node, peer] : peers_) heartbeat(node, peer);
+    for (auto& [node, peer] : peers_) {
+        peer.pace.round_owed = true;
+        heartbeat(node, peer);
+    }
 }
 
-// A faulty peer may have answered a round that it was not sent.
+// Unless the peer is owed a round, the heartbeat repeats the peer's last one, and gets no reply.
 void Leader::heartbeat(NodeId node, PeerProgress& peer, RequestId request) {
-    if (std::exchange(peer.pace.round_owed, false) && peer.round_acked() < rounds_.newest())
-        peer.asked(rounds_.newest());
+    if (std::exchange(peer.pace.round_owed, false)) {
+        peer.pace.round_sent = rounds_.newest();
+        // A faulty peer may have answered a round that it was not sent.
+        if (peer.round_acked() < rounds_.newest()) peer.asked(rounds_.newest());
+    }
     const LogIndex commit = std::min(log_.commit(), peer.match());
     peer.commit_told = std::max(peer.commit_told, commit);
     context_.send({node, ActorName::replicator},
-                  Heartbeat{term_, commit, rounds_.newest(), log_.room_wanted(), alarms()},
+                  Heartbeat{term_, commit, peer.pace.round_sent, log_.room_wanted(), alarms()},
                   context_.cause_for(request));
 }
 
@@ -551,21 +555,46 @@ Moment Leader::quorum_heard() const {
     return reached_by_quorum(context_.now(), [](const PeerProgress& peer) { return peer.heard(); });
 }
 
+// docs/internals/architecture.md, "Confirming a read", explains why the asker may count.
 void Leader::on(const ReadIndex& read, const Envelope& envelope) {
-    WaitingRead waiting{envelope, read.read, context_.now(), log_.commit()};
+    WaitingRead waiting{envelope, read.read, context_.now(), log_.commit(), {}};
+    if (read.asker_term == term_) waiting.asker = {envelope.from.node, read.disk};
     if (auto peer = peers_.find(envelope.from.node); peer != peers_.end())
         pacer_.read_arrived(peer->second);
     if (read.mode == ReadMode::lease && lease_holds()) return answer(waiting);
+    if (waiting.asker.node && committed_in_term() && suffices(waiting.asker))
+        return answer(waiting);
     rounds_.add(std::move(waiting));
 }
 
+// Returns true if this node and the asker are a quorum.
+bool Leader::suffices(const Asker& asker) const {
+    return reached_by_quorum(1, [](const PeerProgress&) { return 0; }, asker) == 1;
+}
+
 void Leader::confirm_reads() {
-    const Round confirmed = reached_by_quorum(
-        rounds_.newest(), [](const PeerProgress& peer) { return peer.round_acked(); });
     if (options_.lease)
         rounds_.promise(reached_by_quorum(rounds_.newest(),
                                           [](const PeerProgress& peer) { return peer.promised; }));
-    for (const WaitingRead& read : rounds_.confirm(confirmed)) answer(read);
+    const auto confirmed_round = [this](const Asker& asker) {
+        const auto answered = [](const PeerProgress& peer) { return peer.round_acked(); };
+        return reached_by_quorum(rounds_.newest(), answered, asker);
+    };
+    for (const WaitingRead& read : rounds_.confirm(confirmed_round)) answer(read);
+}
+
+void Leader::ask_followers_for_reads() {
+    const WaitingRead* const oldest = rounds_.oldest_unconfirmed();
+    if (oldest == nullptr) return pacer_.reads_confirmed();
+    const Round round = rounds_.newest();
+    const Asker asker = rounds_.common_asker();
+    const auto asked = [round](const PeerProgress& peer) {
+        return peer.connected && peer.pace.gets(round);
+    };
+    pacer_.choose_for_reads(peers_, {round, oldest->arrived, asker.node},
+                            [&] { return reached_by_quorum(1, asked, asker) == 1; });
+    for (auto& [node, peer] : peers_)
+        if (peer.pace.round_owed) heartbeat(node, peer, rounds_.common_request());
 }
 
 void Leader::answer(const WaitingRead& read) {

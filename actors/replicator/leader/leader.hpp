@@ -8,7 +8,7 @@
 // Formation, ProposalQueue, FollowerPacer, SnapshotSender, DigestCheck, SaveTurns. Must not know:
 // the fence, or the format of commands. The caller has made sure that messages are of this term.
 // Sends: AppendEntries, Heartbeat, BodyPiece (peers' replicators); ReadIndexReply, ReadRefused
-//   (gateways); QuorumLost (election); and what its parts send.
+//   (the sender of the ReadIndex); QuorumLost (election); and what its parts send.
 // Implements: Raft §5.3, §5.4.2, §6, §8; Diss. §4.2.2, §6.2, §6.4, §10.2.1.
 #pragma once
 
@@ -155,10 +155,13 @@ private:
     void start_round();
     void pace_followers();
     void confirm_reads();
+    void ask_followers_for_reads();
+    bool suffices(const Asker& asker) const;
     void answer(const WaitingRead& read);
-    // The greatest value that majorities reach, given this node's and, by `of`, each peer's.
+    // The greatest value that majorities reach, given this node's and, by `of`, each peer's. An
+    // asker reaches the same value as this node.
     template <class T, class Of>
-    T reached_by_quorum(T own, Of of) const;
+    T reached_by_quorum(T own, Of of, const Asker& asker = {}) const;
 
     // identity
     Context& context_;
@@ -195,10 +198,11 @@ private:
 };
 
 template <class T, class Of>
-T Leader::reached_by_quorum(T own, Of of) const {
+T Leader::reached_by_quorum(T own, Of of, const Asker& asker) const {
     const Configuration& configuration = log_.configuration();
     return reached_by_majorities(voter_sets_, [&](NodeId voter) {
         if (voter == self_) return configuration.counts(self_, options_.disk) ? own : T();
+        if (voter == asker.node && configuration.counts(voter, asker.disk)) return own;
         const PeerProgress& peer = peers_.at(voter);
         return peer.counts(voter, configuration) ? T(of(peer)) : T();
     });

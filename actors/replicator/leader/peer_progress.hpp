@@ -21,10 +21,11 @@ namespace raftbus {
 
 // The state with which FollowerPacer decides when a peer is sent entries and read rounds.
 struct PeerPace {
-    bool round_owed = false;       // The newest heartbeat round has not been sent to the peer.
-    bool lacked = false;           // Entries or a round were unsent when this burst ended.
+    bool round_owed = false;       // The peer is sent the newest heartbeat round in this burst.
+    Round round_sent;              // The newest round that the peer has been sent.
+    bool lacked = false;           // Entries were unsent when this burst ended.
     bool prompt = false;           // The peer belongs to the quorum that is served at once.
-    bool deferred = false;         // The peer is sent nothing new in this burst.
+    bool deferred = false;         // The peer is sent no entries in this burst.
     Moment due;                    // The peer may be deferred until this moment.
     Moment reads_until;            // Until this moment, the peer counts as serving reads.
     std::uint64_t sent_bytes = 0;  // The leader had appended this much when nothing was unsent.
@@ -35,8 +36,10 @@ struct PeerPace {
     // Unless the peer has been told this commit index, it is told at `commit_due`.
     LogIndex untold_commit;
     Moment commit_due;
-    RAFTBUS_STATE(round_owed, lacked, prompt, deferred, due, reads_until, sent_bytes, awaited_index,
-                  awaited_round, awaited_since, untold_commit, commit_due);
+
+    bool gets(Round round) const { return round_owed || round_sent >= round; }
+    RAFTBUS_STATE(round_owed, round_sent, lacked, prompt, deferred, due, reads_until, sent_bytes,
+                  awaited_index, awaited_round, awaited_since, untold_commit, commit_due);
 };
 
 class PeerProgress {

@@ -72,12 +72,13 @@ class Traces(OnTerminal):
             for field in re.findall(r"(\w+)=", shown):
                 self.assertIn(field, help_text("messages", name))
 
-    def test_a_read_shows_the_heartbeats_that_confirm_it(self) -> None:
+    def test_a_read_at_the_leader_shows_the_heartbeats_that_confirm_it(self) -> None:
         cluster = self.cluster(*CALM, size=3)
+        leader = cluster.wait_until_ready()
         terminal = self.live(cluster)
 
         def shows_them() -> bool:  # A read can also share a round that the leader's timer has begun.
-            self.done(cluster, "GET", key="k")
+            self.done(cluster, "GET", at=leader, key="k")
             return terminal.shows("HeartbeatReply")
         eventually(shows_them, "a read has caused heartbeats")
         steps = list(STEP.finditer(terminal.read_until("HeartbeatReply")))
