@@ -52,6 +52,7 @@ add_executable(planted
     liars_states.cpp
     main.cpp
     mutants.cpp
+    mutants_askers.cpp
     script.cpp
 )
 target_link_libraries(planted PRIVATE ${layers})

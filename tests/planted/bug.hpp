@@ -27,7 +27,7 @@ struct Bug {
     std::size_t seeds_max;     // it is found with one of the seeds from 1 to this one
     sim::RunOptions options;   // except for seed and tamper
     MakeTamper liar;           // makes one for a run; empty: it is a mutant
-    void (*script)(Script&) = nullptr;  // played instead of seeds, on five nodes
+    void (*script)(Script&) = nullptr;  // played instead of seeds, by default on five nodes
 
     // Which checks may find it. Only the first has the rules that look at each step.
     enum class Finder : std::uint8_t { all, one_piece_node, end_to_end } finder = Finder::all;
@@ -49,9 +49,10 @@ std::vector<Bug> liars_of_reads();
 std::vector<Bug> liars_of_disks();
 std::vector<Bug> liars_of_states();
 std::vector<Bug> mutants();
+std::vector<Bug> mutants_of_askers();
 
-// All of them, in the order of the table. Each break of the fence comes once more, for the
-// one-piece node alone.
+// All of them, in the order of the table. Each break of the fence, and each asker that is counted
+// wrongly, comes once more, for the one-piece node alone.
 std::vector<Bug> all_bugs();
 
 }  // namespace raftbus::planted

@@ -15,7 +15,7 @@ sim::RunResult play_script(void (*script)(Script&), const sim::RunOptions& optio
     constexpr std::size_t kNodes = 5;
     sim::RunResult result;
     try {
-        Script stage(kNodes, options);
+        Script stage(options.nodes.value_or(kNodes), options);
         const Moment begin = stage.cluster().now();
         script(stage);
         result.at = stage.cluster().now() - begin;

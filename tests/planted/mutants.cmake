@@ -67,6 +67,21 @@ mutate(short_promise_counts actors/replicator/leader/leader.cpp
 mutate(promise_of_newer_terms actors/replicator/replicator.cpp
     REPLACE [[!fence.forced]] BY [[raises && !fence.forced]])
 
+# ---- the follower that asks for a read (mutants_askers.cpp)
+
+mutate(asker_term_ignored actors/replicator/leader/leader.cpp
+    REPLACE [[read.asker_term == term_]] BY [[read.asker_term >= term_]])
+mutate(asker_names_saved_term actors/replicator/replicator.cpp
+    REPLACE [[saved_term_ == fence_ ? fence_ : Term()]] BY saved_term_)
+mutate(asker_directory_ignored actors/replicator/leader/leader.hpp
+    REPLACE [[configuration.counts(voter, asker.disk)]] BY true)
+mutate(asker_skips_no_op actors/replicator/leader/leader.cpp
+    AFTER [[waiting.asker.node &&]] REPLACE [[committed_in_term()]] BY true)
+mutate(asker_is_enough actors/replicator/leader/leader.cpp
+    REPLACE [[suffices(waiting.asker)]] BY true)
+mutate(asker_confirms_others actors/replicator/leader/heartbeat_rounds.cpp
+    REPLACE oldest.read.asker BY [[in_round_.back().read.asker]])
+
 # ---- clients
 
 mutate(proposals_forgotten actors/replicator/replicator.cpp

@@ -18,6 +18,8 @@ sim::ClusterOptions by_hand(std::size_t nodes, const sim::RunOptions& run) {
     options.tamper = run.tamper;
     options.node.refines = run.refine;
     options.step_rules = run.step_rules;
+    options.identities = run.faults && sim::has(*run.faults, sim::Fault::lost_disk);
+    options.node.raft.found_with_quorum = options.identities;  // No bus introduces the peers.
     return options;
 }
 

@@ -15,7 +15,7 @@ namespace raftbus::planted {
 class Script {
 public:
     // All nodes have started. Time passes only when it is told to. Of `run` it takes the tamper and
-    // the checks.
+    // the checks. Data directories have ids if its faults include lost disks.
     Script(std::size_t nodes, const sim::RunOptions& run);
 
     // Messages in this pipe are not delivered from now on.
