@@ -232,3 +232,20 @@ print(connection.getresponse().read().decode())' $((RAFTBUS_PORT + 10 * $1 - 8))
     RAFTBUS_BIN=$program cluster restart --config config.ini
     [ "$(budget_of 1)" = 300 ]
 }
+
+@test "a refusal blames the place that has the mistake" {
+    echo 'key-bytes-max = 100' >good.ini
+    echo 'heartbeat = soon' >bad.ini
+    local mistake
+    for mistake in '--heartbeat soon' --no-such-option "--metrics 127.0.0.1:$((RAFTBUS_PORT + 5))"; do
+        RAFTBUS_NODE_OPTIONS=$mistake run -1 cluster up --config good.ini
+        says "RAFTBUS_NODE_OPTIONS, and repeat"
+        [[ $output != *good.ini* ]]
+    done
+    RAFTBUS_NODE_OPTIONS='--priority 7' run -1 cluster up --config bad.ini
+    says "heartbeat in $scratch/bad.ini"
+    [[ $output != *RAFTBUS_NODE_OPTIONS* ]]
+    RAFTBUS_HEARTBEAT=soon run -1 cluster up --config good.ini
+    says RAFTBUS_HEARTBEAT
+    [[ $output != *RAFTBUS_NODE_OPTIONS* && $output != *good.ini* ]]
+}
