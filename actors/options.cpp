@@ -63,7 +63,7 @@ std::optional<OptionFault> fault_in_lease(const RaftOptions& options) {
             "must be at most " + in_words(longest) + ": the minimum election timeout, " +
                 in_words(options.election_timeout_min) + ", with clocks that are off by " +
                 std::to_string(options.clock_drift_percent) + " %",
-            "remove --election-timeout, so that it follows from the lease"};
+            "use a shorter lease, or a longer --election-timeout"};
     if (options.fast_failover)
         return OptionFault{{"fast-failover", "lease-duration"},
                            "cannot be used together with leases (--lease-duration): a lease "

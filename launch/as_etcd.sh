@@ -14,8 +14,16 @@ mark_as_etcd() {
 }
 
 # The launcher checks a member's options with `raftbus node`, which has other defaults than etcd.
+# As in the launcher's other clusters, a long lease or heartbeat lengthens the election timeout.
 export_timeouts_of_etcd() {
-    export RAFTBUS_ELECTION_TIMEOUT=${RAFTBUS_ELECTION_TIMEOUT:-1s-2s} RAFTBUS_HEARTBEAT=${RAFTBUS_HEARTBEAT:-100ms}
+    local effective_config range
+    export RAFTBUS_HEARTBEAT=${RAFTBUS_HEARTBEAT:-100ms}
+    [[ -z ${RAFTBUS_ELECTION_TIMEOUT:-} ]] || return 0
+    # shellcheck disable=SC2034 # in_effect reads it
+    effective_config=$("$bin" node --print-config 2>/dev/null) || true
+    range=$(in_effect election-timeout)
+    [[ -n $range ]] && ((${range%-*} > 1000)) || range=1s-2s
+    export RAFTBUS_ELECTION_TIMEOUT=$range
 }
 
 # exec_as_etcd I: the end of exec_node, whose arrays `options` and `paths` it uses. The command takes
@@ -44,7 +52,7 @@ refuse_options_as_etcd() {
     is_as_etcd || return 0
     [[ -z $config_copy${node_variables[RAFTBUS_NODE_OPTIONS]:-} ]] ||
         fail "raftbus etcd takes neither --config nor RAFTBUS_NODE_OPTIONS" \
-            "set variables such as RAFTBUS_LOG_LEVEL instead, and repeat this command"
+            "set each option as a variable, such as RAFTBUS_LEASE_DURATION=5s, and repeat this command"
 }
 
 # greet_as_etcd PROGRAM

@@ -94,3 +94,17 @@ setting_is() {
     cluster wipe
     [[ ! -e $RAFTBUS_HOME ]]
 }
+
+@test "with --as-etcd, the advice for a lease works, and the election timeout follows from the lease" {
+    echo 'LEASE_DURATION = 1s' >lease.ini
+    run -1 cluster up 1 --as-etcd --config lease.ini
+    says RAFTBUS_LEASE_DURATION=
+    RAFTBUS_LEASE_DURATION=1s RAFTBUS_ELECTION_TIMEOUT=1s-2s run -1 cluster up 1 --as-etcd
+    says "must be at most 980 ms"
+    [[ $output != *RAFTBUS_NODE_OPTIONS* ]]
+    RAFTBUS_LEASE_DURATION=1s run -0 cluster up 1 --as-etcd
+    says "Failover time: 1.0" "lease lasts 1 s"
+    raftbus set colour red -e "$RAFTBUS_HOME/n1"
+    run -0 raftbus get colour --consistency lease -e "$RAFTBUS_HOME/n1"
+    says red
+}

@@ -142,6 +142,12 @@ class Sources(WithMembers):
         self.assertIn("is not a valid configuration",
                       self.refusal_of("--enable-log-rotation", "--log-rotation-config-json={maxsize: 1}"))
 
+    def test_a_lease_needs_a_longer_election_timeout_than_the_default(self):
+        variables = {**os.environ, "RAFTBUS_LEASE_DURATION": "1s"}
+        done = subprocess.run([PROGRAM, "etcd", "--check"], env=variables, cwd=self.directory, capture_output=True,
+                              text=True, timeout=PATIENCE, check=False)
+        self.assertIn("a longer --election-timeout", done.stderr)
+
     def test_a_faulty_file_is_refused(self):
         for text, refusal in (("name: [a\n", "line 5"), ("name: a\n\tb: c\n", "line 5"),
                               ("name: &a [*a]\n", "expected a single value"), ("#" * 70_000, "exceeds 64 KiB"),
