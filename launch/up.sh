@@ -248,7 +248,7 @@ readiness() {
 }
 
 greet() {
-    local i shown=${bin#"$PWD"/}
+    local i scheme=http shown=${bin#"$PWD"/}
     [[ $shown == */* ]] || shown=./$shown
     shown=$(quoted "$shown")
     ! $on_terminal || echo "$(readiness). Node $leader is the leader."
@@ -266,11 +266,16 @@ greet() {
     describe_options
     describe_paths
     describe_failover
-    optional 3 "Web UI, /metrics and /readyz: http://127.0.0.1:$(http_port "${members[0]}")/"
+    [[ -z $(configured http-cert) ]] || scheme=https
+    optional 3 "Web UI, /metrics and /readyz: $scheme://127.0.0.1:$(http_port "${members[0]}")/"
     if is_secure; then
         optional 9 ''
         optional 2 "All ports are encrypted. The command line uses $RAFTBUS_KEY."
-        optional 6 "That web UI shows no data. To open one that does:" "  $(advice page)"
+        if [[ $scheme == https ]]; then
+            optional 6 "To log in to the web UI, choose that key file."
+        else
+            optional 6 "That web UI shows no data. To open one that does:" "  $(advice page)"
+        fi
     fi
     optional 9 ''
     if $on_terminal; then echo "Try:"; else echo "$(readiness). Try:"; fi

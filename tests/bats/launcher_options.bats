@@ -249,3 +249,10 @@ print(connection.getresponse().read().decode())' $((RAFTBUS_PORT + 10 * $1 - 8))
     says RAFTBUS_HEARTBEAT
     [[ $output != *RAFTBUS_NODE_OPTIONS* && $output != *good.ini* ]]
 }
+
+@test "with a certificate for the web UI, up prints its https address and its login" {
+    raftbus keys certificate web --host 127.0.0.1 --out tls
+    RAFTBUS_NODE_OPTIONS='--http-cert tls/web.pem --http-key tls/web-key.pem' run -0 cluster up 1 --secure
+    says "https://127.0.0.1:$((RAFTBUS_PORT + 2))/" "log in"
+    [[ $output != *"shows no data"* && $output != *http://* ]]
+}
