@@ -190,8 +190,7 @@ private:
             if (flag.use == Use::refused && setting.value != flag.fallback)
                 refuse(setting, "is not supported", std::string(flag.text));
             if (flag.use == Use::ignored && !flag.text.empty() && setting.value == "true")
-                member_.warnings.push_back(
-                    fmt::format("{} has no effect: {}", setting.where, flag.text));
+                member_.warnings.push_back(fmt::format("{}: {}", setting.where, flag.text));
             else if (flag.use == Use::ignored && flags_.given(flag))
                 ignored.push_back(fmt::format("--{}", flag.name));
             if (!flag.option.empty() && !setting.value.empty())

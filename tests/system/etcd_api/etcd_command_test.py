@@ -77,7 +77,7 @@ class Sources(WithMembers):
         self.start(member)
         member.wait_for_line("did you mean ETCD_TRUSTED_CA_FILE?")
         member.wait_for_line("did you mean RAFTBUS_BACKUP_DIR?")
-        member.wait_for_line("ETCD_ENABLE_V2 has no effect")
+        member.wait_for_line("ETCD_ENABLE_V2: this member serves neither")
         self.assertNotRegex(member.log.read_text(), "ETCD_PORT|RAFTBUS_KEY|RAFTBUS_SCAN")
         self.assertEqual(member.members()[member.peer_url]["clientURLs"], [member.spare_url])
         self.assertRegex(member.tool("config"), r"scan-items-max +77 ")

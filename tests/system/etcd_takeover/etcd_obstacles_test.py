@@ -58,6 +58,7 @@ class Obstacles(Switching):
     def test_version_2_of_the_api_prevents_only_the_switch(self):
         code, report = self.members.rehearse(self.first, "--enable-v2=true")
         self.assertEqual((code, "--enable-v2 is on" in report), (2, True), report)
+        self.assertNotIn("has no effect", report)
         self.assertIn("--enable-v2 is on", self.members.refusal(self.first, "--enable-v2=true"))
         self.assertFalse(self.first.is_fenced())
         self.members.start(RAFTBUS, flags=["--enable-v2=false"])
