@@ -138,6 +138,9 @@ public:
         derive_limits_from_memory(settings);
         settings.ports.etcd.advertised = etcd::list_of(member_.server.member->client_urls);
         settings.log_rotation = log_rotation_;
+        if (log_rotation_ && settings.log_file.empty())
+            member_.warnings.push_back(flags_["enable-log-rotation"].where +
+                                       " has no effect without a log file; set --log-outputs FILE");
         settings.raft.found_with_quorum = true;  // Installers of etcd rely on that.
         settings.repair_advice = replace_member_advice() + " (docs/etcd/members.md)";
         return {std::move(options_), std::move(settings), std::move(member_)};

@@ -142,6 +142,10 @@ class Sources(WithMembers):
         self.assertIn("is not a valid configuration",
                       self.refusal_of("--enable-log-rotation", "--log-rotation-config-json={maxsize: 1}"))
 
+    def test_log_rotation_without_a_file_causes_a_warning(self):
+        member = self.one("--enable-log-rotation", "--log-outputs=stderr")
+        member.wait_for_line("--enable-log-rotation has no effect without a log file")
+
     def test_a_lease_needs_a_longer_election_timeout_than_the_default(self):
         variables = {**os.environ, "RAFTBUS_LEASE_DURATION": "1s"}
         done = subprocess.run([PROGRAM, "etcd", "--check"], env=variables, cwd=self.directory, capture_output=True,
