@@ -14,6 +14,7 @@
 #include "base/program/input/file_kind.hpp"
 #include "base/program/interrupt.hpp"
 #include "base/program/progress.hpp"
+#include "base/types.hpp"
 #include "cli/migrate/dumps.hpp"
 #include "etcd/switch/etcd_directory.hpp"
 
@@ -77,8 +78,8 @@ void read_etcd(const std::string& path, Intake& intake, const Output& output) {
     const std::string file = std::filesystem::is_directory(path, unknown)
                                  ? path + std::string(etcd::takeover::kEtcdDatabasePath)
                                  : path;
-    if (std::filesystem::is_regular_file(file, unknown) && etcd::takeover::is_fence(file))
-        throw Failure(Exit::refused, file + " is no database, because raftbus etcd has fenced it",
+    if (std::filesystem::is_regular_file(file, unknown) && etcd::takeover::is_guard_file(file))
+        throw Failure(Exit::refused, file + " is no database, but a guard file of raftbus etcd",
                       "import a snapshot from etcdctl snapshot save");
     Input input = Input::of_file(file);
     const FileKind kind = FileKind::of(input);

@@ -43,7 +43,7 @@ inline constexpr Flag kFlags[] = {
     {"name", "NAME", Use::honoured, "default", "this member's name"},
     {"data-dir", "DIR", Use::honoured, "", "data directory (default NAME.etcd)"},
     {"wal-dir", "DIR", Use::honoured, "",
-     "where etcd kept its WAL; the switch reads and fences it"},
+     "where etcd kept its WAL; the switch reads it and adds a guard file"},
     {"config-file", "FILE", Use::honoured, "", "YAML file that replaces all flags and variables"},
     {"listen-client-urls", "URLS", Use::honoured, "http://localhost:2379",
      "where to serve clients"},

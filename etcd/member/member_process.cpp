@@ -135,7 +135,7 @@ PeerAccess EtcdMemberProcess::peer_access(const node::NodeSettings& settings) co
     return access;
 }
 
-// The fence is complete before a recovery or the node writes to the log.
+// The guard files are durable before a recovery or the node writes to the log.
 NodeId EtcdMemberProcess::prepare_directory(const node::NodeSettings& settings) const {
     const takeover::EtcdDirectory directory{member_.directory, member_.wal_directory,
                                             settings.data};
@@ -148,9 +148,9 @@ NodeId EtcdMemberProcess::prepare_directory(const node::NodeSettings& settings) 
             break;
         case takeover::DirectoryContent::node_data:
             ::chmod(settings.data.c_str(), S_IRWXU);  // An older release has left it readable.
-            takeover::fence_etcd(directory);
+            takeover::guard_database(directory);
             break;
-        case takeover::DirectoryContent::only_fence:
+        case takeover::DirectoryContent::only_guard_file:
             if (member_.initial.exists) break;
             throw Failure(Exit::refused,
                           fmt::format("raftbus has run on {}, but its data in {} is missing",
@@ -168,14 +168,14 @@ NodeId EtcdMemberProcess::prepare_directory(const node::NodeSettings& settings) 
             break;
     }
     const NodeId node = prepare_identity(settings);
-    takeover::fence_etcd(directory);
+    takeover::guard_database(directory);
     try {
-        takeover::fence_wal(directory);
+        takeover::guard_wal(directory);
     } catch (const DiskFailed& failed) {
         // An older release has only read that directory, and its members must keep starting.
         log_.warn(
-            "cannot fence etcd's outdated WAL: {}; make --wal-dir writable, and restart this "
-            "member",
+            "cannot put a guard file into etcd's outdated WAL: {}; make --wal-dir writable, and "
+            "restart this member",
             failed.what());
     }
     return node;

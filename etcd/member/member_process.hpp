@@ -26,7 +26,7 @@ std::vector<node::ListenAddress> peer_addresses(const EtcdMemberSettings& member
 class EtcdMemberProcess {
 public:
     // Completes `settings` with the node's id and sockets. Afterwards, the data directory has an
-    // identity, and etcd is fenced. The constructor may wait for other members. `member` and `log`
+    // identity and its guard files. The constructor may wait for other members. `member` and `log`
     // must outlive this object. Throws Failure.
     EtcdMemberProcess(const EtcdMemberSettings& member, node::NodeSettings& settings,
                       spdlog::logger& log);

@@ -120,7 +120,7 @@ private:
         });
     }
 
-    // Only a formed cluster proves that a quorum has fenced etcd after choosing its state.
+    // Only a formed cluster proves that a quorum has guarded its files after choosing its state.
     std::optional<Destination> running_cluster() const {
         for (const auto& [peer, answer] : answers_) {
             if (!answer.has_formed() || !answer.origin.chosen) continue;

@@ -12,8 +12,8 @@
 
 namespace raftbus::etcd::member {
 
-// Creates the node's directory, and fences etcd. The function waits for as long as a missing member
-// may have newer data. Throws Failure, and then etcd can still start on the directory.
+// Creates the node's directory and the guard file. The function waits for as long as a missing
+// member may have newer data. Throws Failure, and then etcd can still start on the directory.
 void switch_from_etcd(const takeover::EtcdDirectory& directory, const node::NodeSettings& settings,
                       const EtcdMemberSettings& own_settings, const PeerAccess& access,
                       spdlog::logger& log);

@@ -21,20 +21,20 @@
 namespace raftbus::etcd::takeover {
 namespace {
 
-// The first line identifies a fence, so it must never change.
-constexpr std::string_view kFenceHeading = "raftbus has fenced this directory.\n";
-constexpr std::string_view kFenceAdvice =
-    "The data is in ../../raftbus. This file keeps etcd from serving older data, and is no "
+// The first line identifies a guard file, so it must never change.
+constexpr std::string_view kGuardHeading = "raftbus has fenced this directory.\n";
+constexpr std::string_view kGuardAdvice =
+    "The data is in ../../raftbus. This guard file keeps etcd from serving older data, and is no "
     "backup.\n"
     "Use etcdctl snapshot save for a backup, and see docs/etcd/return.md for the way "
     "back.\n";
 constexpr std::string_view kKeptDatabaseSuffix = ".before-raftbus";
-// This empty file in the node's directory records that the fence was complete.
-constexpr std::string_view kFencedMark = "/etcd-fenced";
+// This empty file in the node's directory records that the guard file was durable.
+constexpr std::string_view kGuardedMark = "/etcd-fenced";
 // etcd takes this name for the newest file of its WAL, and exits because it is a directory. etcd
 // would truncate an invalid regular file, and continue.
-constexpr std::string_view kWalFence = "/ffffffffffffffff-0000000000000000.wal";
-constexpr std::string_view kWalFenceAdvice =
+constexpr std::string_view kWalGuard = "/ffffffffffffffff-0000000000000000.wal";
+constexpr std::string_view kWalGuardAdvice =
     "This WAL is outdated. If etcd replayed it over a snapshot, it would corrupt the data.\n"
     "See docs/etcd/return.md for the way back to etcd.\n";
 
@@ -102,25 +102,25 @@ bool exists_or_fail(const std::string& path) {
     return exists;
 }
 
-bool is_fence(const std::string& database_path) {
-    std::string start(kFenceHeading.size(), '\0');
+bool is_guard_file(const std::string& database_path) {
+    std::string start(kGuardHeading.size(), '\0');
     std::ifstream(database_path, std::ios::binary).read(start.data(), std::ssize(start));
-    return start == kFenceHeading;
+    return start == kGuardHeading;
 }
 
 DirectoryContent content_of_directory(const EtcdDirectory& directory) {
     using enum DirectoryContent;
-    const bool fenced = is_fence(directory.database_path());
-    const bool has_database = !fenced && exists_or_fail(directory.database_path());
+    const bool guarded = is_guard_file(directory.database_path());
+    const bool has_database = !guarded && exists_or_fail(directory.database_path());
     if (!exists_or_fail(directory.node + "/identity")) {
-        if (fenced) return only_fence;
+        if (guarded) return only_guard_file;
         const bool has_wal = exists_or_fail(directory.data + std::string(kEtcdWalPath));
         if (has_database || has_wal) return etcd_data;
         return has_separate_wal(directory) ? only_wal : nothing;
     }
     if (!has_database) return node_data;
-    if (exists_or_fail(directory.node + std::string(kFencedMark))) refuse_two_stores(directory);
-    // An older release has used the directory, or the process ended just before the fence.
+    if (exists_or_fail(directory.node + std::string(kGuardedMark))) refuse_two_stores(directory);
+    // An older release has used the directory, or the process ended just before the guard file.
     const std::optional<bool> changed = has_changed_since_conversion(directory);
     if (!changed) return node_data;
     if (is_unused_conversion(directory.node)) return etcd_data;
@@ -128,43 +128,45 @@ DirectoryContent content_of_directory(const EtcdDirectory& directory) {
     return node_data;
 }
 
-void fence_etcd(const EtcdDirectory& directory) {
+void guard_database(const EtcdDirectory& directory) {
     const std::string database = directory.database_path();
-    if (!is_fence(database)) {
+    if (!is_guard_file(database)) {
         const std::filesystem::path snapshots = std::filesystem::path(database).parent_path();
         create_directory_durably(snapshots.parent_path());
         create_directory_durably(snapshots);
         const std::string kept = database + std::string(kKeptDatabaseSuffix);
         if (::rename(database.c_str(), kept.c_str()) != 0 && errno != ENOENT)
             posix::fail("cannot rename", database, errno);
-        write_durably(database, std::string(kFenceHeading).append(kFenceAdvice));
+        write_durably(database, std::string(kGuardHeading).append(kGuardAdvice));
     }
-    const std::string mark = directory.node + std::string(kFencedMark);
+    const std::string mark = directory.node + std::string(kGuardedMark);
     if (!exists_or_fail(mark)) write_durably(mark, {});
 }
 
-void fence_wal(const EtcdDirectory& directory) {
+void guard_wal(const EtcdDirectory& directory) {
     if (!has_separate_wal(directory)) return;
-    const std::string fence = directory.wal + std::string(kWalFence), note = fence + "/README";
-    if (is_fence(note)) return;
-    create_directory_durably(fence);
-    write_durably(note, std::string(kFenceHeading).append(kWalFenceAdvice));
+    const std::string guard = directory.wal + std::string(kWalGuard), note = guard + "/README";
+    if (is_guard_file(note)) return;
+    create_directory_durably(guard);
+    write_durably(note, std::string(kGuardHeading).append(kWalGuardAdvice));
 }
 
-void require_fenceable_wal(const EtcdDirectory& directory) {
+void require_guardable_wal(const EtcdDirectory& directory) {
     if (!has_separate_wal(directory)) return;
-    if (const std::string fence = directory.wal + std::string(kWalFence); exists_or_fail(fence))
+    if (const std::string guard = directory.wal + std::string(kWalGuard); exists_or_fail(guard))
         throw Failure(
             Exit::refused,
-            fmt::format("an earlier switch has fenced the WAL in {}, but {} has a database of etcd",
+            fmt::format("the WAL in {} has the guard file of an earlier switch, but {} has a "
+                        "database of etcd",
                         directory.wal, directory.data),
             fmt::format("if that database is from a snapshot, move both directories away, and "
                         "restore it again with --wal-dir; only if it is the former "
                         "db.before-raftbus, delete {} (docs/etcd/return.md)",
-                        fence));
+                        guard));
     if (::access(directory.wal.c_str(), W_OK) != 0)
-        throw Failure(Exit::refused, with_reason("cannot write to " + directory.wal),
-                      "the switch must fence --wal-dir, so run raftbus as the user that runs etcd");
+        throw Failure(
+            Exit::refused, with_reason("cannot write to " + directory.wal),
+            "the switch puts a guard file there, so run raftbus as the user that runs etcd");
 }
 
 }  // namespace raftbus::etcd::takeover

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MPL-2.0
 // etcd_directory: decides whether etcd's files or the node's files are the data of a directory, and
-// fences etcd's files.
+// creates the guard files.
 //
-// The fence is a text in the place of member/snap/db, on which etcd exits. A node runs only in a
-// fenced directory, so a database that appears there later was restored or put back. Errors throw
-// Failure{refused} or DiskFailed. Must not know: what a conversion does with the data.
+// The guard file is a text in the place of member/snap/db, on which etcd exits. A node runs only in
+// a guarded directory, so a database that appears there later was restored or put back. Errors
+// throw Failure{refused} or DiskFailed. Must not know: what a conversion does with the data.
 #pragma once
 
 #include <cstdint>
@@ -33,23 +33,23 @@ enum class DirectoryContent : std::uint8_t {
     nothing,
     etcd_data,  // The node's directory is missing, or has a conversion that was never used.
     node_data,
-    only_fence,  // A node has run here, and its directory is gone.
-    only_wal,    // The data directory is empty, but --wal-dir shows that the member has run.
+    only_guard_file,  // A node has run here, and its directory is gone.
+    only_wal,         // The data directory is empty, but --wal-dir shows that the member has run.
 };
 
 // Changes nothing. Refuses a directory in which both etcd and the node may have writes.
 DirectoryContent content_of_directory(const EtcdDirectory& directory);
 
-bool is_fence(const std::string& database_path);
-// Makes the fence durable, and keeps etcd's database beside it. The node's directory must have an
-// identity. Does nothing if the fence is complete.
-void fence_etcd(const EtcdDirectory& directory);
+bool is_guard_file(const std::string& database_path);
+// Makes the guard file durable, and keeps etcd's database beside it. The node's directory must have
+// an identity. Does nothing if that has been done.
+void guard_database(const EtcdDirectory& directory);
 
 // Keeps etcd from replaying a WAL in --wal-dir, which outlives a restore of the data directory.
-// Does nothing if there is no such WAL, or if that fence is complete.
-void fence_wal(const EtcdDirectory& directory);
-// Refuses a --wal-dir that is fenced already, or that this user cannot fence.
-void require_fenceable_wal(const EtcdDirectory& directory);
+// Does nothing if there is no such WAL, or if it has a guard file.
+void guard_wal(const EtcdDirectory& directory);
+// Refuses a --wal-dir that already has a guard file, or to which this user cannot write.
+void require_guardable_wal(const EtcdDirectory& directory);
 
 // Like std::filesystem::exists(), but refuses a path that this user cannot examine.
 bool exists_or_fail(const std::string& path);

@@ -85,7 +85,7 @@ void refuse_corrupt_alarm(const etcd::database::Summary& summary, const StateRep
 Conversion convert_etcd_data(const EtcdDirectory& directory, EtcdDatabase& database,
                              const std::string& scratch,
                              const EtcdDatabase::OnProgress& on_progress) {
-    require_fenceable_wal(directory);
+    require_guardable_wal(directory);
     StateReport report = read_state_report(directory, database);
     refuse_corrupt_alarm(database.summary(), report);
     const ConvertedState state = convert_state(database, scratch, report.nodes(), on_progress);
@@ -165,7 +165,7 @@ void TakeOver::finish(const MemberOrigin& origin) {
     move_directory(unfinished_, directory_.node);
     disk_.reset();
     sync_directory(directory_.data);
-    fence_etcd(directory_);
+    guard_database(directory_);
 }
 
 }  // namespace raftbus::etcd::takeover

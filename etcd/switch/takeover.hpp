@@ -43,8 +43,9 @@ public:
     const StateReport& convert();
 
     // One of these two methods follows convert(). It creates the node's directory atomically, and
-    // fences etcd. The first keeps the converted state. The second leaves the node empty, so that
-    // the leader sends it a snapshot; `identity` lists the node as a learner, which never leads.
+    // creates the guard file. The first keeps the converted state. The second leaves the node
+    // empty, so that the leader sends it a snapshot; `identity` lists the node as a learner, which
+    // never leads.
     void install(const MemberOrigin& origin);
     void install_empty(Identity identity, const MemberOrigin& origin);
 

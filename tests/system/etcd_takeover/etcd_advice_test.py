@@ -372,7 +372,8 @@ class AfterTheSwitch(Scene):
         for member in self.members.all:
             (member.data / "raftbus").rename(member.data / "away")
             if member.wal:
-                shutil.rmtree(re.search(r"delete (\S+)", self.refusal("has fenced the WAL", member=member))[1])
+                refusal = self.refusal("has the guard file of an earlier switch", member=member)
+                shutil.rmtree(re.search(r"delete (\S+)", refusal)[1])
         self.members.launch(RAFTBUS)
         self.written = self.before_switch
         self.assert_one_cluster()

@@ -536,7 +536,7 @@ class MovingBack(Switching):
         self.members.stop()
         self.assert_that_etcd_exits()
         refusal = run_tool(PROGRAM, "import", "--from", "etcd", "--dry-run", self.database, fails=True)
-        self.assertIn("has fenced", refusal)
+        self.assertIn("a guard file of raftbus etcd", refusal)
         shutil.rmtree(self.first.data / "raftbus")
         self.assertIn("but its data in", self.members.refusal(self.first))
 
