@@ -19,8 +19,6 @@
 namespace raftbus::observe::page {
 namespace {
 
-constexpr Duration kKept = std::chrono::seconds(60);
-
 // Rates over a shorter time would mostly show noise.
 constexpr Duration kRatesCover = std::chrono::seconds(2);
 
@@ -107,13 +105,13 @@ void Feed::add(WallTime at, const Looks& looks, const Happenings& happenings) {
     auto frame = std::make_shared<const std::string>(fmt::format("id: {}\ndata: {}\n\n", id, json));
     const std::scoped_lock lock(mutex_);
     frames_[id] = std::move(frame);
-    if (std::ssize(frames_) > kKept / kFrameEvery) frames_.erase(frames_.begin());
+    if (std::ssize(frames_) > kFramesKept / kFrameEvery) frames_.erase(frames_.begin());
 }
 
 std::string Feed::after(std::string_view id) {
     std::unique_lock lock(mutex_);
     if (!is_read()) asked_.notify_all();
-    read_until_ = steady_now() + kKept;
+    read_until_ = steady_now() + kFramesKept;
     // An id that is not among them is too old, or of a process before this one.
     const auto known = frames_.find(number_from(id).value_or(0));
     const decltype(frames_) fresh(known == frames_.end() ? frames_.begin() : std::next(known),

@@ -16,6 +16,7 @@
 namespace raftbus::observe::page {
 
 inline constexpr Duration kFrameEvery = std::chrono::milliseconds(500);
+inline constexpr Duration kFramesKept = std::chrono::seconds(60);
 
 // What has happened since the last frame. All times are by one clock.
 struct Happenings {

@@ -5,76 +5,12 @@
 
 #include "base/os/clock.hpp"
 #include "base/os/thread.hpp"
-#include "messages/text.hpp"
+#include "observe/page/tap.hpp"
 #include "observe/trace/draw.hpp"
 #include "observe/trace/housekeeping.hpp"
-#include "observe/trace/names.hpp"
-#include "observe/trace/source.hpp"
 
 namespace raftbus::observe::page {
 namespace {
-
-// Each class of events has a rate of its own, so that no class crowds out another.
-enum class EventClass : std::uint8_t { elections, requests, others };
-
-// The events of one class, from all nodes.
-class Tap {
-public:
-    Tap(const blocking::Client& like, EventClass wanted) : like_(like), query_(query(wanted)) {}
-
-    void drain(const Look& look, Happenings& into) {
-        if (!source_ || std::exchange(refused_, false)) source_.emplace(like_, query_);
-        for (const NodeLook& node : look.nodes) {
-            if (node.figures.empty()) continue;
-            source_->connect(node.trace());
-            streams_[node.node].clock_ahead = node.vitals.clock_ahead;
-        }
-        for (TraceEvent& event : source_->receive({})) {
-            Stream& stream = streams_[event.node.value];
-            if (event.type == kTraceProgress) {
-                refused_ |= !event.text.empty();
-                if (std::exchange(stream.refusal, event.text) != event.text && !event.text.empty())
-                    into.news.emplace_back(
-                        wall_now(), to_text(event.node) + " shows no messages: " + event.text);
-            }
-            if (event.type == kTraceProgress && event.sequence == 1) stream.counted = 0;  // anew
-            ++stream.counted;
-            event.wall.value -= stream.clock_ahead.count();
-            if (event.type != kTraceProgress)
-                into.events.push_back(std::move(event));
-            else if (event.sequence > stream.counted)
-                into.not_shown += event.sequence - std::exchange(stream.counted, event.sequence);
-        }
-    }
-
-private:
-    struct Stream {
-        std::uint64_t counted = 0;  // events, shown or not
-        Duration clock_ahead{};
-        std::string refusal;
-    };
-
-    static TraceQuery query(EventClass wanted) {
-        const bool elections = wanted == EventClass::elections;
-        TraceQuery query{.rate = elections ? 200U : 400U};
-        if (wanted == EventClass::requests) {
-            query.types.emplace_back(kMarkEventType);
-            return query;
-        }
-        for (MessageType type = 0; type < kMessageCount; ++type) {
-            const std::string_view name = name_of(type);
-            if (tells_of_elections(name) == elections && !serves_only_polling(name))
-                query.types.emplace_back(name);
-        }
-        return query;
-    }
-
-    const blocking::Client& like_;
-    const TraceQuery query_;
-    std::optional<TraceSource> source_;
-    bool refused_ = false;
-    std::map<std::uint64_t, Stream> streams_;
-};
 
 // The frames of a poll lead only to reports, which no tap asks for. A message with frames therefore
 // stays only if it is the cause or the effect of another kind of message, or a direct refusal.

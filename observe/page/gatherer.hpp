@@ -2,7 +2,7 @@
 // gatherer: fills a feed from a real cluster, as a client and tracer of all its nodes.
 //
 // Owns: a thread, which takes only one sample for the charts every ten seconds while nobody reads
-// the feed; how many events are shown.
+// the feed.
 #pragma once
 
 #include <thread>

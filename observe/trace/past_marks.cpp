@@ -15,15 +15,20 @@ bool mark_precedes(const TraceEvent& mark, const TraceEvent& event) {
 
 }  // namespace
 
+std::vector<TraceEvent> marks_since(const Value& answer, std::int64_t begin_us) {
+    std::vector<TraceEvent> marks;
+    for (const Value& encoded : answer["marks"].list())
+        if (auto mark = decode_trace(encoded.text()); mark && mark->steady_us >= begin_us)
+            marks.push_back(std::move(*mark));
+    return marks;
+}
+
 bool insert_past_marks(std::vector<TraceEvent>& events, const Value& answer, std::uint64_t past_us,
                        bool only_failures) {
     CHECK(!events.empty() && events.back().type == kTraceProgress);
     const std::int64_t begin_us =
         events.back().steady_us - static_cast<std::int64_t>(std::min(past_us, kIndexEnd));
-    std::vector<TraceEvent> marks;
-    for (const Value& encoded : answer["marks"].list())
-        if (auto mark = decode_trace(encoded.text()); mark && mark->steady_us >= begin_us)
-            marks.push_back(std::move(*mark));
+    std::vector<TraceEvent> marks = marks_since(answer, begin_us);
 
     std::vector<TraceEvent> all;
     auto mark = marks.begin();

@@ -9,6 +9,9 @@
 
 namespace raftbus::observe {
 
+// Returns the marks in a node's answer to the question `marks`, from that steady time on.
+std::vector<TraceEvent> marks_since(const Value& answer, std::int64_t begin_us);
+
 // `events` are one node's answer to a query for the last `past_us`, and end with its Progress
 // event. `answer` is that node's answer to the question `marks`. Inserts the marks of the same
 // period, and renumbers the events. Returns false if the node has not kept all of those marks, or

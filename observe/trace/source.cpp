@@ -33,7 +33,7 @@ TraceSource::TraceSource(const blocking::Client& like, TraceQuery query)
     subscriber_.set(zmq::sockopt::tcp_keepalive_idle, kKeepaliveIdleSeconds);
     subscriber_.set(zmq::sockopt::tcp_keepalive_intvl, kKeepaliveIntervalSeconds);
     subscriber_.set(zmq::sockopt::reconnect_ivl, kReconnectMs);
-    query.id = draw_id();
+    if (query.id == 0) query.id = draw_id();
     query.with_keys = true;
     subscriber_.set(zmq::sockopt::subscribe, answer_topic(query.id));
     subscriber_.set(zmq::sockopt::subscribe, query_topic(query));

@@ -15,12 +15,13 @@ namespace raftbus::observe {
 
 class TraceSource {
 public:
-    // Uses the client's key and context.
+    // Uses the client's key and context. Draws an ID for a query that has none.
     explicit TraceSource(const blocking::Client& like, TraceQuery query = {});
     ~TraceSource() { zmq_socket_monitor(subscriber_.handle(), nullptr, 0); }
 
     // Sends the query to the endpoint, and again whenever the node comes back. Does nothing if it
-    // was sent there already. It is in force when the first event arrives, which is at once.
+    // was sent there already. It is in force when the first event arrives: at once, or within a
+    // second if another listener has sent the same query.
     void connect(const std::string& endpoint);
 
     // Waits at most `patience` for an event, then returns all that have arrived. Skips frames that

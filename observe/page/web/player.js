@@ -185,11 +185,11 @@ class Player {
   }
 
   #drawMessages() {
-    const { messages, requests, frames, begin } = this.#timeline, wanted = FILTERS[control("filter").value];
+    const { messages, requests, frames } = this.#timeline, wanted = FILTERS[control("filter").value];
     const lost = frames.reduce((sum, frame) => sum + (frame.not_shown ?? 0), 0);
     show("hidden", ...lost ? [`${plural(lost, "event")} exceeded the rate limit, so some lines are missing.`] : []);
     show("requests-note", this.#file ? "The recording's requests." : this.#past ? "The list is paused. Press Now to see new requests." :
-      `Requests since ${timeText(begin)}. The nodes are traced only while the web UI is in use.`);
+      "The requests of the last minute. A busy node reports only some of its requests.");
     this.#drawList("requests", () => requestRows(requests, this.#chosen, this.#choose));
     this.#drawList("messages", () => foldedLines(messages.slice(0, this.#passed()).filter(wanted), 40, this.#chosen)
       .map(({ message, count }) => messageRow(message, this.#chosen, this.#choose, 0, count)));

@@ -152,6 +152,8 @@ class Timeline {
 
   nodesAt(at) {
     const frame = this.frameAt(at), nodes = structuredClone(frame.nodes);
+    // A request that a node has remembered can be older than the first frame.
+    if (at < this.begin - 1e6) return nodes.map(({ node }) => ({ node, role: "unknown" }));
     for (const message of this.between(frame.at, at)) applyMessage(nodes, message);
     // Asking takes time, so a frame may know of a victory that is still to come.
     for (const { from, text } of this.between(at, at + 2e6))

@@ -13,6 +13,14 @@ const untilTraced = () => until("a request is listed", async () => {
   return await request("Set path/first").count() > 0;
 });
 
+/** The key `path/early` was set before the server of the web UI started. */
+export async function anEarlierRequest() {
+  await follow("Raft");
+  await request("Set path/early").filter({ hasText: "revision=" }).click();
+  await sees("#cause-hint", /raftbus trace around n\d-\d+/);
+  await press("Now");
+}
+
 export async function followingARequest() {
   await follow("Raft");
   await untilTraced();

@@ -12,7 +12,7 @@ import {
   aLinkInANewTab, conflictsAndEarlierValues, faultsAfterAChangeOfMembers, namesWithEscapes, pastingCrlf, queuedLocks,
   searchingWithinThePrefix, slowAndLostReplies,
 } from "./page_naming_scenes.mjs";
-import { followingARequest, playingARecording } from "./page_request_scenes.mjs";
+import { anEarlierRequest, followingARequest, playingARecording } from "./page_request_scenes.mjs";
 
 /** Waits until every node that responds has run long enough to have a sample for the charts. */
 const untilSampled = () => until("the nodes have taken a sample", async () =>
@@ -115,6 +115,7 @@ const scenes = {
   },
 
   async requests() {
+    await anEarlierRequest();
     await followingARequest();
     await playingARecording();
   },

@@ -80,6 +80,7 @@ class Page(unittest.TestCase):
 
     def test_requests_are_followed_and_actions_hit_what_they_name(self):
         port, environment = self.launch("--etcd")
+        self.assertEqual(run(PROGRAM, "set", "path/early", "v", "-e", f":{port}", "-t", "20s")[0], 0)
         for scene, *arguments in ["requests"], ["names"], ["locks", f"127.0.0.1:{port + 4}"], ["members", LAUNCHER]:
             with self.subTest(scene):
                 server, link = self.serve(LAUNCHER, "page", env=environment)
