@@ -14,7 +14,8 @@ namespace raftbus::observe::page {
 // `start`. The reply has `locks`, and `next` as in list_keys(). A lock has a `name`, `queued` (it
 // is a queue), `contenders` (rows of keys, the holder first) and `more` (there are further
 // waiters). Queues outside "lock/" are found through the keys of leases, and are on the first
-// page. `complete` is false if that search has reached a bound or was refused.
+// page. They may be something else than locks, which the caller must judge. `complete` is false if
+// that search has reached a bound or was refused.
 Value list_locks(const Read& read, const Value& request);
 
 }  // namespace raftbus::observe::page

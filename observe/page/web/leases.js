@@ -24,6 +24,27 @@ const decimalLease = text => /^(0x)?[0-9a-f]{1,16}$/i.test(text) && /^0|[a-f]/i.
  */
 const contenderName = ({ preview, lease }) => previewOf(preview ?? "") || (lease ? `lease ${leaseHex(lease)}` : "unnamed");
 
+/**
+ * Outside the folder of locks, a lock's keys have no values. An election and a service registry have keys of the same form, with values.
+ * @param {LockRow} row
+ */
+const isLock = ({ name, contenders }) => labelOf(name).startsWith(LOCK_PREFIX) || contenders.every(({ size }) => size === 0);
+
+/** @param {KeyRow} row */
+const contenderLink = row => html("a", { class: "mono", href: addressOfKey(labelOf(row.key)) }, contenderName(row));
+
+/**
+ * Shows queues that need not be locks, so it names no holder and offers no release.
+ * @param {LockRow[]} queues
+ */
+function drawOtherQueues(queues) {
+  $("other-queues").hidden = !queues.length;
+  patch($("queues"), table([["Prefix"], ["Values, oldest first"]], queues.map(({ name, contenders, more }) => ({
+    cells: [html("a", { class: "mono", href: addressOf("keys", { prefix: labelOf(name) }) }, shortened(labelOf(name), 300)),
+      html("div", {}, ...contenders.map(row => html("div", {}, contenderLink(row))), more ? hint("and more") : "")],
+  })), "records"));
+}
+
 /** @implements {View} */
 class LeasesView {
   #permissions;
@@ -88,10 +109,12 @@ class LeasesView {
     $("scope").hidden = readsAll;
     show("scope-note", `Your role may read only some prefixes. Locks and keys are shown for: ${prefixes.join(", ") || "none yet"}.`);
     /** @type {{locks: LockRow[], next: Bytes | null, complete: boolean}} */
-    const { locks, next, complete } = await call({ op: "locks", prefixes: prefixes.map(keyOf), start: keyOf(this.#place.locks) }, signal);
+    const { locks: found, next, complete } = await call({ op: "locks", prefixes: prefixes.map(keyOf), start: keyOf(this.#place.locks) }, signal);
+    const locks = found.filter(isLock), certain = complete && readsAll && !this.#place.locks && !found.length;
+    drawOtherQueues(found.filter(row => !isLock(row)));
     this.#pagers.locks.draw(complete ? [] : ["Not all leases could be searched, so queued locks outside lock/ may be missing."],
       this.#place.locks, next === null ? null : labelOf(next), start => this.#address({ locks: start }));
-    if (!locks.length) return [html("p", { class: "empty" }, complete && readsAll && !this.#place.locks ? "No lock is held." : "No lock was found.")];
+    if (!locks.length) return [html("p", { class: "empty" }, certain ? "No lock is held." : "No lock was found.")];
     const columns = [["Lock"], ["Holder"], ["Waiters"], ["Expires in", "expiry"], ...this.#writes ? [["Action", "action"]] : []];
     return [table(columns, locks.map(lock => ({ cells: this.#lockCells(lock).slice(0, columns.length) })), "records")];
   }
@@ -99,11 +122,9 @@ class LeasesView {
   /** @param {LockRow} lock */
   #lockCells({ name, queued, contenders: [holder, ...waiters], more }) {
     const label = labelOf(name), shown = label.startsWith(LOCK_PREFIX) && !queued ? label.slice(LOCK_PREFIX.length) || label : label;
-    /** @type {(row: KeyRow) => HTMLElement} */
-    const link = row => html("a", { class: "mono", href: addressOfKey(labelOf(row.key)) }, contenderName(row));
-    const queue = html("div", {}, ...waiters.map(row => html("div", {}, link(row))), more ? hint("and more") : waiters.length ? "" : hint("none"));
+    const queue = html("div", {}, ...waiters.map(row => html("div", {}, contenderLink(row))), more ? hint("and more") : waiters.length ? "" : hint("none"));
     return [html("a", { class: "mono", href: queued ? addressOf("keys", { prefix: label }) : addressOfKey(label) }, shortened(shown, 300)),
-      link(holder), queued ? queue : hint("not recorded"), holder.ttl_ms === null ? "never" : expiryCell(holder),
+      contenderLink(holder), queued ? queue : hint("not recorded"), holder.ttl_ms === null ? "never" : expiryCell(holder),
       this.#button("Release …", () => this.#release(label, labelOf(holder.key)))];
   }
 

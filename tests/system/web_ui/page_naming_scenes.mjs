@@ -147,6 +147,14 @@ export async function queuedLocks(etcdAddress) {
   await sees("#compare", "The holder is worker-C");
   await confirm();
   await sees("#locks tr", /report\/worker-Aworker-B/);
+
+  for (const address of ["10.0.0.1:80", "10.0.0.2:80"]) {
+    const own = raftbus("lease", "grant", "1h").trim();
+    raftbus("set", `services/web/${BigInt(own).toString(16)}`, address, "--lease", own);
+  }
+  await sees("#queues tr", "services/web/10.0.0.1:8010.0.0.2:80");
+  assert.equal(await lock("services/").count(), 0);
+  await examine("registry");
 }
 
 /** The cluster has the nodes 1, 2 and 3 at first. */
