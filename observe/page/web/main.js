@@ -15,6 +15,7 @@ function createViews(offer) {
   clusterState.servedByCommand = offer.mode === "client";
   show("mode", offer.user || (clusterState.simulated ? "simulated" : offer.writes ? "may write" : "read-only"));
   $("logout").hidden = offer.mode !== "login";
+  $("no-request-keys").hidden = offer.mode !== "node";
   document.body.classList.toggle("read-only", !offer.writes);
   for (const unused of document.querySelectorAll(browses ? "#no-keys" : ".data")) unused.classList.add("absent");
   if (offer.writes) offerActions(clusterState, offer);

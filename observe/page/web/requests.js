@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: MPL-2.0
 // requests: the list of client requests. Each line has a request and its reply.
 
-const REQUEST_LINES_MAX = 100;
+// Each operation has its own limit, so that many reads, such as those of this UI's other views, displace no write.
+const LINES_PER_OPERATION_MAX = 50;
 
 /** @param {RaftMessage} request */
 const outcomeOf = ({ reply }) => reply ? reply.text.slice("Reply ".length) : "no reply seen";
@@ -14,10 +15,14 @@ const outcomeOf = ({ reply }) => reply ? reply.text.slice("Reply ".length) : "no
 function requestLines(requests, search) {
   /** @type {Map<string, {message: RaftMessage, count: number}>} */
   const lines = new Map();
-  for (let i = requests.length - 1; i >= 0 && lines.size < REQUEST_LINES_MAX; --i) {
-    const message = requests[i], text = `${message.text} ${message.request} ${outcomeOf(message)}`;
-    if (!text.includes(search)) continue;
+  /** @type {Map<string, number>} Failures count separately. */
+  const linesByOperation = new Map();
+  for (const message of [...requests].reverse()) {
+    const operation = message.reply?.error ? `${message.type} failed` : message.type, used = linesByOperation.get(operation) ?? 0;
+    if (used === LINES_PER_OPERATION_MAX) continue;
+    if (!`${message.text} ${message.request} ${outcomeOf(message)}`.includes(search)) continue;
     const key = `${message.text} ${outcomeOf(message)}`, line = lines.get(key) ?? { message, count: 0 };
+    if (!line.count) linesByOperation.set(operation, used + 1);
     ++line.count;
     lines.set(key, line);
   }
@@ -30,7 +35,9 @@ function requestLines(requests, search) {
  * @param {(message: RaftMessage) => void} choose
  */
 function requestRows(requests, chosen, choose) {
-  return requestLines(requests, control("request-search").value).map(({ message, count }) =>
+  const search = control("request-search").value, lines = requestLines(requests, search);
+  if (!lines.length) return [html("li", { class: "empty" }, search ? "No request matches. The search is case-sensitive." : "There is no request yet.")];
+  return lines.map(({ message, count }) =>
     listRow({ onclick: () => choose(message), "aria-current": message === chosen, class: message.reply?.error ? "failed" : undefined },
       html("time", {}, timeText(message.at)), `n${nodeOf(message.from)} `, html("b", {}, message.type),
       message.text.slice(message.type.length), count > 1 ? ` (${figure(count)} times)` : "", " → ", html("b", {}, outcomeOf(message))));

@@ -111,6 +111,15 @@ export async function conflictsAndEarlierValues() {
   assert.equal(raftbus("get", "edit/conflict"), lines(11_000));
 }
 
+export async function aRenewedKey() {
+  raftbus("set", "edit/renewed", "v", "--ttl", "1h");
+  await openKey("edit/renewed");
+  await sees("#revision", /Expires in (1h|5\dm)/);
+  raftbus("set", "edit/renewed", "v", "--ttl", "10h");
+  await page.locator("#revision [data-until]").evaluate(countdown => countdown.setAttribute("data-until", "0"));
+  await sees("#revision", /Expires in (10h|9h)/);
+}
+
 export async function aLinkInANewTab() {
   raftbus("set", "links/tab", "v");
   await enter("#key", "links/");

@@ -34,6 +34,8 @@ export async function followingARequest() {
   const failure = page.locator("#requests .failed", { hasText: /Set path\/a.*CONDITION_FAILED.*the condition did not hold/ });
   assert(await failure.evaluate(line => line.scrollWidth <= line.clientWidth), "the whole failure is visible");
 
+  await page.fill("#request-search", "path/none");
+  await sees("#requests", "No request matches");
   await page.fill("#request-search", "path/b");
   assert.equal(await request("").count(), 1);
   await request("Set path/b").click();
@@ -50,6 +52,26 @@ export async function followingARequest() {
   await until("the election is listed", async () => await victories.count() > before);
   assert.equal(await page.textContent("#clock"), clock);
   await press("Now");
+}
+
+export async function aLongPause() {
+  const isFeed = url => url.pathname === "/events";
+  await follow("Raft");
+  await press("Pause");
+  const clock = await page.textContent("#clock");
+  // The frames jump ahead by two minutes, as if the pause had lasted that long.
+  await page.route(isFeed, async route => {
+    const response = await route.fetch(), text = await response.text();
+    const body = text.replace(/^data: \{"at": ?(\d+)(.*)"news": ?\[/gm, (_, at, rest) =>
+      `data: {"at":${+at + 120e6}${rest}"news":[[${+at + 120e6},"Two minutes later."]],"unused":[`);
+    await route.fulfill({ response, body });
+  });
+  await sees("#story", "Two minutes later");
+  assert.equal(await page.textContent("#clock"), clock);
+  await press("Play");
+  await sees("#notice", "That time is gone");
+  await sees("#now:disabled");
+  await page.unrouteAll({ behavior: "wait" });
 }
 
 export async function playingARecording() {

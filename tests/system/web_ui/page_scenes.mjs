@@ -9,10 +9,10 @@ import {
   binaryValues, browsing, compactedHistory, editing, keepingTheBytes, keepingTheExpiry, leasesAndLocks, longValues, openKey, save,
 } from "./page_data_scenes.mjs";
 import {
-  aLinkInANewTab, conflictsAndEarlierValues, faultsAfterAChangeOfMembers, namesWithEscapes, pastingCrlf, queuedLocks,
+  aLinkInANewTab, aRenewedKey, conflictsAndEarlierValues, faultsAfterAChangeOfMembers, namesWithEscapes, pastingCrlf, queuedLocks,
   searchingWithinThePrefix, slowAndLostReplies,
 } from "./page_naming_scenes.mjs";
-import { anEarlierRequest, followingARequest, playingARecording } from "./page_request_scenes.mjs";
+import { aLongPause, anEarlierRequest, followingARequest, playingARecording } from "./page_request_scenes.mjs";
 
 /** Waits until every node that responds has run long enough to have a sample for the charts. */
 const untilSampled = () => until("the nodes have taken a sample", async () =>
@@ -118,6 +118,7 @@ const scenes = {
     await anEarlierRequest();
     await followingARequest();
     await playingARecording();
+    await aLongPause();
   },
 
   async names() {
@@ -126,6 +127,7 @@ const scenes = {
     await pastingCrlf();
     await slowAndLostReplies();
     await conflictsAndEarlierValues();
+    await aRenewedKey();
     await aLinkInANewTab();
   },
 
@@ -159,6 +161,7 @@ const scenes = {
     await page.hover("#chart-rate svg");
     await sees("#chart-memory .readout", /\d\d:\d\d:\d\d/);
     await follow("Raft");
+    await sees("#no-request-keys", "raftbus page");
     await page.selectOption("#filter", "all");
     await sees("#messages", "Heartbeat");
     await sees("#hidden", /^[1-9][\d,]+ events exceeded/);

@@ -5,7 +5,7 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { runInThisContext } from "node:vm";
 
-const source = ["bytes", "diff"].map(name => readFileSync(new URL(`../../../observe/page/web/${name}.js`, import.meta.url), "utf8")).join("");
+const source = ["bytes", "diff", "requests"].map(name => readFileSync(new URL(`../../../observe/page/web/${name}.js`, import.meta.url), "utf8")).join("");
 const { labelOf, keyOf, fromBinary, layOutJson, formOf, textOf, dataOf, diffLines, comparableLines, splitAtChange } = runInThisContext(
   `${source}; ({ labelOf, keyOf, fromBinary, layOutJson, formOf, textOf, dataOf, diffLines, comparableLines, splitAtChange })`);
 const { previewOf, readableOf, binaryLines, labelOfTyped } = runInThisContext("({ previewOf, readableOf, binaryLines, labelOfTyped })");
@@ -45,6 +45,15 @@ test("the lines of binary data determine its bytes, and begin with its strings",
   }
   assert.deepEqual(binaryLines("k8s\0v1\x12Pod\x04shop"), ["k8s\\x00v1\\x12", "Pod\\x04", "shop"]);
   assert.equal(binaryLines("\0".repeat(33)).length, 3);
+});
+
+test("many reads displace neither a write nor a failure from the list of requests", () => {
+  const request = (text, error = "") => ({ type: text.split(" ")[0], text, request: "n1-1", reply: { text: `Reply ${error}`, error } });
+  const reads = Array.from({ length: 500 }, (_, i) => request(`Get key/${i}`));
+  const lines = runInThisContext("requestLines")([request("Set colour"), request("Get secret", "UNAUTHORIZED"), ...reads], "");
+  const texts = lines.map(({ message }) => message.text);
+  assert.deepEqual([texts[0], texts[1], texts.at(-1)], ["Set colour", "Get secret", "Get key/499"]);
+  assert(texts.length < 100);
 });
 
 test("indenting JSON changes no token", () => {
