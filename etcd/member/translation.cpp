@@ -138,6 +138,9 @@ public:
         derive_limits_from_memory(settings);
         settings.ports.etcd.advertised = etcd::list_of(member_.server.member->client_urls);
         settings.log_rotation = log_rotation_;
+        if (log_rotation_ && settings.log_file.empty())
+            member_.warnings.push_back(flags_["enable-log-rotation"].where +
+                                       " has no effect without a log file; set --log-outputs FILE");
         settings.raft.found_with_quorum = true;  // Installers of etcd rely on that.
         settings.repair_advice = replace_member_advice() + " (docs/etcd/members.md)";
         return {std::move(options_), std::move(settings), std::move(member_)};
@@ -190,8 +193,7 @@ private:
             if (flag.use == Use::refused && setting.value != flag.fallback)
                 refuse(setting, "is not supported", std::string(flag.text));
             if (flag.use == Use::ignored && !flag.text.empty() && setting.value == "true")
-                member_.warnings.push_back(
-                    fmt::format("{} has no effect: {}", setting.where, flag.text));
+                member_.warnings.push_back(fmt::format("{}: {}", setting.where, flag.text));
             else if (flag.use == Use::ignored && flags_.given(flag))
                 ignored.push_back(fmt::format("--{}", flag.name));
             if (!flag.option.empty() && !setting.value.empty())

@@ -77,7 +77,7 @@ class Sources(WithMembers):
         self.start(member)
         member.wait_for_line("did you mean ETCD_TRUSTED_CA_FILE?")
         member.wait_for_line("did you mean RAFTBUS_BACKUP_DIR?")
-        member.wait_for_line("ETCD_ENABLE_V2 has no effect")
+        member.wait_for_line("ETCD_ENABLE_V2: this member serves neither")
         self.assertNotRegex(member.log.read_text(), "ETCD_PORT|RAFTBUS_KEY|RAFTBUS_SCAN")
         self.assertEqual(member.members()[member.peer_url]["clientURLs"], [member.spare_url])
         self.assertRegex(member.tool("config"), r"scan-items-max +77 ")
@@ -141,6 +141,16 @@ class Sources(WithMembers):
         self.assertEqual((newest.read_text()[:3], older.exists(), other.exists()), ("xxx", True, True))
         self.assertIn("is not a valid configuration",
                       self.refusal_of("--enable-log-rotation", "--log-rotation-config-json={maxsize: 1}"))
+
+    def test_log_rotation_without_a_file_causes_a_warning(self):
+        member = self.one("--enable-log-rotation", "--log-outputs=stderr")
+        member.wait_for_line("--enable-log-rotation has no effect without a log file")
+
+    def test_a_lease_needs_a_longer_election_timeout_than_the_default(self):
+        variables = {**os.environ, "RAFTBUS_LEASE_DURATION": "1s"}
+        done = subprocess.run([PROGRAM, "etcd", "--check"], env=variables, cwd=self.directory, capture_output=True,
+                              text=True, timeout=PATIENCE, check=False)
+        self.assertIn("a longer --election-timeout", done.stderr)
 
     def test_a_faulty_file_is_refused(self):
         for text, refusal in (("name: [a\n", "line 5"), ("name: a\n\tb: c\n", "line 5"),

@@ -111,6 +111,15 @@ export async function conflictsAndEarlierValues() {
   assert.equal(raftbus("get", "edit/conflict"), lines(11_000));
 }
 
+export async function aRenewedKey() {
+  raftbus("set", "edit/renewed", "v", "--ttl", "1h");
+  await openKey("edit/renewed");
+  await sees("#revision", /Expires in (1h|5\dm)/);
+  raftbus("set", "edit/renewed", "v", "--ttl", "10h");
+  await page.locator("#revision [data-until]").evaluate(countdown => countdown.setAttribute("data-until", "0"));
+  await sees("#revision", /Expires in (10h|9h)/);
+}
+
 export async function aLinkInANewTab() {
   raftbus("set", "links/tab", "v");
   await enter("#key", "links/");
@@ -147,6 +156,14 @@ export async function queuedLocks(etcdAddress) {
   await sees("#compare", "The holder is worker-C");
   await confirm();
   await sees("#locks tr", /report\/worker-Aworker-B/);
+
+  for (const address of ["10.0.0.1:80", "10.0.0.2:80"]) {
+    const own = raftbus("lease", "grant", "1h").trim();
+    raftbus("set", `services/web/${BigInt(own).toString(16)}`, address, "--lease", own);
+  }
+  await sees("#queues tr", "services/web/10.0.0.1:8010.0.0.2:80");
+  assert.equal(await lock("services/").count(), 0);
+  await examine("registry");
 }
 
 /** The cluster has the nodes 1, 2 and 3 at first. */
