@@ -3,54 +3,72 @@
 
 #include <algorithm>
 #include <cstdlib>
-#include <optional>
+#include <ranges>
 
 #include "observe/trace/draw.hpp"
 
 namespace raftbus::observe {
 namespace {
 
-// The shortest time that a message seemed to take between the reference node and another, in each
-// direction.
-struct Fastest {
-    std::optional<std::int64_t> there, back;
-};
+// Without a message in the other direction, a longer delay counts as a difference of the clocks.
+constexpr std::int64_t kOneWayDelayMaxUs = 100'000;
 
-void keep_least(std::optional<std::int64_t>& least, std::int64_t value) {
-    if (!least || value < *least) least = value;
-}
-
-std::int64_t shift_from(const Fastest& fastest) {
-    const std::int64_t there = fastest.there.value_or(0);
-    const std::int64_t back = fastest.back.value_or(0);
-    if (there >= 0 && back >= 0) return 0;
-    if (fastest.there && fastest.back) return (there - back) / 2;
-    return fastest.there ? there : -back;
+// Returns by how much a node's clock is ahead of its peer's. At least one time is known.
+std::int64_t shift_from(std::optional<std::int64_t> there, std::optional<std::int64_t> back) {
+    if (there && back) return *there >= 0 && *back >= 0 ? 0 : (*there - *back) / 2;
+    const std::int64_t delay = there ? *there : *back;
+    if (delay >= 0 && delay <= kOneWayDelayMaxUs) return 0;
+    return there ? delay : -delay;
 }
 
 }  // namespace
 
-TraceClock::TraceClock(const std::vector<TraceEvent>& events, NodeId reference) {
+TraceClock::TraceClock(const std::vector<TraceEvent>& events, NodeId reference)
+    : shifts_us_{{reference, 0}} {
     std::map<MessageKey, std::int64_t> sent;
     for (const TraceEvent& event : events) {
         if (event.kind == TraceKind::sent) sent[key_of(event.message)] = event.wall.value;
     }
-    std::map<NodeId, Fastest> fastest;
     for (const TraceEvent& event : events) {
-        const auto sending = sent.find(key_of(event.message));
         const NodeId from = event.message.sender.node;
-        if (event.kind != TraceKind::handled || sending == sent.end() || from == event.node)
-            continue;
-        const std::int64_t took = event.wall.value - sending->second;
-        if (from == reference) keep_least(fastest[event.node].there, took);
-        if (event.node == reference) keep_least(fastest[from].back, took);
+        if (event.kind != TraceKind::handled || from == event.node) continue;
+        const auto sending = sent.find(key_of(event.message));
+        const std::int64_t took =
+            sending == sent.end() ? event.took_us : event.wall.value - sending->second;
+        if (took == kTookUnknown) continue;
+        std::int64_t& least = fastest_us_.try_emplace({from, event.node}, took).first->second;
+        least = std::min(least, took);
     }
-    for (const auto& [node, least] : fastest) shifts_us_[node] = shift_from(least);
+    while (add_node(/*needs_both_directions=*/true) || add_node(/*needs_both_directions=*/false)) {
+    }
 }
 
-std::int64_t TraceClock::us(const TraceEvent& event) const {
-    const auto shift = shifts_us_.find(event.node);
-    return event.wall.value - (shift == shifts_us_.end() ? 0 : shift->second);
+// Finds the shift of one more node, from its messages with a node whose shift is known.
+bool TraceClock::add_node(bool needs_both_directions) {
+    for (const auto& [from, to] : std::views::keys(fastest_us_)) {
+        if (shifts_us_.contains(from) == shifts_us_.contains(to)) continue;
+        if (needs_both_directions && !compares(from, to)) continue;
+        const NodeId known = shifts_us_.contains(from) ? from : to;
+        const NodeId added = known == from ? to : from;
+        shifts_us_[added] =
+            shifts_us_.at(known) + shift_from(fastest_us(known, added), fastest_us(added, known));
+        return true;
+    }
+    return false;
+}
+
+std::optional<std::int64_t> TraceClock::fastest_us(NodeId from, NodeId to) const {
+    const auto found = fastest_us_.find({from, to});
+    return found == fastest_us_.end() ? std::nullopt : std::optional(found->second);
+}
+
+bool TraceClock::compares(NodeId one, NodeId other) const {
+    return fastest_us(one, other) && fastest_us(other, one);
+}
+
+std::int64_t TraceClock::us(NodeId node, std::int64_t wall_us) const {
+    const auto shift = shifts_us_.find(node);
+    return wall_us - (shift == shifts_us_.end() ? 0 : shift->second);
 }
 
 std::int64_t TraceClock::largest_shift_us() const {

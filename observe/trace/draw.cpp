@@ -104,7 +104,9 @@ std::string event_line(const Output& output, const TraceEvent& event, std::strin
         line += fmt::format(" {} {}", output.painted(event.type, Colour::bold),
                             details_for(output, event.type, details_of(event)));
     }
-    if (event.kind == TraceKind::handled && event.took_us != kTookUnknown) {
+    // Between two nodes, the time would include the difference of their clocks.
+    if (event.kind == TraceKind::handled && event.took_us != kTookUnknown &&
+        event.other.node == event.node) {
         line += output.painted(
             fmt::format("  +{} ms", milliseconds_text(std::chrono::microseconds(event.took_us))),
             Colour::dim);

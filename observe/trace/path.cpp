@@ -69,8 +69,8 @@ std::vector<TraceEvent> belonging(const std::vector<TraceEvent>& events, Request
 // Builds the hops from the events, on one clock.
 class Builder {
 public:
-    Builder(const std::vector<TraceEvent>& events, NodeId reference)
-        : events_(events), deliveries_(deliveries_of(events)), clock_(events, reference) {}
+    Builder(const std::vector<TraceEvent>& events, TraceClock clock)
+        : events_(events), deliveries_(deliveries_of(events)), clock_(std::move(clock)) {}
 
     std::vector<Hop> hops() const {
         std::vector<Hop> hops;
@@ -116,10 +116,14 @@ private:
         hop.actor = to.actor == ActorName::bus ? from.actor : to.actor;
         hop.handled = delivered.handled != nullptr;
         const std::int64_t handled = hop.handled ? clock_.us(*delivered.handled) : 0;
-        hop.at_us = delivered.sent != nullptr
-                        ? clock_.us(*delivered.sent)
-                        : handled - (any.took_us == kTookUnknown ? 0 : any.took_us);
-        if (hop.handled) hop.transit_us = std::max<std::int64_t>(0, handled - hop.at_us);
+        if (delivered.sent != nullptr)
+            hop.at_us = clock_.us(*delivered.sent);
+        else if (any.took_us != kTookUnknown)
+            hop.at_us = clock_.us(from.node, any.wall.value - any.took_us);
+        else
+            hop.at_us = handled;
+        hop.timed = hop.handled && (!hop.crosses() || clock_.compares(from.node, to.node));
+        if (hop.timed) hop.transit_us = std::max<std::int64_t>(0, handled - hop.at_us);
         hop.step_us = since_cause_us(hop);
         if (hop.handled) hop.worked_us = worked_us(any.message, to.actor, handled);
         return hop;
@@ -203,7 +207,7 @@ std::string ms(std::int64_t us) {
 // What took time once the message was on its way.
 std::string note_of(const Hop& hop, bool completes_quorum, bool unicode) {
     std::vector<std::string> notes;
-    if (hop.crosses() && hop.handled)
+    if (hop.crosses() && hop.timed)
         notes.push_back("wire " + ms(hop.transit_us));
     else if (hop.transit_us >= 10 && !hop.mark)
         notes.push_back("queued " + ms(hop.transit_us));
@@ -420,7 +424,8 @@ constexpr std::string_view kEmptyPath = "  no events of this request were receiv
 TracePath trace_path(const std::vector<TraceEvent>& events, RequestId request) {
     TracePath path;
     path.events = belonging(events, request);
-    const Builder builder(path.events, request.node);
+    // The messages of other requests, and heartbeats, also help to compare the clocks.
+    const Builder builder(path.events, TraceClock(events, request.node));
     path.hops = builder.hops();
     path.clocks_shifted_us = builder.shifted_us();
     if (path.hops.empty()) return path;

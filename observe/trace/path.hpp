@@ -30,6 +30,7 @@ struct Hop {
     std::int64_t transit_us = 0;          // until it was handled: queue, or network
     std::int64_t worked_us = 0;           // from its handling to the first message sent in response
     bool handled = false;
+    bool timed = false;       // `transit_us` is known, and contains no difference between clocks
     bool waited_for = false;  // on the chain of causes that ends in the reply
     bool mark = false;
     bool crosses() const { return from != node; }

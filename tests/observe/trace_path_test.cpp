@@ -137,6 +137,40 @@ TEST(TracePath, CorrectsAClockThatIsBehind) {
     EXPECT_NEAR(static_cast<double>(path.total_us), 2290, 100);
 }
 
+// A write at n1 whose leader is n3. Only the leader talks to n2, and each message takes 0.1 ms.
+Story set_at_a_follower(std::int64_t skew_of_n2_us, bool n2_replies) {
+    using enum ActorName;
+    const Address entrance = actor(1, gateway), leader = actor(3, replicator),
+                  follower = actor(2, replicator);
+    Story s;
+    s.skew_of_n2_us = skew_of_n2_us;
+    const auto in = s.tell(200'000'000, 200'000'010, actor(1, bus), entrance, "ClientRequests", {});
+    s.mark(200'000'010, entrance, in, "Set colour (3 B)");
+    const auto propose = s.tell(200'000'100, 200'000'200, entrance, leader, "Propose", in);
+    auto last = s.tell(200'000'300, 200'000'400, leader, follower, "AppendEntries", propose);
+    if (n2_replies)
+        last = s.tell(200'000'500, 200'000'600, follower, leader, "AppendEntriesReply", last);
+    last = s.tell(200'000'700, 200'000'800, leader, actor(1, replicator), "Heartbeat", last);
+    s.mark(200'000'900, entrance, last, "Reply (19 B)");
+    return s;
+}
+
+TEST(TracePath, CorrectsTheClockOfANodeThatTalksOnlyToTheLeader) {
+    for (const std::int64_t skew_us : {-90'000'000, -5'000, 5'000, 90'000'000}) {
+        const TracePath path = trace_path(set_at_a_follower(skew_us, true).events, kRequest);
+        EXPECT_EQ(path.clocks_shifted_us, std::abs(skew_us));
+        for (const Hop& hop : path.hops) EXPECT_EQ(hop.transit_us, hop.crosses() ? 100 : 0);
+    }
+}
+
+TEST(TracePath, ShowsNoWireTimeWithoutAMessageInTheOtherDirection) {
+    for (const std::int64_t skew_us : {-90'000'000, 5'000, 90'000'000}) {
+        const std::string text = drawn(set_at_a_follower(skew_us, false));
+        EXPECT_TRUE(text.contains(" AppendEntries\n")) << text;
+        EXPECT_FALSE(text.contains("network n3 to n2")) << text;
+    }
+}
+
 TEST(TracePath, BeginsWithTheRequestEvenIfASlowFollowerAnswersForAnEarlierOne) {
     Story story = set_colour();
     const Address leader = actor(1, ActorName::replicator), slow = actor(3, ActorName::replicator);
