@@ -278,7 +278,10 @@ Exit Runner::run_verb(const Verb& verb, const std::vector<std::string>& argument
     else
         options = parse_arguments(options_of(verb), arguments);
     if (options.on("help")) {
-        out_ << help_for(verb, output_for(options));
+        if (verb.subcommands.empty() || options.words.empty())
+            out_ << help_for(verb, output_for(options));
+        else
+            out_ << help_for(verb, subcommand_named(verb, options.words[0]), output_for(options));
         return Exit::done;
     }
     if (options.on("version")) {

@@ -6,6 +6,7 @@
 #include <array>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -37,12 +38,24 @@ struct Example {
     std::string_view says;
 };
 
+// A subcommand that has a help page of its own.
+struct Subcommand {
+    std::string_view name;
+    std::string_view synopsis = {};  // Its arguments, which are either all optional or all needed.
+    std::string_view summary;
+    std::string_view details = {};
+    std::string_view without = {};  // The verb's options that it refuses, separated by blanks.
+    std::array<Example, 3> examples;
+    void (*run)(Session&);
+};
+
 struct Verb {
     std::string_view name;
     std::string_view group;     // the heading in the overview
     std::string_view synopsis;  // "KEY VALUE"
     std::string_view summary;   // one line
     std::string_view details;   // paragraphs; may be empty
+    std::span<const Subcommand> subcommands = {};
     std::vector<OptionSpec> options;
     std::array<Example, 3> examples;
     std::size_t words_min = 0;
@@ -62,6 +75,8 @@ struct Verb {
 const std::vector<Verb>& all_verbs();
 // Null if there is no such verb. Ignores case, and also accepts aliases (shell/aliases.hpp).
 const Verb* find_verb(std::string_view name);
+// Throws Failure{refused} if the verb has no such subcommand.
+const Subcommand& subcommand_named(const Verb& verb, const std::string& name);
 // All names, for suggestions.
 std::vector<std::string> verb_names();
 

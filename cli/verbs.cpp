@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/suggest.hpp"
 #include "cli/observe/traced_request.hpp"
 #include "cli/shell/aliases.hpp"
 #include "cli/verb.hpp"
@@ -44,6 +45,16 @@ const Verb* find_verb(std::string_view name) {
     const std::vector<Verb>& verbs = all_verbs();
     const auto found = std::ranges::find(verbs, lower, &Verb::name);
     return found == verbs.end() ? nullptr : &*found;
+}
+
+const Subcommand& subcommand_named(const Verb& verb, const std::string& name) {
+    std::vector<std::string> names;
+    for (const Subcommand& subcommand : verb.subcommands) {
+        if (subcommand.name == name) return subcommand;
+        names.emplace_back(subcommand.name);
+    }
+    refuse(verb.name, name, "is not a subcommand",
+           did_you_mean(name, names, fmt::format("see raftbus {} --help", verb.name)));
 }
 
 std::vector<std::string> verb_names() {

@@ -123,6 +123,14 @@ std::string usage_of(const Verb& verb) {
     return usage.insert(std::min(usage.find(" -- "), usage.size()), kOptions);
 }
 
+std::string subcommands_text(const Verb& verb, const HelpLayout& layout) {
+    std::string text = verb.subcommands.empty() ? "" : "\nSubcommands:\n";
+    for (const Subcommand& one : verb.subcommands)
+        text += layout.two_columns(fmt::format("  {} {}", one.name, one.synopsis), one.summary,
+                                   kCommandColumns, 1);
+    return text;
+}
+
 std::vector<std::string_view> verb_groups() {
     std::vector<std::string_view> groups;
     for (const Verb& verb : all_verbs()) {
@@ -174,11 +182,16 @@ constexpr std::string_view kOverviewTitle = "raftbus: a replicated key-value sto
 std::string short_overview(const HelpLayout& layout) {
     constexpr std::size_t kNameColumns = 17;
     std::string text = fmt::format("{}Usage: raftbus COMMAND [options]\n", kOverviewTitle);
+    const auto add = [&](const std::string& usage, std::string_view summary) {
+        text += layout.two_columns("  " + usage, summary, kNameColumns, 1);
+    };
     for (const std::string_view name : {"set", "get", "no-op", "status", "log", "top"}) {
         const Verb& verb = *find_verb(name);
-        text += layout.two_columns(fmt::format("  {} {}", verb.name, verb.synopsis), verb.summary,
-                                   kNameColumns, 1);
+        add(fmt::format("{} {}", verb.name, verb.synopsis), verb.summary);
     }
+    const Verb& trace = *find_verb("trace");
+    add("trace", trace.summary);
+    add("trace why", subcommand_named(trace, "why").summary);
     text += '\n';
     for (const std::string_view group : verb_groups()) {
         std::vector<std::string_view> names;
@@ -220,11 +233,14 @@ std::string help_for(const Verb& verb, const Output& output) {
     std::string head =
         fmt::format("{}{}\n\n{}\n", kUsage, layout.wrapped(usage_of(verb), kUsage.size()),
                     layout.preformatted(verb.summary, 0));
+    head += subcommands_text(verb, layout);
+    const std::string outline = head;
     if (!verb.details.empty()) head += "\n" + layout.paragraphs(verb.details);
     head += layout.options_text("Options", verb.options);
     // A command stays on one line, so that it can be copied.
     std::string examples = "\nExamples:\n";
     for (const Example& example : verb.examples) {
+        if (example.command.empty()) continue;
         const std::string says = std::string(kExampleIndent, ' ') + std::string(example.says);
         examples +=
             fmt::format("  {}\n{}\n", example.command, layout.preformatted(says, kExampleIndent));
@@ -235,11 +251,32 @@ std::string help_for(const Verb& verb, const Output& output) {
     std::string text = head + (common.empty() ? "" : layout.paragraphs(common_option_names()));
     text += examples;
     if (layout.fits(text)) return text;
+    if (!verb.subcommands.empty())
+        return outline + layout.paragraphs(fmt::format(
+                             "\nRun raftbus help {0} SUBCOMMAND for options and examples, or "
+                             "raftbus help {0} | less for the whole page.",
+                             verb.name));
     // The top of the page scrolls away, so the page repeats the usage at its end.
     return fmt::format(
         "{}\n{}{}\n{}", text, kUsage, layout.wrapped(usage_of(verb), kUsage.size()),
         layout.paragraphs(fmt::format(
             "To read this page from its start, run raftbus help {} | less.", verb.name)));
+}
+
+std::string help_for(const Verb& verb, const Subcommand& subcommand, const Output& output) {
+    const std::string name = fmt::format("{} {}", verb.name, subcommand.name);
+    Verb page = verb;
+    page.name = name;
+    page.synopsis = subcommand.synopsis;
+    page.summary = subcommand.summary;
+    page.details = subcommand.details;
+    page.subcommands = {};
+    page.examples = subcommand.examples;
+    const std::vector<std::string> refused = split(subcommand.without, ' ');
+    std::erase_if(page.options, [&](const OptionSpec& spec) {
+        return std::ranges::contains(refused, spec.name);
+    });
+    return help_for(page, output);
 }
 
 std::string cheat_sheet(const Verb& verb) {
@@ -271,6 +308,10 @@ std::string manual_for(const Verb& verb) {
     std::string roff =
         roff_head(fmt::format("raftbus-{}", verb.name), verb.summary, usage_of(verb));
     if (!verb.details.empty()) roff += ".SH DESCRIPTION\n" + roff_paragraphs(verb.details);
+    if (!verb.subcommands.empty()) roff += ".SH SUBCOMMANDS\n";
+    for (const Subcommand& one : verb.subcommands)
+        roff += roff_item(fmt::format("{} {}", one.name, one.synopsis), one.summary) +
+                roff_paragraphs(one.details);
     roff += roff_options("OPTIONS", verb.options);
     if (verb.speaks_to_cluster) roff += roff_options("COMMON OPTIONS", common_options());
     roff += ".SH EXAMPLES\n";

@@ -8,10 +8,12 @@
 
 namespace raftbus::cli {
 
-// Both texts are wrapped to the width of a terminal. If the overview is higher than the terminal, a
-// summary replaces it; a command's page then only names the common options.
+// These texts are wrapped to the width of a terminal. If the overview is higher than the terminal,
+// a summary replaces it; a command's page then only names the common options, or only lists the
+// subcommands if they have pages of their own.
 std::string overview(const Output& output);
 std::string help_for(const Verb& verb, const Output& output);
+std::string help_for(const Verb& verb, const Subcommand& subcommand, const Output& output);
 // The verb's three examples.
 std::string cheat_sheet(const Verb& verb);
 

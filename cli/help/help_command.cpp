@@ -26,6 +26,14 @@ const Verb& verb_named(const std::string& name) {
                   did_you_mean(name, verb_names(), "run raftbus help to list the commands"));
 }
 
+// Returns the subcommand that the words name, also through an alias, if it has a page of its own.
+const Subcommand* subcommand_in(const std::vector<std::string>& words) {
+    const Verb* verb = words.empty() ? nullptr : find_verb(words[0]);
+    if (verb == nullptr || verb->subcommands.empty()) return nullptr;
+    const std::vector<std::string> meant = without_aliases(words);
+    return meant.size() > 1 ? &subcommand_named(*verb, meant[1]) : nullptr;
+}
+
 void write_manual_page(const std::string& folder, const std::string& name,
                        const std::string& roff) {
     const std::string path = folder + "/" + name + ".1";
@@ -66,10 +74,12 @@ Exit run_help(Session& session) {
         session.output.out << messages_help(session);
         return Exit::done;
     }
-    if (words.size() > 1)
+    const Subcommand* subcommand = session.options.given("man") ? nullptr : subcommand_in(words);
+    if (words.size() > 1 && subcommand == nullptr)
         throw Failure(Exit::refused,
                       fmt::format("help expects one command; {} given", words.size()),
-                      "use raftbus help COMMAND, or raftbus help messages NAME");
+                      fmt::format("raftbus help {} describes all forms of that command",
+                                  verb_named(words[0]).name));
     if (session.options.on("all"))
         throw Failure(Exit::refused, "--all applies only to the list of messages",
                       "use raftbus help messages --all");
@@ -77,8 +87,12 @@ Exit run_help(Session& session) {
         write_manual(session.options.text("man"), words);
         return Exit::done;
     }
-    session.output.out << (words.empty() ? overview(session.output)
-                                         : help_for(verb_named(words[0]), session.output));
+    if (words.empty())
+        session.output.out << overview(session.output);
+    else if (subcommand != nullptr)
+        session.output.out << help_for(verb_named(words[0]), *subcommand, session.output);
+    else
+        session.output.out << help_for(verb_named(words[0]), session.output);
     return Exit::done;
 }
 
@@ -97,7 +111,7 @@ Verb help_verb() {
     return {
         .name = "help",
         .group = "Help",
-        .synopsis = "[COMMAND | messages [NAME]]",
+        .synopsis = "[COMMAND [SUBCOMMAND] | messages [NAME]]",
         .summary = "list the commands, or describe a command or a message",
         .details =
             "raftbus help messages explains the messages that a trace shows, with their "

@@ -42,6 +42,7 @@ TraceSink::TraceSink(Session& session, std::uint64_t most)
     if (session.options.on("values")) values_.emplace(*session.client);
     if (session.options.given("write")) file_.emplace(session.options.text("write"));
     if (session.options.on("errors")) failed_.emplace();
+    if (view_ == "path") polls_.emplace();
     const bool by_type = session.options.given("type");
     const bool hides_housekeeping = filter_.hides_heartbeats() && !by_type;
     if (brief_) {
@@ -131,8 +132,11 @@ void TraceSink::offer(const TraceEvent& event) {
 }
 
 bool TraceSink::passes(const TraceEvent& event) {
-    // A path needs the causes, too, which may serve other requests.
-    if (view_ == "path") return true;
+    if (view_ == "path") {
+        if (event.kind == TraceKind::mark && !polls_->includes(event) && filter_.wants(event))
+            newest_wanted_ = event.request;
+        return true;  // A path needs the causes, too, which may serve other requests.
+    }
     // These two must see the mark that begins a request, even if the filter rejects it.
     if (polls_ && event.kind == TraceKind::mark && polls_->includes(event)) return false;
     const bool is_side_step = side_steps_ && side_steps_->includes(event);
@@ -225,6 +229,7 @@ void TraceSink::finish(std::uint64_t rate) {
 
 // A short ID can match a request from each run of a node. The newest one is meant.
 RequestId TraceSink::drawn_request() const {
+    if (!request_) return newest_wanted_;
     for (auto event = to_draw_.rbegin(); event != to_draw_.rend(); ++event)
         if (request_.matches(event->request)) return event->request;
     return {};
@@ -239,11 +244,15 @@ void TraceSink::draw_request() {
         output_.out << observe::as_otlp(to_draw_, request);
         return;
     }
+    if (!request && !request_)
+        throw Failure(Exit::answered_no, "no request matches",
+                      "look further back, as in raftbus trace last 1m, or use fewer filters");
     if (!request || std::ranges::none_of(to_draw_, [&](const TraceEvent& event) {
             return event.request == request && event.kind == TraceKind::mark;
         }))
-        throw Failure(Exit::answered_no, "the file does not show how " + request_.text() + " began",
-                      "a path needs an unfiltered file from raftbus trace record");
+        throw Failure(Exit::answered_no, "the trace does not show how " + request_.text() + " began",
+                      "a path needs a recent request, or an unfiltered file from raftbus trace "
+                      "record");
     const observe::TracePath path = observe::trace_path(to_draw_, request);
     output_.out << (brief_ ? observe::draw_brief_path(output_, path)
                            : observe::draw_path(output_, path));

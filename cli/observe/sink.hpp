@@ -65,6 +65,7 @@ private:
     std::optional<observe::RepeatedMessages> repeated_;
     std::optional<observe::Folding> folding_;
     std::optional<observe::FailedRequests> failed_;
+    RequestId newest_wanted_;  // A path shows this request if --request names none.
     std::set<NodeId> silent_;
     std::set<RequestId> begun_;            // These requests were shown, and have no reply yet.
     std::set<observe::MessageKey> drawn_;  // A ladder has these messages, and awaits their arrival.

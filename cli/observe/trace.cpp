@@ -7,7 +7,6 @@
 #include <filesystem>
 
 #include "base/program/interrupt.hpp"
-#include "base/suggest.hpp"
 #include "cli/observe/recordings.hpp"
 #include "cli/observe/sink.hpp"
 #include "cli/observe/why.hpp"
@@ -52,7 +51,8 @@ public:
             return view.trace().empty() &&
                    wanted_.contains(NodeId(static_cast<NodeId::rep>(view.node)));
         };
-        if (filter.follows_marks() || !query.past_us || session.options.text("view") == "ladder" ||
+        const std::string form = session.options.text("view");
+        if (filter.follows_marks() || !query.past_us || form == "ladder" || form == "path" ||
             std::ranges::any_of(views, is_silent))
             wanted_.clear();
         if (query.past_us) query.past_us += (Clock::now() - began) / 1us;
@@ -227,7 +227,9 @@ void trace_last(Session& session) {
     Options span;
     if (session.options.words.size() > 1)
         span.add("time", {.value = session.options.words[1], .where = "trace last"});
-    TraceQuery query = trace_filter_of(session).query();
+    // A path needs all events, because its causes may serve other requests.
+    TraceQuery query =
+        session.options.text("view") == "path" ? TraceQuery() : trace_filter_of(session).query();
     query.past_us = std::max<std::uint64_t>(span.duration("time", 1s).value_or(5s).count(), 1);
     const std::vector<observe::OrderedEvent> events = recall_events(session, query);
     TraceSink sink(session);
@@ -332,54 +334,98 @@ void trace_diff(Session& session) {
     throw Failure(Exit::answered_no, fmt::format("the files differ after {} events", same));
 }
 
-struct TraceAction {
-    std::string_view name, takes;
-    std::string_view without;  // options that make no sense
-    void (*run)(Session&);
-};
 constexpr std::string_view kOnlyNodes =
     "for rate count view write actor type term key prefix errors request heartbeats values all";
-constexpr TraceAction kTraceActions[] = {
-    {"live", "", "", trace_live},
-    {"record", "", "", trace_live},
-    {"last", "[TIME]", "for rate values", trace_last},
-    {"around", "REQUEST", "for rate values", trace_around},
-    {"read", "FILE", "for rate values", trace_read},
-    {"diff", "FILE FILE", "for rate count view write values errors", trace_diff},
-    {"check", "[FILE]", kOnlyNodes, trace_check},
-    {"why", "leader|term|commit|refused|slow [REQUEST]", kOnlyNodes, trace_why}};
 
-const TraceAction& trace_action(const Options& options) {
-    const std::string name = options.word(0, "live");
-    std::vector<std::string> names;
-    for (const TraceAction& action : kTraceActions)
-        if (names.emplace_back(action.name) == name) return action;
-    refuse("trace", name, "is not a subcommand",
-           did_you_mean(name, names, "see raftbus trace --help"));
+constexpr Subcommand kTraceActions[] = {
+    {.name = "why",
+     .synopsis = "[QUESTION [REQUEST]]",
+     .summary = "list what is wrong, with causes and next steps",
+     .details =
+         "Lists current and then recent problems, the worst first. A question prints one chain of "
+         "causes instead, and exits with 1 if its root is unknown:\n"
+         "  leader, term        the last election, or why there is no leader\n"
+         "  commit              which voters delay the writes\n"
+         "  refused [REQUEST]   the last error that a client has received\n"
+         "  slow [REQUEST]      the last request that took 50 ms or more",
+     .without = kOnlyNodes,
+     .examples = {{{"raftbus trace why", "start here when something is wrong"},
+                   {"raftbus trace why leader", "explain the last election"}}},
+     .run = trace_why},
+    {.name = "live",
+     .summary = "show messages as they happen (the default)",
+     .details = "The nodes apply all filters except --node, --key, --prefix and --errors. For a "
+                "node that is frozen or dead, --node shows what its peers saw.",
+     .examples = {{{"raftbus trace --key colour", "follow the requests for one key"}}},
+     .run = trace_live},
+    {.name = "last",
+     .synopsis = "[TIME]",
+     .summary = "show the messages of the last TIME (default 5s)",
+     .details = "Shows what the running nodes remember. Those messages have no fields except the "
+                "term.",
+     .without = "for rate values",
+     .examples = {{{"raftbus trace last 1m --errors", "show the requests that have just failed"},
+                   {"raftbus trace last 1m --key colour --view path",
+                    "show where the last request for a key spent its time"}}},
+     .run = trace_last},
+    {.name = "around",
+     .synopsis = "REQUEST",
+     .summary = "show all messages within 50 ms of a request",
+     .without = "for rate values",
+     .examples = {{{"raftbus trace around n1-42", "show what happened beside one request"}}},
+     .run = trace_around},
+    {.name = "record",
+     .summary = "save a live trace in the file that -w names",
+     .examples = {{{"raftbus trace record -w run.rbt --for 10s", "record for ten seconds"}}},
+     .run = trace_live},
+    {.name = "read",
+     .synopsis = "FILE",
+     .summary = "show a saved trace",
+     .without = "for rate values",
+     .examples = {{{"raftbus trace read run.rbt --view ladder", "draw one column per node"}}},
+     .run = trace_read},
+    {.name = "diff",
+     .synopsis = "FILE FILE",
+     .summary = "show the first event in which two traces differ",
+     .details = "Ignores times and IDs. Exits with 1 if the files differ.",
+     .without = "for rate count view write values errors",
+     .examples = {{{"raftbus trace diff old.rbt new.rbt", "compare two runs"}}},
+     .run = trace_diff},
+    {.name = "check",
+     .synopsis = "[FILE]",
+     .summary = "check recordings against a model of Raft",
+     .details = "Replays the recordings of the running nodes, or those in FILE. Exits with 1 if a "
+                "safety rule is violated, and with 3 if data is missing "
+                "(docs/operations/replay.md).",
+     .without = kOnlyNodes,
+     .examples = {{{"raftbus trace check", "check the running nodes"}}},
+     .run = trace_check}};
+
+const Subcommand& trace_action(const Options& options) {
+    return subcommand_named(*find_verb("trace"), options.word(0, "live"));
 }
 
 Exit run_trace(Session& session) {
     const Options& options = session.options;
-    const TraceAction& action = trace_action(options);
+    const Subcommand& action = trace_action(options);
     const auto wrong = [&](const std::string& what) {
         return Failure(Exit::refused, fmt::format("trace {} {}", action.name, what),
-                       "see raftbus trace --help");
+                       fmt::format("see raftbus trace {} --help", action.name));
     };
     const std::size_t given = std::max<std::size_t>(options.words.size(), 1) - 1;
-    const std::size_t most = split(action.takes, ' ').size();
-    if (given > most || given + (action.takes.ends_with(']') ? 1 : 0) < most)
+    const std::size_t most = split(action.synopsis, ' ').size();
+    if (given > most || (given < most && !action.synopsis.starts_with('[')))
         throw wrong(
-            fmt::format("expects {}", action.takes.empty() ? "no arguments" : action.takes));
+            fmt::format("expects {}", action.synopsis.empty() ? "no arguments" : action.synopsis));
     for (const std::string& name : split(action.without, ' '))
         if (options.given(name)) throw wrong("does not accept --" + name);
     if (action.name == "record" && !options.given("write")) throw wrong("needs -w FILE");
     const std::string view = options.text("view", "text");
     if (view != "text" && (options.given("write") || session.output.format == Format::json))
         refuse("--view", view, "cannot be used with -w or -o json");
-    if (view == "path" &&
-        (action.name != "read" || !options.given("request") || options.given("count")))
-        refuse("--view", view, "requires a single request in a trace file",
-               "use raftbus trace read FILE --request ID --view path");
+    if (view == "path" && (action.run == trace_live || options.given("count")))
+        refuse("--view", view, "cannot be used with a live trace or with -n",
+               "use raftbus trace last --view path, or give a data command --trace");
     if (view == "otlp" && !options.given("request"))
         refuse("--view", view, "requires a single request", "add --request ID");
     if (view == "perfetto" && session.output.out_terminal)
@@ -407,8 +453,8 @@ std::vector<OptionSpec> trace_options() {
               "(default 2000; unlimited with 0, --key, --prefix, --errors, or a short --request)"},
          {.name = "view",
           .value = "VIEW",
-          .help = "text, ladder (one column per node), tree (by cause), path (where one --request "
-                  "spent its time), or an export format: mermaid, perfetto, shiviz, otlp",
+          .help = "text, ladder (one column per node), tree (by cause), path (where the last "
+                  "matching request spent its time), or an export format: mermaid, perfetto, shiviz, otlp",
           .choices = "text|ladder|tree|path|mermaid|perfetto|shiviz|otlp"},
          {.name = "values",
           .help =
@@ -427,7 +473,7 @@ Verb trace_verb() {
         .name = "trace",
         .group = "Inspection",
         .synopsis = "[SUBCOMMAND]",
-        .summary = "show the messages between the actors of all nodes, in causal order",
+        .summary = "show the messages between nodes, or find a cause",
         .details =
             "On a terminal, prints each step once: time, request, nodes, receiving actor, and the "
             "message with the fields of the Raft paper. raftbus help messages explains the "
@@ -435,30 +481,16 @@ Verb trace_verb() {
             "repeated message becomes one counted line. Every name in a trace works in the "
             "filters. Nodes must run with --trace.\n"
             "With --all or -o text, and in a pipe, prints one line per event with all fields: "
-            "time, "
-            "node, actor, direction (-> sent, <- handled, * a note by the actor), the other actor, "
-            "the message, and the request ID. Causes precede their effects; unrelated events are "
-            "ordered by timestamp. Keys and values are shown only as sizes, except in the "
-            "gateway's notes and with --values.\n"
+            "time, node, actor, direction (-> sent, <- handled, * a note by the actor), the other "
+            "actor, the message, and the request ID. Causes precede their effects; unrelated "
+            "events are ordered by timestamp. Keys and values are shown only as sizes, except in "
+            "the gateway's notes and with --values.\n"
             "Housekeeping (heartbeats, status requests, reports, digest checks, the replication of "
             "tick entries, and on a terminal the opening of sessions) is hidden unless you give "
-            "--all, --heartbeats, --type, --key, --prefix, --errors or --request.\n"
-            "live (the default): stream events as they happen. The nodes apply all filters except "
-            "--node, --key, --prefix and --errors. For a node that is frozen or dead, --node shows "
-            "what its peers saw.\n"
-            "last [TIME]: show the events that running nodes recorded in the last TIME (default "
-            "5s). Recorded messages have no fields except the term.\n"
-            "around REQUEST: show recorded events from 50 ms before a request to 50 ms after it.\n"
-            "record -w FILE, read FILE: save a live trace, and display it later "
-            "(docs/operations/tracing.md).\n"
-            "diff FILE FILE: show the first event that differs between two files; exit with 1 if "
-            "there is one.\n"
-            "why leader|term|commit|refused|slow [REQUEST]: explain the chain of causes; exit with "
-            "1 if the root cause is unknown.\n"
-            "check [FILE]: replay the nodes' recordings and check them against a reference model "
-            "of Raft (docs/operations/replay.md).",
+            "--all, --heartbeats, --type, --key, --prefix, --errors or --request.",
+        .subcommands = kTraceActions,
         .options = trace_options(),
-        .examples = {{{"raftbus trace why leader", "explain the last election"},
+        .examples = {{{"raftbus trace why", "start here when something is wrong"},
                       {"raftbus trace last 1m --type '*Vote*' --view ladder",
                        "show a recent election as a diagram"},
                       {"raftbus trace last 1m --errors",
@@ -466,7 +498,7 @@ Verb trace_verb() {
         .words_max = 3,
         .offline =
             [](const Options& options) {
-                return options.words.size() > 1 && trace_action(options).takes.contains("FILE");
+                return options.words.size() > 1 && trace_action(options).synopsis.contains("FILE");
             },
         .run = run_trace};
 }

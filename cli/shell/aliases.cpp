@@ -41,6 +41,7 @@ constexpr Alias kAliases[] = {
     {"move-leader", "elect"},
     {"snapshot save", "backup"},
     {"snapshot status", "backup --verify"},
+    {"why", "trace why"},
 };
 
 struct ForeignCommands {
@@ -63,6 +64,7 @@ constexpr ForeignCommands kForeignCommands[] = {
     {"flushall|flushdb", "use raftbus delete --all"},
     {"monitor|subscribe|psubscribe", "use raftbus watch KEY, or raftbus watch --prefix PREFIX"},
     {"save|bgsave", "use raftbus backup FILE"},
+    {"ui|web|dashboard", "use raftbus page, which serves the web UI"},
 };
 
 // Replaces the command at `at` if it is an alias.

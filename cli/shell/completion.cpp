@@ -60,7 +60,9 @@ std::vector<std::string> words_for(const Verb& verb, std::size_t place, const st
         case Words::none:
             break;
     }
-    return {};
+    std::vector<std::string> names;
+    for (const Subcommand& subcommand : verb.subcommands) names.emplace_back(subcommand.name);
+    return names;
 }
 
 std::vector<std::string> candidates(const std::vector<std::string>& before, const std::string& word,

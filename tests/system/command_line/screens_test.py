@@ -239,6 +239,22 @@ class Reports(OnScreen):
             self.assertIn(f"Usage: raftbus {command}", screen.at_exit()[1])
             self.assertEqual(screen.wrapped, 0, command)
 
+    def test_the_help_leads_to_trace_why(self) -> None:
+        self.assertRegex(self.fitting([PROGRAM, "help"]), r"\n  trace why +list what is wrong")
+        subcommands = re.findall(r"(?m)^  ([a-z]+) ", self.fitting([PROGRAM, "help", "trace"]))
+        self.assertEqual(subcommands, ["why", "live", "last", "around", "record", "read", "diff", "check"])
+        for name in subcommands:
+            page = subprocess.check_output([PROGRAM, "help", "trace", name], text=True)
+            self.assertRegex(page, f"^Usage: raftbus trace {name} ")
+            self.assertEqual(page, subprocess.check_output([PROGRAM, "trace", name, "--help"], text=True))
+            self.assertEqual("--rate" in page, name in ("live", "record"))
+        for words in ["help", "trace", "why"], ["help", "why"], ["why", "--help"]:
+            self.assertRegex(self.fitting([PROGRAM, *words]), "^Usage: raftbus trace why ")
+        for words, hint in (["ui"], "raftbus page"), (["help", "trace", "wyh"], "did you mean why"):
+            done = subprocess.run([PROGRAM, *words], capture_output=True, text=True, check=False)
+            self.assertEqual(done.returncode, 2)
+            self.assertIn(hint, done.stderr)
+
     def test_the_simulator_fits(self) -> None:
         console = self.start([PROGRAM, "sim", "--interactive", "--seed", "1"])
         console.wait_for("s>$")

@@ -41,6 +41,15 @@ class Trace(unittest.TestCase):
         socket.connect(self.cluster.node(self.leader).trace)
         return iter(lambda: unpack(socket.recv_multipart()[1]), None)
 
+    def test_the_path_of_a_past_request_needs_no_file(self):
+        first = self.client.done("SET", key="colour", value="red", trace=True)["request"]
+        self.client.done("SET", key="size", value="4")
+        for key, *filters in ["size"], ["colour", "--key", "colour"], ["colour", "--request", first]:
+            self.assertRegex(self.trace("last", "10m", "--view", "path", *filters).stdout,
+                             rf"(?s)Set +{key} .*AppendEntries.*Reply .*slowest step")
+        self.assertIn("no request matches", self.trace("last", "--view", "path", "--key", "other", exits=1).stderr)
+        self.assertIn("trace last --view path", self.trace("--view", "path", exits=2).stderr)
+
     def test_each_listener_has_its_own_rate_and_an_exact_count_of_the_rest(self):
         listeners = {rate: self.listen(1 + rate, rate) for rate in (0, 5)}
         for events in listeners.values():
