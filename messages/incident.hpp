@@ -52,6 +52,13 @@ struct Incident {
         slow_request,  // `request`, whose operation is `code`, took `took`
         // the state machine
         apply_stalled,  // The work on an entry does not advance. A leader hands over to `other`.
+        // the disk
+        slow_disk,  // Several syncs in a row were slow, and took `took` on average.
+        // how clients use the node; each of these has a `request` with its `keys` and `sender`
+        flood,         // The sender has thousands of requests in flight, and this one was slow.
+        large_scans,   // The sender reads many megabytes with scans.
+        hot_key,       // Most writes to the key fail their condition.
+        lock_written,  // The key of a lock was written or deleted, at `revision`.
     };
 
     // Why a request was refused, where the error's code has several causes. Clients get it too.
@@ -91,17 +98,56 @@ struct Incident {
     std::vector<NodeId> voters = {};
     std::string keys = {};    // The keys of `request`, as displayed text.
     std::string sender = {};  // Its sender, likewise.
+    std::uint64_t revision = 0;
+    std::uint64_t ttl_ms = 0;  // The TTL that `request` has given its key; 0: none.
+
+    // True if the incident makes an earlier one obsolete.
+    bool supersedes(const Incident& earlier) const {
+        return kind == lock_written && earlier.kind == kind && earlier.keys == keys;
+    }
 };
 
-inline constexpr std::string_view kIncidentNames[] = {
-    "leader-disconnected", "leader-silent",  "quorum-lost",       "lease-awaited", "asked-to-lead",
-    "told-to-campaign",    "campaigns",      "campaigns-at-once", "elected",       "follows",
-    "leaderless",          "hands-over",     "stopping",          "prefers",       "disk-hangs",
-    "disk-full",           "state-unfit",    "saves-machine",     "no-voter",      "peer-up",
-    "peer-lost",           "snapshot-begun", "snapshot-ended",    "started",       "stalled",
-    "clock-jumped",        "slow-sync",      "log-full",          "state-wrong",   "refused",
-    "slow-request",        "apply-stalled"};
-static_assert(std::size(kIncidentNames) == Incident::apply_stalled + 1);
+// A journal keeps this many incidents of each kind.
+inline constexpr std::size_t kIncidentsOfEachKindMax = 128;
+
+inline constexpr std::string_view kIncidentNames[] = {"leader-disconnected",
+                                                      "leader-silent",
+                                                      "quorum-lost",
+                                                      "lease-awaited",
+                                                      "asked-to-lead",
+                                                      "told-to-campaign",
+                                                      "campaigns",
+                                                      "campaigns-at-once",
+                                                      "elected",
+                                                      "follows",
+                                                      "leaderless",
+                                                      "hands-over",
+                                                      "stopping",
+                                                      "prefers",
+                                                      "disk-hangs",
+                                                      "disk-full",
+                                                      "state-unfit",
+                                                      "saves-machine",
+                                                      "no-voter",
+                                                      "peer-up",
+                                                      "peer-lost",
+                                                      "snapshot-begun",
+                                                      "snapshot-ended",
+                                                      "started",
+                                                      "stalled",
+                                                      "clock-jumped",
+                                                      "slow-sync",
+                                                      "log-full",
+                                                      "state-wrong",
+                                                      "refused",
+                                                      "slow-request",
+                                                      "apply-stalled",
+                                                      "slow-disk",
+                                                      "flood",
+                                                      "large-scans",
+                                                      "hot-key",
+                                                      "lock-written"};
+static_assert(std::size(kIncidentNames) == Incident::lock_written + 1);
 
 inline constexpr std::string_view kIncidentReasonNames[] = {"",
                                                             "state-wrong",

@@ -25,6 +25,8 @@ constexpr std::size_t kQuestionsMax = 64;
 // The port's queues are bounded in events, so an event has to be small.
 constexpr std::size_t kAnswerPieceBytes = 1'024;
 constexpr Duration kSyncDelayMax = std::chrono::seconds(10);
+// A good disk has slow syncs too, but not this many in a row.
+constexpr std::int64_t kSlowSyncsOfASlowDisk = 5;
 
 void publish_answer(TraceOutlet& outlet, NodeId node, std::uint64_t query, std::string_view json) {
     TraceEvent piece{.node = node, .sequence = 1, .type = std::string(kTraceAnswer)};
@@ -104,6 +106,8 @@ Value journal_answer(const Journal& journal, bool with_keys) {
                                      {"voters", voters},
                                      {"keys", with_keys ? incident.keys : ""},
                                      {"sender", incident.sender},
+                                     {"revision", incident.revision},
+                                     {"ttl_ms", incident.ttl_ms},
                                      {"text", text}});
     }
     return list;
@@ -265,8 +269,16 @@ void Inspector::sync(Log& log) {
     log.sync();
     const Duration took = steady_now() - began;
     syncs_.add(took);
-    if (took >= kSlowFrom)
-        journal_->add(began + took, {.kind = Incident::slow_sync, .took = took}, {});
+    if (took < kSlowFrom) {
+        slow_syncs_ = 0;
+        slow_syncs_took_ = {};
+        return;
+    }
+    journal_->add(began + took, {.kind = Incident::slow_sync, .took = took}, {});
+    slow_syncs_took_ += took;
+    if (++slow_syncs_ >= kSlowSyncsOfASlowDisk)
+        journal_->add(began + took,
+                      {.kind = Incident::slow_disk, .took = slow_syncs_took_ / slow_syncs_}, {});
 }
 
 void Inspector::reload_soon() noexcept {

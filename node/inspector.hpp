@@ -73,6 +73,9 @@ private:
     std::atomic<bool> reload_{false}, dump_{false}, crashed_{false};
     Moment next_slow_line_;  // these two belong to the gateway's thread
     std::uint64_t slow_unsaid_ = 0;
+    // The latest syncs that were all slow, and their total time. Only sync() uses them.
+    std::int64_t slow_syncs_ = 0;
+    Duration slow_syncs_took_{};
     sem_t work_{};
     std::mutex mutex_;  // of what follows
     std::deque<TraceQuery> questions_;

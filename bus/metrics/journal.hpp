@@ -17,8 +17,6 @@ namespace raftbus {
 
 class Journal {
 public:
-    static constexpr std::size_t kOfEachKindMax = 128;
-
     struct Entry {
         Moment when;
         Incident incident;
@@ -28,7 +26,8 @@ public:
     void add(Moment when, const Incident& incident, std::string_view text) {
         const std::scoped_lock lock(mutex_);
         std::deque<Entry>& entries = by_kind_[incident.kind];
-        if (entries.size() == kOfEachKindMax) entries.pop_front();
+        std::erase_if(entries, [&](const Entry& old) { return incident.supersedes(old.incident); });
+        if (entries.size() == kIncidentsOfEachKindMax) entries.pop_front();
         entries.push_back({when, incident, std::string(text)});
     }
     // Kind by kind, the oldest first.

@@ -141,6 +141,11 @@ std::vector<RequestKey> InFlight::due(Moment now, std::size_t most) const {
     return keys;
 }
 
+std::uint64_t InFlight::requests_of(std::string_view route) const {
+    const auto client = clients_.find(client_of(route));
+    return client == clients_.end() ? 0 : client->second.requests;
+}
+
 std::vector<ClientLoad> InFlight::busiest() const {
     std::vector<ClientLoad> all, most(std::min(clients_.size(), ClientLoad::kReportedMax));
     for (const auto& [client, share] : clients_) all.push_back({crc32c(client), share.requests});

@@ -121,7 +121,9 @@ public:
     std::uint64_t bytes() const { return bytes_; }
     // The number of clients with a request in flight.
     std::size_t clients() const { return clients_.size(); }
-    // Those with the most, in that order.
+    // The number of requests that the connection of this route has in flight.
+    std::uint64_t requests_of(std::string_view route) const;
+    // The clients with the most requests in flight, in that order.
     std::vector<ClientLoad> busiest() const;
     // After a picture has filled it: a picture holds no pointers.
     void link_again();

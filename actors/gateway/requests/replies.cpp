@@ -10,12 +10,8 @@
 namespace raftbus {
 namespace {
 constexpr std::size_t kReservedMax = 64 << 10;
-
-std::string sender_text(const RequestSender& sender) {
-    std::string text;
-    for (const std::string& word : words_of(sender)) text.append(text.empty() ? "" : " ") += word;
-    return text;
-}
+// A client that has this many requests in flight has caused their delay itself.
+constexpr std::uint64_t kFloodFrom = 2'000;
 
 void note_refusal(Context& context, Incident incident, const std::string& message) {
     constexpr std::size_t kMessageMax = 500;  // it may quote the request
@@ -80,10 +76,20 @@ void Replies::trace_answered(const ClientFrame& frame, RequestId name) {
                      client::printable(call.reply.explanation, call.reply.explanation.size()));
 }
 
-void Replies::mark_last_reply(const InFlightRequest& request, const KeySummary& keys) {
+void Replies::report_end_of_watch(const InFlightRequest& watch, const KeySummary& keys,
+                                  const client::Failure& failure) {
+    note_failure(failure, watch, keys);
+    if (context_.traces_failures())
+        marks_.ended(watch, keys, {0, std::string(to_string(failure.code)), failure.message}, 0);
+}
+
+std::string_view Replies::last_reply() const {
     const Frame& last = frames_.back();
-    const std::string_view reply =
-        last.whole.empty() ? std::string_view(bytes_).substr(last.begin) : last.whole.view();
+    return last.whole.empty() ? std::string_view(bytes_).substr(last.begin) : last.whole.view();
+}
+
+void Replies::mark_last_reply(const InFlightRequest& request, const KeySummary& keys) {
+    const std::string_view reply = last_reply();
     marks_.ended(request, keys, client::summarize_reply(reply), reply.size());
 }
 
@@ -103,26 +109,22 @@ void Replies::note_failure(const client::Failure& failure, const InFlightRequest
                            const KeySummary& keys) {
     if (failure.code == client::ErrorCode::condition_failed) return;  // an answer like any other
     if (!worth_a_note(next_refusal_note_[{failure.code, failure.reason}], request.trace)) return;
-    note_refusal(context_,
-                 {.took = context_.now() - request.taken,
-                  .request = request.request,
-                  .code = std::string(to_string(failure.code)),
-                  .reason = failure.reason,
-                  .keys = keys.text(),
-                  .sender = sender_text(marks_.sender_of(request.route, request.caller))},
-                 failure.message);
+    Incident incident = marks_.incident_of(Incident::refused, request, keys);
+    incident.code = to_string(failure.code);
+    incident.reason = failure.reason;
+    note_refusal(context_, std::move(incident), failure.message);
 }
 
 void Replies::note_slow(const InFlightRequest& request, const KeySummary& keys) {
     if (!worth_a_note(next_slow_note_, request.trace)) return;
-    const std::string op(info_of(request.op).name);
-    context_.note({.kind = Incident::slow_request,
-                   .took = context_.now() - request.taken,
-                   .request = request.request,
-                   .code = op,
-                   .keys = keys.text(),
-                   .sender = sender_text(marks_.sender_of(request.route, request.caller))},
-                  op + "; other requests in flight: " + std::to_string(in_flight_.size()));
+    Incident incident = marks_.incident_of(Incident::slow_request, request, keys);
+    incident.code = info_of(request.op).name;
+    context_.note(incident, incident.code +
+                                "; other requests in flight: " + std::to_string(in_flight_.size()));
+    if (const std::uint64_t own = in_flight_.requests_of(request.route.view()); own >= kFloodFrom) {
+        incident.kind = Incident::flood;
+        context_.note(incident, std::to_string(own) + " requests in flight");
+    }
 }
 
 void Replies::flush() {

@@ -20,6 +20,7 @@
 #include "actors/gateway/requests/request_marks.hpp"
 #include "actors/gateway/requests/request_tally.hpp"
 #include "actors/gateway/requests/unread_replies.hpp"
+#include "actors/gateway/requests/usage_notes.hpp"
 #include "messages/protocol/replies.hpp"
 #include "messages/text.hpp"
 
@@ -97,6 +98,7 @@ public:
             on_slow_({request->request, request->op, request->taken, took}, keys);
         if constexpr (std::is_same_v<Reply, client::Failure>) note_failure(reply, *request, keys);
         if (took >= kSlowFrom) note_slow(*request, keys);
+        note_usage(*request, keys, reply, size);
         if (!(counts_as_failure(reply) ? context_.traces_failures() : context_.traced())) return;
         // A long list is not parsed again for the revision at its end.
         if constexpr (requires {
@@ -113,6 +115,9 @@ public:
     void refuse(const ArrivedRequest& request, const client::Failure& failure);
     // Ends a request whose reply, if it has one, travels in the stream of its client's watches.
     void settle(RequestKey key, const client::ReplySummary& outcome);
+    // Tells the journal and the trace that a watch has failed after it had begun.
+    void report_end_of_watch(const InFlightRequest& watch, const KeySummary& keys,
+                             const client::Failure& failure);
     // Traces a frame with ClientFault::answered.
     void trace_answered(const ClientFrame& frame, RequestId name);
     RequestMarks& marks() { return marks_; }
@@ -150,6 +155,7 @@ private:
     };
     static constexpr std::size_t kLong = 16 << 10;  // bytes of a reply that gets its own memory
 
+    std::string_view last_reply() const;
     void mark_last_reply(const InFlightRequest& request, const KeySummary& keys);
     // For the journal: a few a second, and each one whose client has asked for its name.
     void note_failure(const client::Failure& failure, const InFlightRequest& request,
@@ -158,6 +164,24 @@ private:
     void add_load(const SharedBytes& route, auth::Caller caller,
                   std::optional<std::string_view> key, double requests, double bytes);
     bool worth_a_note(Moment& next, bool named) const;
+
+    template <class Reply>
+    void note_usage(const InFlightRequest& request, const KeySummary& keys, const Reply& reply,
+                    std::size_t size) {
+        if constexpr (std::is_same_v<Reply, client::Failure>) {
+            if (reply.code == client::ErrorCode::condition_failed)
+                usage_.add_failed_condition(request, keys);
+        } else if constexpr (std::is_same_v<Reply, client::WriteReply> ||
+                             std::is_same_v<Reply, client::TxnReply>) {
+            if (counts_as_failure(reply))
+                usage_.add_failed_condition(request, keys);
+            else if (usage_.wants_write(keys))
+                usage_.add_write(request, keys, last_reply());
+        } else if constexpr (std::is_same_v<Reply, client::ScanReply> ||
+                             std::is_same_v<Reply, client::PackedScanReply>) {
+            usage_.add_scan(request, keys, size);
+        }
+    }
 
     // Returns the reply's size in bytes.
     template <class Reply>
@@ -187,6 +211,7 @@ private:
     Charge charge_;
     RequestMarks marks_;
     LoadSampler sampler_;  // It influences no message, so no picture has it.
+    UsageNotes usage_{context_, marks_};
     OwnFailure on_own_failure_;
     SlowRequest::Listener on_slow_;
     RequestTally tally_;

@@ -48,6 +48,12 @@ std::string traced_explanation(std::string_view message) {
 
 }  // namespace
 
+std::string sender_text(const RequestSender& sender) {
+    std::string text;
+    for (const std::string& word : words_of(sender)) text.append(text.empty() ? "" : " ") += word;
+    return text;
+}
+
 bool ArrivedRequest::asks_for_name() const {
     constexpr std::string_view kTrue = "\xc3";
     const auto* valid = std::get_if<client::Request>(&decoded.outcome);
@@ -62,6 +68,15 @@ RequestSender RequestMarks::sender_of(const SharedBytes& route, auth::Caller cal
 
 RequestSender RequestMarks::sender_of(const ClientFrame& frame) const {
     return sender_of(frame.route, users_.identify(frame.public_key.view()));
+}
+
+Incident RequestMarks::incident_of(Incident::Kind kind, const InFlightRequest& request,
+                                   const KeySummary& keys) const {
+    return {.kind = kind,
+            .took = context_.now() - request.taken,
+            .request = request.request,
+            .keys = keys.text(),
+            .sender = sender_text(sender_of(request.route, request.caller))};
 }
 
 MarkFacts RequestMarks::facts_of(const ArrivedRequest& request) const {

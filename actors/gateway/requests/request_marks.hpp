@@ -23,6 +23,9 @@ struct ArrivedRequest {
     bool asks_for_name() const;
 };
 
+// Returns the sender as the journal has it: "from 10.0.0.7:51324 user=shop".
+std::string sender_text(const RequestSender& sender);
+
 // Formats the gateway's marks. That is expensive, so callers first ask the context whether a mark
 // is wanted.
 //
@@ -44,6 +47,9 @@ public:
     }
     RequestSender sender_of(const SharedBytes& route, auth::Caller caller) const;
     RequestSender sender_of(const ClientFrame& frame) const;
+    // Describes a request that is being answered, for the journal.
+    Incident incident_of(Incident::Kind kind, const InFlightRequest& request,
+                         const KeySummary& keys) const;
 
     void arrived(const ArrivedRequest& request);
     // `bytes` is the size of the reply, or 0 if the request has no reply of its own.

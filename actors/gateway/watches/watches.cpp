@@ -450,14 +450,14 @@ void GatewayWatches::end(ByNumber::iterator at, const Failure& failure, EndedBy 
     Failure last = failure;
     last.seq = watched.seq + 1;
     say(watched, last);
-    if (!context_.traces_failures()) return;
     KeySummary keys;
     keys.describe(watched.spec.keys());
-    replies_.marks().ended({.route = watched.spec.route,
-                            .op = client::kOp<client::Watch>,
-                            .request = watched.spec.name,
-                            .caller = watched.spec.caller},
-                           keys, {0, std::string(to_string(failure.code)), failure.message}, 0);
+    replies_.report_end_of_watch({.route = watched.spec.route,
+                                  .op = client::kOp<client::Watch>,
+                                  .request = watched.spec.name,
+                                  .caller = watched.spec.caller,
+                                  .taken = context_.now()},
+                                 keys, failure);
 }
 
 GatewayWatches::Watched GatewayWatches::remove(ByNumber::iterator at, EndedBy by) {
