@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <map>
-#include <span>
 
 #include "base/program/display.hpp"
 #include "cli/cluster/setting_text.hpp"
@@ -14,8 +13,8 @@
 #include "messages/protocol/field.hpp"
 #include "messages/raft/versions.hpp"
 #include "node/http/trouble.hpp"
+#include "observe/health/diagnosis_text.hpp"
 #include "observe/health/final_diagnosis.hpp"
-#include "observe/health/mismatch.hpp"
 #include "observe/health/questions.hpp"
 
 namespace raftbus::cli {
@@ -65,22 +64,14 @@ std::vector<Value> status_row(const blocking::NodeView& view) {
 // Returns the text of each node's column "trouble".
 std::vector<std::string> trouble_cells(const std::vector<blocking::NodeView>& views,
                                        const observe::Diagnosis& diagnosis) {
-    std::vector<const Value*> statuses;
-    for (const blocking::NodeView& view : views)
-        if (view.status) statuses.push_back(&*view.status);
-    const std::vector<observe::Mismatch> mismatches = observe::mismatches_among(statuses);
     std::vector<std::string> cells;
     for (const blocking::NodeView& view : views) {
         std::vector<std::string> troubles;
-        if (view.status)
-            troubles = node::troubles_of(*view.status);
-        else if (!view.connected)
-            troubles = {view.reason};
         for (const observe::Finding& finding : diagnosis.findings)
-            if (finding.node == view.node && !finding.in_status)
-                troubles.push_back(finding.text.substr(0, finding.text.rfind('.')));
-        for (const observe::Mismatch& mismatch : mismatches)
-            if (mismatch.node == view.node) troubles.push_back(mismatch.text);
+            if (finding.node == view.node)
+                troubles.push_back(finding.label.empty()
+                                       ? finding.text.substr(0, finding.text.rfind('.'))
+                                       : finding.label);
         cells.push_back(fmt::to_string(fmt::join(troubles, "; ")));
     }
     return cells;
@@ -215,12 +206,16 @@ Value::List status_records(const std::vector<blocking::NodeView>& views,
 
 // The table has the findings about single nodes, so a terminal gets only the gravest one again.
 void note_diagnosis(const Output& output, const observe::Diagnosis& diagnosis) {
-    if (diagnosis.findings.empty()) return;
-    std::vector<std::string> notes{diagnosis.sentence, "  " + diagnosis.findings.front().advice};
-    for (const observe::Finding& finding : std::span(diagnosis.findings).subspan(1)) {
-        if (output.columns == 0 || finding.node == 0) notes.push_back(finding.text);
-        if (output.columns == 0) notes.push_back("  " + finding.advice);
+    std::vector<std::string> notes;
+    for (const observe::Finding& finding : diagnosis.findings) {
+        if (!finding.impairs) continue;
+        const bool is_gravest = notes.empty();
+        if (is_gravest || output.columns == 0 || finding.node == 0)
+            notes.push_back(is_gravest ? diagnosis.sentence : finding.text);
+        if (is_gravest || output.columns == 0) notes.push_back("  " + finding.advice);
     }
+    if (std::string recent = observe::recent_summary(diagnosis.record()); !recent.empty())
+        notes.push_back(std::move(recent));
     for (const std::string& note : notes)
         for (const std::string& line :
              wrapped_lines(note, output.columns > 0 ? output.columns : SIZE_MAX, 2))
@@ -280,8 +275,11 @@ std::string way_back_text(const std::vector<blocking::NodeView>& views) {
 // A short timeout leaves no time to watch the cluster, so only the survey is examined.
 observe::Diagnosis diagnosis_after(blocking::Client& client,
                                    const std::vector<blocking::NodeView>& views) {
-    if (client.timeout() >= observe::kLasting)
-        return observe::final_diagnosis(client, observe::Looker(client).look_at(views, 500ms));
+    if (client.timeout() >= observe::kLasting) {
+        observe::Looker looker(client);
+        looker.look_at(views, 500ms);
+        return observe::final_diagnosis(client, looker.recall());
+    }
     observe::Look look;
     for (const blocking::NodeView& view : views) look.nodes.push_back({view});
     observe::Looks looks;
@@ -360,7 +358,7 @@ Verb status_verb() {
             "column, trouble, describes it: for example, the node is unreachable or removed, its "
             "disk is stalled or full, its state has diverged, or it cannot reach other members. A "
             "narrow terminal shows fewer columns and lists the problems below the table. The "
-            "diagnosis is that of top and the web UI.\n"
+            "diagnosis is that of trace why, top and the web UI.\n"
             "During an upgrade, the output also shows whether nodes can still be downgraded.\n"
             "Exit codes: 3 no node responds, 4 no responding node knows a leader.",
         .examples = {{{"raftbus status", "show all nodes"},

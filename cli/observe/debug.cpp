@@ -16,6 +16,7 @@
 #include "cli/verb.hpp"
 #include "messages/protocol/field.hpp"
 #include "observe/health/diagnosis.hpp"
+#include "observe/health/diagnosis_text.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -32,7 +33,8 @@ public:
         observe::Looker looker(client_);
         looker.look(client_.timeout());
         std::this_thread::sleep_for(std::chrono::milliseconds(1'500));  // some faults have to last
-        const observe::Looks& looks = looker.look(client_.timeout());
+        looker.look(client_.timeout());
+        const observe::Looks& looks = looker.recall(observe::Keys::hidden, client_.timeout());
         Value::List nodes;
         for (const observe::NodeLook& node : looks.back().nodes) nodes.push_back(add_node(node));
         summary = Value::Map{

@@ -250,7 +250,8 @@ void TraceSink::draw_request() {
     if (!request || std::ranges::none_of(to_draw_, [&](const TraceEvent& event) {
             return event.request == request && event.kind == TraceKind::mark;
         }))
-        throw Failure(Exit::answered_no, "the trace does not show how " + request_.text() + " began",
+        throw Failure(Exit::answered_no,
+                      "the trace does not show how " + request_.text() + " began",
                       "a path needs a recent request, or an unfiltered file from raftbus trace "
                       "record");
     const observe::TracePath path = observe::trace_path(to_draw_, request);

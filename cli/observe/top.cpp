@@ -18,7 +18,6 @@
 #include "observe/health/busiest.hpp"
 #include "observe/health/final_diagnosis.hpp"
 #include "observe/health/lag.hpp"
-#include "observe/why/evidence.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -98,17 +97,17 @@ struct TopTables {
     }
 
     // Of the last minute, as far as the journals have them.
-    void add_slowest(const blocking::Client& like, const std::vector<blocking::NodeView>& views) {
+    void add_slowest(const observe::Journals& journals,
+                     const std::vector<blocking::NodeView>& views) {
         constexpr std::size_t kShown = 3;
         auto& rows = report.slowest.rows;
-        for (const auto& [node, journal] :
-             observe::ask_nodes(like, views, {{"ask", "journal"}}, 1s))
-            for (const Value& entry : journal.value.list())
-                if (const auto clue = observe::clue_from({}, entry, journal.came);
-                    clue && clue->kind == Incident::slow_request && clue->code != "STATUS" &&
-                    journal.came - clue->at < 1min)
-                    rows.push_back({node, entry[Field::request], entry["took_us"].number() / 1'000,
-                                    entry["ago_us"].number() / 1'000'000, clue->code, clue->keys});
+        for (const observe::Clue& clue : journals.clues)
+            if (const Duration ago = journals.read_at - clue.at;
+                clue.kind == Incident::slow_request && clue.code != "STATUS" && ago < 1min &&
+                std::ranges::contains(views, clue.node.value, &blocking::NodeView::node))
+                rows.push_back({std::uint64_t{clue.node.value}, to_text(clue.request),
+                                std::int64_t{clue.took / 1ms}, std::int64_t{ago / 1s}, clue.code,
+                                clue.keys});
         std::ranges::stable_sort(rows, std::greater(),
                                  [](const auto& row) { return row[2].number(); });
         rows.resize(std::min(rows.size(), kShown));
@@ -138,7 +137,7 @@ TopReport report_of_looks(const Session& session, const observe::Looks& looks,
         if (!node.figures.empty()) shown.push_back(static_cast<const blocking::NodeView&>(node));
     }
     report.busiest = observe::busiest_of(loaded);
-    tables.add_slowest(*session.client, shown);
+    tables.add_slowest(looks.journals, shown);
     auto& [columns, rows] = report.actors;
     if (const Setting* actor = session.options.find("actor"))
         std::erase_if(rows, [&](const auto& row) { return row[1].text() != actor->value; });
@@ -268,11 +267,11 @@ Exit run_top(Session& session) {
     observe::PeerLags lags(*session.client);
     const observe::Looks& looks = looker.look();
     lags.observe(looks.back());
-    if (display.redraws()) display.show(report_of_looks(session, looks, lags, only));
+    if (display.redraws()) display.show(report_of_looks(session, looker.recall(), lags, only));
     for (; left > 0 && session.output.out && display.wait_until(Moment(looks.back().at + every));
          --left) {
         lags.observe(looker.look().back());
-        auto report = report_of_looks(session, looks, lags, only);
+        auto report = report_of_looks(session, looker.recall(), lags, only);
         if (left == 1) report.diagnosis = observe::final_diagnosis(*session.client, looks).record();
         display.show(std::move(report));
     }

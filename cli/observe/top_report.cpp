@@ -10,7 +10,7 @@
 #include "base/program/display.hpp"
 #include "base/program/parsing/values.hpp"
 #include "messages/protocol/field.hpp"
-#include "observe/health/diagnosis.hpp"
+#include "observe/health/diagnosis_text.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -70,34 +70,16 @@ public:
     bool is_complete() const { return complete_; }
     FrameLines take() && { return std::move(lines_); }
 
-    // The details of the diagnosis leave `reserved` rows free. Each problem gets its line before
-    // any problem gets its advice.
+    // The details of the diagnosis leave `reserved` rows free.
     void add_diagnosis(const Value& diagnosis, std::size_t reserved) {
         const std::size_t sentence_rows = std::max(room_beyond(reserved), (room() + 2) / 3);
-        add(wrap("", diagnosis["sentence"]), sentence_rows);
-        const Value::List& findings = diagnosis["findings"].list();
-        std::size_t left = room_beyond(reserved);
-        std::vector<FrameLines> shown;
-        for (const Value& finding : findings) {
-            FrameLines text = wrap("- ", finding["text"]);
-            const std::size_t for_count = &finding == &findings.back() ? 0 : 1;
-            if (text.size() + for_count > left) break;
-            left -= text.size();
-            shown.push_back(std::move(text));
-        }
-        const std::size_t omitted = findings.size() - shown.size();
-        const bool counts_omitted = omitted > 0 && !shown.empty();
-        if (counts_omitted) --left;
-        for (std::size_t i = 0; i < shown.size(); ++i) {
-            add(shown[i], room());
-            const FrameLines advice = wrap("  ", findings[i]["advice"]);
-            const bool repeats =
-                i > 0 && findings[i]["advice"].text() == findings[i - 1]["advice"].text();
-            if (!repeats && add_whole(advice, left)) left -= advice.size();
-        }
-        if (counts_omitted)
-            add({shortened(fmt::format("- and {} more", omitted), size_.columns)}, 1);
-        complete_ = complete_ && omitted == 0;
+        add(wrap(diagnosis["sentence"]), sentence_rows);
+        const observe::FindingLines findings =
+            observe::finding_lines(diagnosis["findings"], size_.columns, room_beyond(reserved));
+        add(findings.lines, room());
+        complete_ = complete_ && findings.complete;
+        if (const std::string recent = observe::recent_summary(diagnosis); !recent.empty())
+            add({shortened(recent, size_.columns)}, room_beyond(reserved));
     }
 
     // Nodes that are down are the last to be omitted.
@@ -126,7 +108,7 @@ public:
     }
 
     void add_remark(const Value& text) {
-        if (!text.text().empty()) add_whole(wrap("", text), room());
+        if (!text.text().empty()) add_whole(wrap(text));
     }
 
 private:
@@ -134,9 +116,8 @@ private:
         return room() - std::min(room(), reserved);
     }
 
-    FrameLines wrap(const std::string& margin, const Value& text) const {
-        return wrapped_lines(margin + with_unicode_escapes(escaped(text.text())), size_.columns,
-                             margin.size());
+    FrameLines wrap(const Value& text) const {
+        return wrapped_lines(with_control_escapes(text.text()), size_.columns);
     }
 
     void add(std::span<const std::string> lines, std::size_t rows_max) {
@@ -148,12 +129,8 @@ private:
         add(std::span(lines.begin(), lines.size()), rows_max);
     }
 
-    // Adds all lines or none, and returns whether it has added them.
-    bool add_whole(const FrameLines& lines, std::size_t rows_max) {
-        const bool fits = lines.size() <= rows_max;
-        add(lines, fits ? rows_max : 0);
-        return fits;
-    }
+    // Adds all lines or none.
+    void add_whole(const FrameLines& lines) { add(lines, lines.size() <= room() ? room() : 0); }
 
     void add_title(std::string_view title) {
         add({output_.painted(shortened(title, size_.columns), Colour::bold)}, 1);

@@ -454,7 +454,8 @@ std::vector<OptionSpec> trace_options() {
          {.name = "view",
           .value = "VIEW",
           .help = "text, ladder (one column per node), tree (by cause), path (where the last "
-                  "matching request spent its time), or an export format: mermaid, perfetto, shiviz, otlp",
+                  "matching request spent its time), or an export format: mermaid, perfetto, "
+                  "shiviz, otlp",
           .choices = "text|ladder|tree|path|mermaid|perfetto|shiviz|otlp"},
          {.name = "values",
           .help =

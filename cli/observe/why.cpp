@@ -12,6 +12,8 @@
 #include "base/program/terminal/flow.hpp"
 #include "base/suggest.hpp"
 #include "messages/text.hpp"
+#include "observe/health/diagnosis_text.hpp"
+#include "observe/health/final_diagnosis.hpp"
 #include "observe/trace/brief.hpp"
 #include "observe/why/chain.hpp"
 
@@ -20,14 +22,89 @@ namespace {
 
 using namespace std::chrono_literals;
 
+Duration patience_of_why(const Session& session) {
+    return std::min<Duration>(session.client->timeout(), 2s);
+}
+
+// Throws Failure if no node answers.
+const observe::Look& first_look(const Session& session, observe::Looker& looker) {
+    const observe::Look& look = looker.look(patience_of_why(session)).back();
+    if (look.nodes.empty())
+        blocking::survey(*session.client, patience_of_why(session));  // throws the reason
+    return look;
+}
+
+// Returns the member that --node names, or 0 without that option.
+NodeId node_asked_about(const Session& session, const observe::Look& look) {
+    if (!session.options.given("node")) return {};
+    const std::uint64_t node = observe::node_from(session.options.text("node"));
+    if (!std::ranges::contains(look.nodes, node, &blocking::NodeView::node))
+        refuse("--node", session.options.text("node"), "is not a member",
+               "pass one node ID; raftbus status lists them");
+    return NodeId(NodeId::rep(node));
+}
+
+// A terminal gets at most one screen, on which the problems that persist take precedence.
+void print_findings(const Output& output, const observe::Diagnosis& diagnosis,
+                    const std::string& load) {
+    const Value record = diagnosis.record();
+    const std::size_t columns = output.columns > 0 ? output.columns : SIZE_MAX;
+    // Two rows remain for the last line and for the prompt.
+    std::size_t left = output.rows > 0 ? std::max<std::size_t>(output.rows, 8) - 2 : SIZE_MAX;
+    bool is_complete = true;
+    const auto print_lines = [&](const std::vector<std::string>& lines) {
+        if (lines.size() > left) {
+            is_complete = false;
+            return;
+        }
+        left -= lines.size();
+        for (const std::string& line : lines) output.out << line << '\n';
+    };
+    const auto print_sentence = [&](std::string_view text) {
+        print_lines(wrapped_lines(with_control_escapes(text), columns));
+    };
+    const auto print_list_of = [&](const Value& findings) {
+        const observe::FindingLines list = observe::finding_lines(findings, columns, left);
+        is_complete = is_complete && list.complete;
+        print_lines(list.lines);
+    };
+
+    print_sentence(diagnosis.headline);
+    print_list_of(record["findings"]);
+    if (!diagnosis.recent.empty())
+        print_sentence(fmt::format("In the last {} minutes:", observe::kRecent.count()));
+    else if (diagnosis.state == "healthy" && diagnosis.unknown.empty())
+        print_sentence(fmt::format("No node has noted a problem in the last {} minutes.",
+                                   observe::kRecent.count()));
+    print_list_of(record["recent"]);
+    for (const std::string& unknown : diagnosis.unknown) print_sentence(unknown);
+    if (!load.empty()) print_sentence(load);
+    if (!is_complete)
+        output.out << shortened("For the whole list, run raftbus trace why | less.", columns)
+                   << '\n';
+}
+
+void list_findings(const Session& session) {
+    observe::Looker looker(*session.client);
+    const observe::Look& look = first_look(session, looker);
+    const NodeId node = node_asked_about(session, look);
+    observe::Diagnosis diagnosis = observe::final_diagnosis(
+        *session.client, looker.recall(observe::Keys::shown, patience_of_why(session)));
+    for (std::vector<observe::Finding>* findings : {&diagnosis.findings, &diagnosis.recent})
+        std::erase_if(*findings, [&](const observe::Finding& finding) {
+            return node && finding.node != 0 && finding.node != node.value;
+        });
+    if (session.output.format == Format::json)
+        return print_json(session.output, diagnosis.record());
+    print_findings(session.output, diagnosis, observe::busiest_client_text(look));
+}
+
 // `twice`: to see what does not move.
 observe::Evidence gather_evidence(const Session& session, bool twice) {
-    const Duration patience = std::min<Duration>(session.client->timeout(), 2s);
+    const Duration patience = patience_of_why(session);
     observe::Looker looker(*session.client);
     observe::Evidence evidence;
-    evidence.before = evidence.now = looker.look(patience).back();
-    if (evidence.now.nodes.empty())
-        blocking::survey(*session.client, patience);  // throws the reason
+    evidence.before = evidence.now = first_look(session, looker);
     if (twice) {
         std::this_thread::sleep_for(500ms);
         evidence.now = looker.look(patience).back();
@@ -89,6 +166,7 @@ void print_chain(const Output& output, const observe::Chain& chain) {
 
 void trace_why(Session& session) {
     const std::vector<std::string>& words = session.options.words;
+    if (words.size() == 1) return list_findings(session);
     const std::vector<std::string> questions = {"leader", "term", "commit", "refused", "slow"};
     const std::string& question = words[1];
     if (!std::ranges::contains(questions, question)) {
@@ -104,10 +182,7 @@ void trace_why(Session& session) {
                                              : observe::RequestName();
 
     const observe::Evidence evidence = gather_evidence(session, question == "commit");
-    const NodeId node(NodeId::rep(observe::node_from(session.options.text("node"))));
-    if (session.options.given("node") && (!node || !evidence.look_of(node)))
-        refuse("--node", session.options.text("node"), "is not a member",
-               "pass one node ID; raftbus status lists them");
+    const NodeId node = node_asked_about(session, evidence.now);
     observe::Chain chain = question == "leader"    ? observe::why_leader(evidence, node)
                            : question == "term"    ? observe::why_term(evidence, node)
                            : question == "commit"  ? observe::why_commit(evidence, node)

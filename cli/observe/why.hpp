@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// why: `raftbus trace why`: gathers the evidence, and prints the chain of causes.
+// why: `raftbus trace why`: lists the findings, or prints the chain of causes for one question.
 #pragma once
 
 #include "cli/verb.hpp"

@@ -13,7 +13,8 @@ namespace {
 observe::NodeLook look_at(const sim::SimNode& node) {
     observe::NodeLook look{
         {.node = node.id().value,
-         .reason = node.state() == sim::SimNode::State::paused ? "it is paused" : "it is down"}};
+         .reason = node.state() == sim::SimNode::State::paused ? "it is paused" : "it is down",
+         .refused = node.state() != sim::SimNode::State::paused && !node.alive()}};
     if (!node.alive() || node.state() == sim::SimNode::State::paused) return look;
     look.reason.clear();
     const RaftLog& log = node.replicator().log();

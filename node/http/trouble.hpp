@@ -32,9 +32,6 @@ struct NodeHealth {
     std::chrono::milliseconds lease_wait;
 };
 
-// One text per problem, the gravest first; empty if there is none.
-std::vector<std::string> troubles_of(const Value& status);
-
 struct HealthCheck {
     std::string_view name;
     std::string fault;  // empty: it passes

@@ -14,7 +14,9 @@
 #include "messages/peers/member_advice.hpp"
 #include "messages/protocol/field.hpp"
 #include "messages/raft/versions.hpp"
+#include "observe/health/busiest.hpp"
 #include "observe/health/mismatch.hpp"
+#include "observe/why/journal_findings.hpp"
 
 namespace raftbus::observe {
 namespace {
@@ -44,6 +46,18 @@ Duration longest_lease_wait(const Look& look) {
     return longest;
 }
 
+// Returns why the node fails this check of its readiness, or nothing if it passes.
+std::string failed_check(const NodeLook& node, std::string_view name) {
+    for (const node::HealthCheck& check : node::readiness_of(node.status.value()))
+        if (check.name == name) return check.fault;
+    CHECK(false, "a check of readiness has this name");
+    return {};
+}
+
+std::string peer_series(const NodeLook& peer) {
+    return fmt::format(R"(peer="{}")", peer.node);
+}
+
 class Examination {
 public:
     explicit Examination(const Looks& looks)
@@ -71,32 +85,32 @@ public:
             for (const NodeLook& node : now_.nodes) (this->*rule)(node);
         majority();
         elections();
+        journals();
         for (const auto rule :
              {&E::overload, &E::lag, &E::clock, &E::clients, &E::garbage, &E::version})
             for (const NodeLook& node : now_.nodes)
                 if (node.status) (this->*rule)(node);
         options();
+        for (const NodeLook& node : now_.nodes) security(node);
         for (const NodeLook& node : now_.nodes)
             if ((node.status || node.connected) && !node.vitals.error.empty())
-                made_.unknown.push_back(fmt::format(
-                    "Disk latency, clock and message metrics of {} are unavailable: {}.",
-                    node.name(), node.vitals.error));
+                made_.unknown.push_back(
+                    fmt::format("The metrics and the journal of {} are unavailable: {}.",
+                                node.name(), node.vitals.error));
         conclude();
         return std::move(made_);
     }
 
 private:
     // In `advice`, {} is the node's id.
-    void add(std::string_view kind, const NodeLook& node, const std::string& text,
-             std::string_view advice) {
-        made_.findings.push_back(
-            {kind, node.node, node.name() + text, fmt::format(fmt::runtime(advice), node.node)});
-    }
-
-    void add_from_status(std::string_view kind, const NodeLook& node, const std::string& text,
-                         std::string_view advice) {
-        add(kind, node, text, advice);
-        made_.findings.back().in_status = true;
+    Finding& add(std::string_view kind, const NodeLook& node, const std::string& text,
+                 std::string_view advice, std::string label = {}) {
+        return made_.findings.emplace_back(
+            Finding{.kind = kind,
+                    .node = node.node,
+                    .text = node.name() + text,
+                    .advice = fmt::format(fmt::runtime(advice), node.node),
+                    .label = std::move(label)});
     }
 
     // True if holds(look, that node in it) in all looks since start().
@@ -132,7 +146,7 @@ private:
         if (!leader_ || leader_ == &node || leader_->figures.empty()) return false;
         if (!node.connected && !always(node, should_answer)) return false;
         const Figures growth = leader_->since(start().find(leader_->node));
-        const std::string peer = fmt::format(R"(peer="{}")", node.node);
+        const std::string peer = peer_series(node);
         return confirm(growth.sum("peer_heard_messages_total", peer) == 0) &&
                growth.sum("peer_sent_messages_total", peer) > 2;
     }
@@ -143,6 +157,42 @@ private:
                    return leader != 0 && !it.health().removed &&
                           it[Field::leader].number() != leader;
                });
+    }
+
+    enum class Delivery : std::uint8_t { unknown, works, fails };
+
+    // What has become of the messages from one node to another since start().
+    Delivery delivery(const NodeLook& from, const NodeLook& to) const {
+        const Figures sent = from.since(start().find(from.node));
+        const Figures heard = to.since(start().find(to.node));
+        if (sent.empty() || heard.empty()) return Delivery::unknown;
+        if (heard.sum("peer_heard_messages_total", peer_series(from)) > 0) return Delivery::works;
+        return sent.sum("peer_sent_messages_total", peer_series(to)) > 0 ? Delivery::fails
+                                                                         : Delivery::unknown;
+    }
+
+    // Returns the end of a sentence about a node that is cut off from the leader.
+    std::string direction_of_cut(const NodeLook& node) const {
+        const Delivery there = leader_ ? delivery(*leader_, node) : Delivery::unknown;
+        const Delivery back = leader_ ? delivery(node, *leader_) : Delivery::unknown;
+        if (there == Delivery::fails && back == Delivery::fails)
+            return ": messages are lost in both directions.";
+        if (there != Delivery::fails && back != Delivery::fails) return ", although it is running.";
+        const NodeLook& from = there == Delivery::fails ? *leader_ : node;
+        const NodeLook& to = there == Delivery::fails ? node : *leader_;
+        const bool is_one_way = there == Delivery::works || back == Delivery::works;
+        return fmt::format(": messages from {} to {} are lost{}.", from.name(), to.name(),
+                           is_one_way ? ", but the other direction works" : "");
+    }
+
+    // Returns why a peer cannot connect to the node, or nothing if no peer reports that.
+    std::string complaint_about(const NodeLook& node) const {
+        for (const NodeLook& peer : now_.nodes)
+            for (const Value& unreachable : peer[Field::unreachable].list())
+                if (unreachable[Field::node].number() == node.node)
+                    return fmt::format("{} cannot reach {}: {}", peer.name(), node.name(),
+                                       escaped(unreachable[Field::reason].text()));
+        return {};
     }
 
     bool works(const NodeLook& node) {
@@ -158,99 +208,129 @@ private:
             "Stop the node, and rebuild it from its peers: `raftbus repair DIRECTORY --force`. " +
             etcd_member_advice() + ".";
         if (node.health().diverged)
-            add_from_status(
-                "diverged", node,
+            add("diverged", node,
                 fmt::format("'s data differs from the other nodes' data at entry {}.",
                             node[Field::diverged][Field::index].number()),
                 node[Field::diverged][Field::by_majority].is_true()
                     ? repair
                     : "No majority agrees on the correct state. Compare the nodes with `raftbus "
-                      "status` before you repair any of them.");
+                      "status` before you repair any of them.",
+                failed_check(node, "digest"));
         if (node.health().damaged)
-            add_from_status(
-                "damaged", node, " cannot read part of its data.",
+            add("damaged", node, " cannot read part of its data.",
                 "Check the node's disk. If a snapshot from the leader does not fix the damage, "
                 "stop the node and run `raftbus repair DIRECTORY`. " +
-                    etcd_member_advice() + ".");
+                    etcd_member_advice() + ".",
+                failed_check(node, "state"));
         if (node.health().stalled)
-            add_from_status("stalled", node,
-                            fmt::format(" is stalled: {}.", escaped(node[Field::stalled].text())),
-                            "Check the node's disk. If the disk works, save a bug report and "
-                            "restart the node.");
+            add("stalled", node,
+                fmt::format(" is stalled: {}.", escaped(node[Field::stalled].text())),
+                "Check the node's disk. If the disk works, save a bug report and restart the node.",
+                failed_check(node, "applied"));
         if (node.health().kept_out)
-            add_from_status(
-                "kept-out", node,
+            add("kept-out", node,
                 " has a different data directory from the one that the cluster has on record.",
-                repair);
+                repair, failed_check(node, "member"));
+        if (const std::string founding = escaped(node[Field::founding].text()); !founding.empty())
+            add("founding", node, fmt::format(" waits: {}.", founding),
+                "If this node has held data, stop it and mount its volume.", founding);
+    }
+
+    void absence(const NodeLook& node) {
+        // A refused connection is explanation enough. Otherwise the peers may know more.
+        const std::string complaint = node.refused ? "" : complaint_about(node);
+        const std::string reason = node.reason + (complaint.empty() ? "" : "; " + complaint);
+        add("dead-node", node,
+            node.refused
+                ? " does not respond: its process is not running."
+                : fmt::format(" does not respond, and may be frozen or cut off ({}).", reason),
+            leader_id_ == 0 ? "Restart the node, and keep its data."
+                            : "Restart the node, and keep its data. Only if its machine is lost: "
+                              "`raftbus members remove {}`.",
+            reason);
     }
 
     void presence(const NodeLook& node) {
         if (node.connected) return;
         if (!node.status)
-            add_from_status(
-                "dead-node", node,
-                node.reason == "no answer" ? " does not respond."
-                                           : fmt::format(" does not respond ({}).", node.reason),
-                leader_id_ == 0
-                    ? "Restart the node, and keep its data."
-                    : "Restart the node, and keep its data. Only if its machine is lost: "
-                      "`raftbus members remove {}`.");
+            absence(node);
         else if (lasts(node, [](const Look&, const NodeLook& it) { return !it.reason.empty(); }))
             add("crowded", node, fmt::format(" does not accept new clients ({}).", node.reason),
                 "If this persists, close idle clients, or raise `--connections-max` and `ulimit "
                 "-n`.");
         else if (node.health().removed && !node.health().kept_out)
-            add_from_status("removed", node, " is running, but is not a member.",
-                            "Stop the node, unless it is joining: see `raftbus members`.");
+            add("removed", node, " is running, but is not a member.",
+                "Stop the node, unless it is joining: see `raftbus members`.",
+                failed_check(node, "member"));
     }
 
     void room(const NodeLook& node) {
         if (node.health().disk_full)
-            add_from_status(
-                "full-disk", node, "'s disk is full.",
+            add("full-disk", node, "'s disk is full.",
                 "Free space on the node's data disk; the node then resumes automatically. `raftbus "
-                "snapshot` compacts its log.");
+                "snapshot` compacts its log.",
+                failed_check(node, "room"));
     }
 
     void disk(const NodeLook& node) {
-        constexpr std::string_view kAdvice =
-            "Check what else uses the disk: `iostat -x 1`. Writes wait for this disk only if the "
-            "quorum needs the node.";
         const Figures growth = node.since(start().find(node.node));
         const double mean = growth.sum("log_sync_duration_seconds_sum") /
                             std::max(growth.sum("log_sync_duration_seconds_count"), 1.0);
         const double waited = node.disk_wait();
         confirm(waited >= 0.02);  // The mean does not include that write yet.
         if (node.health().disk_silent)
-            add_from_status("slow-disk", node, "'s disk is not responding.", kAdvice);
+            add("slow-disk", node, "'s disk is not responding.", kSlowDiskAdvice,
+                failed_check(node, "disk"));
         else if (waited >= 0.5 || confirm(mean >= 0.1))
             add("slow-disk", node,
-                fmt::format("'s disk is slow: a write takes {:.0f} ms.",
+                fmt::format("'s disk is slow: {:.0f} ms for each write.",
                             1e3 * std::max(mean, waited)),
-                kAdvice);
+                kSlowDiskAdvice);
+    }
+
+    // A finding from the present state of a node replaces the one of its kind from the journal.
+    void journals() {
+        if (looks_.journals.read_at == Moment()) return;
+        for (const NodeLook& node : now_.nodes)
+            if (!node.figures.empty() && !looks_.journals.witnesses.contains(id_of(node)))
+                made_.unknown.push_back(
+                    fmt::format("The journal of {} is unavailable.", node.name()));
+        const std::vector<Finding> present = made_.findings;
+        for (Finding& finding : journal_findings({looks_.journals, {}, now_})) {
+            const auto is_alike = [&](const Finding& other) {
+                return other.kind == finding.kind && other.node == finding.node;
+            };
+            if (std::ranges::none_of(present, is_alike))
+                (finding.ago ? made_.recent : made_.findings).push_back(std::move(finding));
+        }
     }
 
     void overload(const NodeLook& node) {
         const Incident::Reason stage = overload_named(node[Field::overload].text());
         if (stage == Incident::Reason::none) return;
-        add("overload", node, fmt::format(" is overloaded: {}.", overload_text(stage)),
+        const std::string client = busiest_client_text({.nodes = {node}});
+        add("overload", node,
+            fmt::format(" is overloaded: {}.{}{}", overload_text(stage), client.empty() ? "" : " ",
+                        client),
             "The node refuses the excess. `raftbus top` shows the busiest clients.");
     }
 
     void links(const NodeLook& node) {
         if (node.health().removed) return;
-        if (cut_off(node))
-            return add("cut-link", node,
-                       fmt::format(" is cut off from the leader, n{}, although it is running.",
-                                   leader_id_),
-                       kNetworkAdvice);
+        if (cut_off(node)) {
+            add("cut-link", node,
+                fmt::format(" is cut off from the leader, n{}{}", leader_id_,
+                            direction_of_cut(node)),
+                kNetworkAdvice);
+            return;
+        }
         for (const Value& peer : node[Field::unreachable].list())
             if (const std::uint64_t id = peer[Field::node].number();
                 lasts(node, [&](const Look& look, const NodeLook&) { return look.find(id); }))
-                add_from_status("cut-link", node,
-                                fmt::format(" cannot reach n{}, which is running ({}).", id,
-                                            escaped(peer[Field::reason].text())),
-                                kNetworkAdvice);
+                add("cut-link", node,
+                    fmt::format(" cannot reach n{}, which is running ({}).", id,
+                                escaped(peer[Field::reason].text())),
+                    kNetworkAdvice);
     }
 
     // Without a leader, a cut shows only in the requests for votes that no running peer answers.
@@ -263,7 +343,7 @@ private:
             const Figures early = then_->find(node.node)->since(look.find(node.node));
             const Figures all = node.since(look.find(node.node));
             const auto was_asked = [&](const NodeLook& peer) {
-                const std::string label = fmt::format(R"(peer="{}")", peer.node);
+                const std::string label = peer_series(peer);
                 return peer.status && look.find(peer.node) &&
                        early.sum("peer_sent_messages_total", label) > 0;
             };
@@ -319,13 +399,21 @@ private:
                  "Slow machines need a longer `--election-timeout`."});
     }
 
+    // True if the node has not yet applied what the leader had committed at start().
+    bool trails(const NodeLook& node) {
+        if (!leader_ || !start().leader() || !start().find(node.node)) return false;
+        return confirm(node[Field::applied].number() <
+                       std::min((*leader_)[Field::commit].number(),
+                                (*start().leader())[Field::commit].number()));
+    }
+
     void lag(const NodeLook& node) {
-        if (!leader_ || !start().leader() || !start().find(node.node) || node.kind.empty()) return;
-        if (node.health().stalled) return;  // Such a node does not catch up.
-        const std::uint64_t applied = node[Field::applied].number(),
-                            commit = (*leader_)[Field::commit].number();
-        if (!confirm(applied < std::min(commit, (*start().leader())[Field::commit].number())))
-            return;
+        // A stalled node does not catch up.
+        if (node.kind.empty() || node.health().stalled) return;
+        if (!trails(node) && failed_check(node, "applied").empty()) return;
+        const std::uint64_t applied = node[Field::applied].number();
+        const std::uint64_t commit = std::max(applied + node[Field::behind].number(),
+                                              leader_ ? (*leader_)[Field::commit].number() : 0);
         const double size = node.figures.sum("snapshot_size_bytes");
         add("lagging", node,
             fmt::format(", a {}, lags behind: it has applied {} of {} entries{}.", node.kind,
@@ -433,32 +521,60 @@ private:
                  .node = node,
                  .text = fmt::format("on n{}, {}.", node, text),
                  .advice = "Give all nodes the same value, and restart them in turn.",
-                 .in_status = true});
+                 .label = text});
+    }
+
+    void security(const NodeLook& node) {
+        constexpr std::pair<std::string_view, std::string_view> kOpenModes[] = {
+            {"transition", "still accepts unauthenticated connections"},
+            {"insecure", "has no authentication (--insecure-bind)"},
+            {"unverified-peers", "has no authentication of peers (no authority)"},
+            {"plain-peers", "has no authentication of peers (http peer URLs)"}};
+        for (const auto& [mode, text] : kOpenModes) {
+            if (node[Field::security].text() != mode) continue;
+            Finding& finding =
+                add("insecure", node, fmt::format(" {}.", text),
+                    "See docs/operations/security.md, or docs/etcd/tls.md for `raftbus etcd`.",
+                    std::string(text));
+            finding.impairs = false;
+        }
     }
 
     void conclude() {
-        if (made_.findings.empty()) {
-            const auto agreeing = std::ranges::count_if(now_.nodes, [&](const NodeLook& node) {
-                return node.kind == "voter" &&
-                       (node.connected || node[Field::leader].number() == leader_id_);
-            });
-            const bool all = std::cmp_equal(agreeing, voters_);
-            made_.state = all ? "healthy" : "impaired";
-            made_.sentence =
-                fmt::format("The cluster is {}: n{} is the leader, {} {} of {} voters agree.",
-                            all ? "healthy" : "changing", leader_id_, all ? "and" : "but only",
-                            agreeing, voters_);
-            return;
-        }
+        const auto gravest = std::ranges::find(made_.findings, true, &Finding::impairs);
+        if (gravest == made_.findings.end())
+            conclude_without_faults();
+        else
+            conclude_with(*gravest);
+        for (std::vector<Finding>* findings : {&made_.findings, &made_.recent})
+            for (Finding& finding : *findings)
+                if (finding.node == 0)
+                    finding.text[0] = static_cast<char>(std::toupper(finding.text[0]));
+    }
+
+    void conclude_without_faults() {
+        const auto agreeing = std::ranges::count_if(now_.nodes, [&](const NodeLook& node) {
+            return node.kind == "voter" &&
+                   (node.connected || node[Field::leader].number() == leader_id_);
+        });
+        const bool all = std::cmp_equal(agreeing, voters_);
+        made_.state = all ? "healthy" : "impaired";
+        made_.headline = fmt::format(
+            "The cluster is {}: n{} is the leader, {} {} of {} voters agree.",
+            all ? "healthy" : "changing", leader_id_, all ? "and" : "but only", agreeing, voters_);
+        made_.sentence = made_.headline;
+    }
+
+    void conclude_with(const Finding& gravest) {
         const bool serves = leader_id_ != 0 && 2 * working_ > voters_;
+        const std::string_view state = serves               ? "is available"
+                                       : now_.nodes.empty() ? "is unreachable"
+                                                            : "cannot accept writes";
         made_.state = serves ? "impaired" : "down";
-        made_.sentence = (serves               ? "The cluster is available, but "
-                          : now_.nodes.empty() ? "The cluster is unreachable: "
-                                               : "The cluster cannot accept writes: ") +
-                         made_.findings.front().text;
-        for (Finding& finding : made_.findings)
-            if (finding.node == 0)
-                finding.text[0] = static_cast<char>(std::toupper(finding.text[0]));
+        made_.headline =
+            fmt::format("The cluster {}{}.", state, serves ? ", but has problems" : "");
+        made_.sentence =
+            fmt::format("The cluster {}{} {}", state, serves ? ", but" : ":", gravest.text);
     }
 
     const Looks& looks_;
@@ -478,25 +594,40 @@ Diagnosis diagnose(const Looks& looks) {
 }
 
 Value Diagnosis::record() const {
-    Value::List list;
-    for (const Finding& finding : findings)
-        list.emplace_back(Value::Map{{"kind", finding.kind},
-                                     {"node", finding.node},
-                                     {"text", finding.text},
-                                     {"advice", finding.advice}});
+    const auto records_of = [](const std::vector<Finding>& list) {
+        Value::List records;
+        for (const Finding& finding : list) {
+            Value::Map record{{"kind", finding.kind},
+                              {"node", finding.node},
+                              {"text", finding.text},
+                              {"advice", finding.advice}};
+            if (finding.ago) record.emplace_back("ago_ms", std::int64_t{*finding.ago / 1ms});
+            records.emplace_back(std::move(record));
+        }
+        return records;
+    };
     return Value::Map{{"state", state},
                       {"sentence", sentence},
-                      {"findings", list},
+                      {"findings", records_of(findings)},
+                      {"recent", records_of(recent)},
                       {"unknown", std::ranges::to<Value::List>(unknown)}};
 }
 
-std::string diagnosis_text(const Value& record) {
-    std::string text = escaped(record["sentence"].text()) + "\n";
-    for (const Value& finding : record["findings"].list())
-        text += fmt::format("- {}\n  {}\n", escaped(finding["text"].text()),
-                            escaped(finding["advice"].text()));
-    for (const Value& unknown : record["unknown"].list()) text += escaped(unknown.text()) + "\n";
-    return text;
+std::string busiest_client_text(const Look& look) {
+    constexpr std::uint64_t kRateMin = 100;
+    std::vector<const NodeLook*> nodes;
+    for (const NodeLook& node : look.nodes) nodes.push_back(&node);
+    for (const Value& row : busiest_of(nodes).clients.as_maps()) {
+        if (row["client"].text().ends_with('*')) continue;  // The row is the sum of a host.
+        if (row["requests"].number() < kRateMin) break;
+        std::string client;
+        for (const std::string_view part : {"name", "user", "client"})
+            if (!row[part].text().empty()) client += fmt::format(" {}", row[part].text());
+        return fmt::format("The busiest client is{}, with {} requests and {} per second.",
+                           client.empty() ? " unknown" : client, grouped(row["requests"].number()),
+                           bytes_text(row["bytes"].number()));
+    }
+    return {};
 }
 
 }  // namespace raftbus::observe

@@ -5,6 +5,7 @@
 // shown.
 #pragma once
 
+#include "observe/health/finding.hpp"
 #include "observe/health/look.hpp"
 
 namespace raftbus::observe {
@@ -12,17 +13,14 @@ namespace raftbus::observe {
 // What a busy cluster shows for a moment is a fault only if it lasts this long.
 inline constexpr Duration kLasting = std::chrono::milliseconds(1400);
 
-struct Finding {
-    std::string_view kind;     // "slow-disk"
-    std::uint64_t node = 0;    // 0: the whole cluster
-    std::string text, advice;  // sentences; commands are between backticks
-    bool in_status = false;    // The survey, troubles_of() or mismatches_among() also describes it.
-};
-
+// `raftbus trace why`, `status`, `top` and the web UI all show this list, and judge nothing
+// themselves.
 struct Diagnosis {
     std::string_view state;  // "healthy"; "impaired": it serves; "down": it takes no writes
-    std::string sentence;
-    std::vector<Finding> findings;     // the gravest first
+    std::string headline;    // The state as a sentence.
+    std::string sentence;    // The state with the gravest finding, if that impairs the cluster.
+    std::vector<Finding> findings;     // The problems that persist, the gravest first.
+    std::vector<Finding> recent;       // The problems that have ended, likewise.
     std::vector<std::string> unknown;  // what could not be examined
     // The looks cover too short a time to tell whether a symptom lasts.
     bool provisional = false;
@@ -33,7 +31,7 @@ struct Diagnosis {
 // Of the last look. There is at least one (CHECKed).
 Diagnosis diagnose(const Looks& looks);
 
-// A Diagnosis::record() as lines for a terminal.
-std::string diagnosis_text(const Value& record);
+// Returns a sentence that names the client with the most requests, or nothing under a light load.
+std::string busiest_client_text(const Look& look);
 
 }  // namespace raftbus::observe

@@ -4,6 +4,7 @@
 #include <ranges>
 #include <set>
 
+#include "base/check.hpp"
 #include "base/os/clock.hpp"
 #include "base/program/interrupt.hpp"
 #include "clients/cpp/core/endpoints.hpp"
@@ -107,6 +108,26 @@ const Looks& Looker::look(Duration patience) {
 const Looks& Looker::look_at(std::vector<blocking::NodeView> members, Duration patience) {
     members_ = std::move(members);
     return complete({.at = steady_now().time_since_epoch()}, patience);
+}
+
+const Looks& Looker::recall(Keys keys, Duration patience) {
+    // Journals are large, so a view that polls quickly does not read them for every look.
+    constexpr Duration kFresh = std::chrono::milliseconds(1'500);
+    CHECK(!looks_.empty());
+    if (steady_now() < looks_.journals.read_at + kFresh) return looks_;
+    std::vector<blocking::NodeView> traced;
+    for (const NodeLook& node : looks_.back().nodes)
+        if (!node.figures.empty()) traced.push_back(static_cast<const blocking::NodeView&>(node));
+    looks_.journals = {.read_at = steady_now(), .hides_keys = keys == Keys::hidden};
+    if (traced.empty()) return looks_;
+    try {
+        for (const auto& [node, answer] : ask_nodes(like_, traced, {{"ask", "journal"}}, patience))
+            if (answer.error.empty())
+                looks_.journals.add(NodeId(NodeId::rep(node)), answer.value, answer.came);
+    } catch (const std::exception&) {  // The diagnosis lists the missing journals.
+        throw_if_interrupted();
+    }
+    return looks_;
 }
 
 // Adds the members and their metrics to the look, and stores the look.

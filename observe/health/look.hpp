@@ -9,6 +9,7 @@
 #include "messages/protocol/field.hpp"
 #include "node/http/trouble.hpp"
 #include "observe/health/figures.hpp"
+#include "observe/health/journals.hpp"
 #include "observe/health/questions.hpp"
 
 namespace raftbus::observe {
@@ -53,10 +54,15 @@ struct Look {
 
 // The oldest first.
 struct Looks : std::deque<Look> {
+    Journals journals = {};  // They are empty unless Looker::recall() has read them.
+
     void add(Look look);
     // The newest one that is at least that much older than the last; null if there is none.
     const Look* before(Duration least) const;
 };
+
+// Whether the readers of a report may see the keys of requests.
+enum class Keys : std::uint8_t { hidden, shown };
 
 class Looker {
 public:
@@ -67,6 +73,9 @@ public:
     const Looks& look(Duration patience = std::chrono::seconds(1));
     // Adds a look at members that the caller has just surveyed.
     const Looks& look_at(std::vector<blocking::NodeView> members, Duration patience);
+    // Reads the journals of the nodes that have answered the last look, unless the journals are
+    // still fresh. Throws Failure only when interrupted.
+    const Looks& recall(Keys keys = Keys::shown, Duration patience = std::chrono::seconds(1));
 
 private:
     const Looks& complete(Look look, Duration patience);

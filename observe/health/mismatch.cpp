@@ -16,10 +16,21 @@ namespace {
 
 using NodesByValue = std::map<std::string, std::vector<std::uint64_t>>;
 
+// With other values of these limits, a request would succeed on one node and fail on another.
+constexpr std::string_view kCommonLimits[] = {
+    "key-bytes-max", "value-bytes-max",         "scan-items-max",        "requests-max",
+    "watches-max",   "requests-per-client-max", "watches-per-client-max"};
+
 std::map<std::string, std::string> common_options_in(const Value& status) {
     std::map<std::string, std::string> options;
     for (const Value& option : status[Field::options].list())
         options[escaped(option[Field::name].text())] = escaped(option[Field::value].text());
+    // A setting of the cluster is equal on all nodes that have applied it.
+    for (const Value& setting : status[Field::settings].list())
+        if (const std::string name(setting[Field::name].text());
+            setting[Field::revision].number() == 0 && std::ranges::contains(kCommonLimits, name))
+            options[name] = fmt::format("{}{}", setting[Field::value].number(),
+                                        name.contains("bytes") ? " bytes" : "");
     options["cluster"] = escaped(status[Field::cluster_name].text());
     // Once the cluster has an id, its members come from the log instead of --peers.
     if (status[Field::cluster] == status[Field::cluster_name] &&

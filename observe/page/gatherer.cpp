@@ -127,7 +127,8 @@ void Gatherer::gather(Looker& looker, const std::stop_token& stop) {
     while (feed_.is_read() && !stop.stop_requested()) {
         const Moment next = steady_now() + kFrameEvery;
         const WallTime at = wall_now();
-        const Looks& looks = looker.look();
+        looker.look();
+        const Looks& looks = looker.recall(keys_);
         Happenings happenings;
         for (Tap& tap : taps) tap.drain(looks.back(), happenings);
         std::erase_if(happenings.events, [&](const TraceEvent& event) {

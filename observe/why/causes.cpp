@@ -70,10 +70,23 @@ bool explain_obstacle(const Evidence& evidence, NodeId node, const Wait& wait, C
            explain_snapshot(evidence, node, wait, chain);
 }
 
+// A node notes no loss if another node's timeout ends first: it votes, and follows the winner.
+const Clue* loss_of_leader(const Evidence& evidence, NodeId node, const Wait& wait) {
+    const Clue* own = evidence.last(node, kLeaderLosses, wait.to);
+    const Clue* led = evidence.last(node, {Incident::elected, Incident::follows}, wait.from);
+    if (!led || (own && own->at >= led->at)) return own;
+    return evidence.last({}, kLeaderLosses, wait.to, [&](const Clue& loss) {
+        return loss.term == led->term && loss.at >= wait.from &&
+               evidence.first(node, {Incident::follows}, wait.from);
+    });
+}
+
 bool explain_leaderless(const Evidence& evidence, NodeId node, const Wait& wait, Chain& chain) {
-    const Clue* loss = evidence.last(node, kLeaderLosses, wait.to);
+    const Clue* loss = loss_of_leader(evidence, node, wait);
     if (!loss) return false;
-    const Clue* found = evidence.first(node, {Incident::elected, Incident::follows}, loss->at);
+    // The journals of two nodes may disagree on the order of the loss and of the next leader.
+    const Moment lost_at = loss->node == node ? loss->at : wait.from;
+    const Clue* found = evidence.first(node, {Incident::elected, Incident::follows}, lost_at);
     if (!wait.covered_by(loss->began(), found ? found->at : Moment(evidence.now.at))) return false;
     chain.add({}, found ? fmt::format("{} had no working leader for {}", to_text(node),
                                       lasting_text(found->at - loss->began()))
@@ -169,6 +182,30 @@ void list_unreachable(const Evidence& evidence, Chain& chain) {
             at = chain.links.insert(at + 1, {{}, to_text(voter) + " is unreachable", true});
 }
 
+// A request that waits at a frozen node is in no journal. Returns the chain for a freeze that began
+// after `since`, or else, unless `only_past`, for a voter that is frozen now. Returns no links if
+// there is no such freeze.
+Chain untimed_wait(const Evidence& evidence, NodeId node, Moment since, bool only_past) {
+    const auto chain_for = [&](NodeId frozen, Moment at) {
+        Chain chain;
+        chain.add({}, fmt::format("requests to {} may have waited: a node cannot time them while "
+                                  "it does not run",
+                                  to_text(frozen)));
+        return explain_absence(evidence, frozen, at, chain) ? chain : Chain();
+    };
+    const auto is_freeze = [&](const Clue& stall) {
+        return stall.took >= 500ms && stall.began() > since;
+    };
+    if (const Clue* stall = evidence.last(node, {Incident::stalled}, Moment::max(), is_freeze))
+        return chain_for(stall->node, stall->at);
+    for (const NodeId voter : only_past ? std::vector<NodeId>() : evidence.voters()) {
+        const NodeLook& look = *evidence.look_of(voter);
+        if ((!node || voter == node) && !look.status && !look.refused && !look.connected)
+            return chain_for(voter, Moment(evidence.now.at));
+    }
+    return {};
+}
+
 }  // namespace
 
 Chain why_commit(const Evidence& evidence, NodeId node) {
@@ -222,29 +259,33 @@ Chain why_commit(const Evidence& evidence, NodeId node) {
 Chain why_refused(const Evidence& evidence, NodeId node, const RequestName& request) {
     Chain chain;
     const Clue* refusal = request_in(evidence, node, request, Incident::refused, chain);
-    if (!refusal) return chain;
-    chain.add(refusal->at, refusal_line(*refusal));
+    return refusal ? why_refused(evidence, *refusal) : chain;
+}
+
+Chain why_refused(const Evidence& evidence, const Clue& refusal) {
+    Chain chain;
+    chain.add(refusal.at, refusal_line(refusal));
     using client::ErrorCode;
-    const auto is = [&](ErrorCode code) { return refusal->code == to_string(code); };
-    const Clue* wrong = evidence.last(refusal->node, {Incident::state_wrong}, refusal->at);
-    const Clue* jump = evidence.last(refusal->node, {Incident::clock_jumped});
+    const auto is = [&](ErrorCode code) { return refusal.code == to_string(code); };
+    const Clue* wrong = evidence.last(refusal.node, {Incident::state_wrong}, refusal.at);
+    const Clue* jump = evidence.last(refusal.node, {Incident::clock_jumped});
     if (is(ErrorCode::timeout) || is(ErrorCode::no_leader)) {
-        explain_wait(evidence, *refusal, chain);
+        explain_wait(evidence, refusal, chain);
     } else if (is(ErrorCode::no_space)) {
-        if (const Clue* full = evidence.last({}, {Incident::log_full}, refusal->at + 100ms))
+        if (const Clue* full = evidence.last({}, {Incident::log_full}, refusal.at + 100ms))
             chain.end(
                 "disk-full", full->at,
                 fmt::format("the disk of {} had no space for the Raft log", to_text(full->node)));
-    } else if (wrong && refusal->reason == Incident::Reason::state_wrong) {
+    } else if (wrong && refusal.reason == Incident::Reason::state_wrong) {
         chain.end("state-wrong", wrong->at,
                   fmt::format("{} says: {}", to_text(wrong->node), wrong->text));
-    } else if (refusal->reason == Incident::Reason::key_expired && jump &&
-               jump->at < refusal->at + 1s) {
+    } else if (refusal.reason == Incident::Reason::key_expired && jump &&
+               jump->at < refusal.at + 1s) {
         chain.end("clock", jump->at,
                   fmt::format("credentials expire by the clock of {}, where {}",
                               to_text(jump->node), jump->text));
-    } else if (is_for_overload(*refusal)) {
-        end_with_overload(*refusal, chain);
+    } else if (is_for_overload(refusal)) {
+        end_with_overload(refusal, chain);
     } else {  // the error itself has said it
         chain.cause = is(ErrorCode::busy)           ? "busy"
                       : is(ErrorCode::unauthorized) ? "key"
@@ -256,10 +297,21 @@ Chain why_refused(const Evidence& evidence, NodeId node, const RequestName& requ
 Chain why_slow(const Evidence& evidence, NodeId node, const RequestName& request) {
     Chain chain;
     const Clue* slow = request_in(evidence, node, request, Incident::slow_request, chain);
-    if (!slow) return chain;
-    chain.add(slow->at, fmt::format("{} took {} at {}: {}", request_text(*slow),
-                                    lasting_text(slow->took), to_text(slow->node), slow->text));
-    explain_wait(evidence, *slow, chain);
+    if (slow) chain = why_slow(evidence, *slow);
+    if (request) return chain;
+    const bool is_explained = slow && chain.cause != Chain::kUnknown;
+    Chain frozen = untimed_wait(evidence, node, slow ? slow->at : Moment::min(), is_explained);
+    if (frozen.links.empty()) return chain;
+    if (slow) frozen.links.push_back({slow->at, "earlier, " + chain.links.front().text, true});
+    return frozen;
+}
+
+Chain why_slow(const Evidence& evidence, const Clue& request) {
+    Chain chain;
+    chain.add(request.at,
+              fmt::format("{} took {} at {}: {}", request_text(request), lasting_text(request.took),
+                          to_text(request.node), request.text));
+    explain_wait(evidence, request, chain);
     return chain;
 }
 

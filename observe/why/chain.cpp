@@ -3,7 +3,15 @@
 
 #include <algorithm>
 
+#include "base/check.hpp"
+
 namespace raftbus::observe {
+
+const Chain::Link& Chain::root() const {
+    CHECK(!links.empty());
+    const auto causes = std::ranges::find_last(links, false, &Link::besides);
+    return causes.empty() ? links.back() : causes.front();
+}
 
 void Chain::order_times() {
     // Causes that work together have no order of their own, so the timed ones are sorted.

@@ -37,6 +37,8 @@ struct Chain {
         add(at, std::move(text));
         return true;
     }
+    // Returns the link that has the root cause. There is at least one link.
+    const Link& root() const;
     // Ensures that no link has a later time than the links before it.
     void order_times();
 };
@@ -47,6 +49,10 @@ Chain why_term(const Evidence& evidence, NodeId node);
 Chain why_commit(const Evidence& evidence, NodeId node);
 Chain why_refused(const Evidence& evidence, NodeId node, const RequestName& request);
 Chain why_slow(const Evidence& evidence, NodeId node, const RequestName& request);
+// These explain one entry of a journal.
+Chain why_refused(const Evidence& evidence, const Clue& refusal);
+Chain why_slow(const Evidence& evidence, const Clue& request);
+Chain why_elected(const Evidence& evidence, const Clue& election);
 
 // ---- their parts. Each adds links; false: it does not apply, and has added none.
 

@@ -341,6 +341,12 @@ Chain why_leader(const Evidence& evidence, NodeId node) {
     return chain;
 }
 
+Chain why_elected(const Evidence& evidence, const Clue& election) {
+    Chain chain;
+    explain_term(evidence, election.node, election.term, chain);
+    return chain;
+}
+
 Chain why_term(const Evidence& evidence, NodeId node) {
     Chain chain;
     const Term term(node ? (*evidence.look_of(node))[Field::term].number() : evidence.now.term());

@@ -307,7 +307,7 @@ END
     [[ $status =~ ^[45]$ ]]
     run -0 raftbus get k --consistency local
     run -4 raftbus status
-    says unreachable trouble "connection refused" "cannot reach n" "no leader"
+    says unreachable trouble "connection refused" "no quorum" "no leader"
     run -4 --separate-stderr raftbus status -o json
     [ "$(field '[len(n["unreachable"]) for n in d if n["ok"]]' <<<"$output")" = "[2]" ]
     logged() { grep -q "$1" "$RAFTBUS_HOME/n$lead.log"; }

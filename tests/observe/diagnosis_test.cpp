@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "observe/health/diagnosis.hpp"
 
+#include <fmt/format.h>
 #include <gtest/gtest.h>
 
 #include "base/program/json.hpp"
@@ -42,6 +43,52 @@ TEST(Diagnosis, AnOldLeaderIsCutOffOnlyIfThatLasts) {
     const Value::Map old{{"role", "leader"}, {"leader", 3}, {"term", 1}};
     EXPECT_EQ(kinds({three(0s, 1, old), three(1s, 1), three(2s, 1, old)}), "");
     EXPECT_EQ(kinds({three(0s, 1, old), three(2s, 1, old)}), "cut-link3 quorum-one-away0 ");
+}
+
+// n1 and n3 have each sent ten messages to the other, and have heard this many.
+std::string cut_between_n1_and_n3(int heard_by_n1, int heard_by_n3) {
+    const Value::Map leaderless{{"leader", 0}};
+    std::deque<Look> looks{three(0s, 1, leaderless), three(2s, 1, leaderless)};
+    const auto traffic = [](int peer, int heard) {
+        return Figures(
+            fmt::format("live 1\npeer_sent_messages_total{{peer=\"{0}\"}} 10\n"
+                        "peer_heard_messages_total{{peer=\"{0}\"}} {1}",
+                        peer, heard));
+    };
+    looks[1].nodes[0].figures = traffic(3, heard_by_n1);
+    looks[1].nodes[2].figures = traffic(1, heard_by_n3);
+    const std::string text = diagnose({std::move(looks)}).findings.at(0).text;
+    return text.substr(text.find(": ") + 2);
+}
+
+TEST(Diagnosis, ACutHasADirection) {
+    EXPECT_EQ(cut_between_n1_and_n3(10, 0),
+              "messages from n1 to n3 are lost, but the other direction works.");
+    EXPECT_EQ(cut_between_n1_and_n3(0, 10),
+              "messages from n3 to n1 are lost, but the other direction works.");
+    EXPECT_EQ(cut_between_n1_and_n3(0, 0), "messages are lost in both directions.");
+}
+
+TEST(Diagnosis, EachFailedCheckOfReadinessIsAFinding) {
+    const std::pair<Value::Map, std::string_view> cases[] = {
+        {{{"member", false}}, "removed from the cluster"},
+        {{{"behind", 30'000}}, ""},
+        {{{"stalled", "entry 7"}}, "stalled: entry 7"},
+        {{{"storage_answers", false}}, "disk not responding"},
+        {{{"storage_full", true}}, "disk full"},
+        {{{"damaged", "a table"}}, "a table"},
+        {{{"diverged", Value::Map{{"index", 9}}}}, "diverged at index 9"}};
+    for (const auto& [status, label] : cases) {
+        const Finding finding = diagnose({{three(0s, 1, status)}}).findings.at(0);
+        EXPECT_EQ(finding.node, 3U) << finding.text;
+        EXPECT_EQ(finding.label, label);
+    }
+}
+
+TEST(Diagnosis, AnOpenPortIsListedButDoesNotImpairTheCluster) {
+    const Look look = three(0s, 1, {{"security", "insecure"}});
+    EXPECT_EQ(kinds({look}), "insecure3 ");
+    EXPECT_EQ(diagnose({{look}}).state, "healthy");
 }
 
 TEST(Diagnosis, AClusterIsHealthyOnlyIfAllVotersAgree) {

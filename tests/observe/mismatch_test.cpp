@@ -35,6 +35,17 @@ TEST(Mismatch, OlderReleasesAndRemovedNodesAreLeftOut) {
               "");
 }
 
+TEST(Mismatch, ALimitCountsUnlessTheClusterHasSetIt) {
+    const auto node = [](int id, int limit, int revision) {
+        const Value::Map setting{
+            {"name", "value-bytes-max"}, {"value", limit}, {"revision", revision}};
+        return status_of(id, "off", {{"settings", Value::List{setting}}});
+    };
+    EXPECT_EQ(report({node(1, 4096, 0), node(2, 1024, 0), node(3, 4096, 0)}),
+              "2: value-bytes-max is 1024 bytes instead of 4096 bytes as on n1, n3\n");
+    EXPECT_EQ(report({node(1, 4096, 7), node(2, 1024, 0), node(3, 4096, 7)}), "");
+}
+
 TEST(Mismatch, PeersAreComparedOnlyUntilTheClusterIsFormed) {
     const auto node = [](int id, const char* cluster) {
         const Value::Map member{{"node", id}, {"peer", "p"}};

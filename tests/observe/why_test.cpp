@@ -124,6 +124,37 @@ TEST_F(Elections, TheStartDoesNotExplainTheEndOfALongLeadership) {
     EXPECT_EQ(why_leads(3, 2).cause, "unknown");
 }
 
+TEST_F(Elections, AFrozenLeaderExplainsAWaitAtANodeThatOnlyVoted) {
+    const auto lasting = [&](int ms) {
+        evidence.clues.back().took = std::chrono::milliseconds(ms);
+    };
+    wins(100, 1, 1);
+    note(120, 2, Incident::follows, 1, 1);
+    note(7000, 3, Incident::leader_silent, 1, 1);
+    lasting(2000);
+    wins(7000, 3, 2);
+    note(7020, 2, Incident::follows, 2, 3);
+    note(7030, 2, Incident::slow_request, 0);
+    lasting(1900);
+    note(7500, 1, Incident::stalled, 0);
+    lasting(2600);
+    const Chain chain = why_slow(evidence, {}, {});
+    EXPECT_EQ(chain.cause, "stalled");
+    EXPECT_TRUE(chain.links.at(1).text.starts_with("n2 had no working leader"));
+}
+
+TEST_F(Elections, AFreezeIsSlowEvenIfNoNodeHasTimedARequest) {
+    EXPECT_EQ(why_slow(evidence, {}, {}).cause, "none");
+    note(1000, 2, Incident::slow_request, 0);
+    evidence.clues.back().took = std::chrono::milliseconds(60);
+    note(5000, 1, Incident::stalled, 0);
+    evidence.clues.back().took = std::chrono::seconds(2);
+    const Chain chain = why_slow(evidence, {}, {});
+    EXPECT_EQ(chain.cause, "stalled");
+    EXPECT_TRUE(chain.root().text.starts_with("n1 did not run"));
+    EXPECT_TRUE(chain.links.back().text.starts_with("earlier, "));
+}
+
 TEST(Why, NoCauseIsLaterThanItsEffect) {
     const auto at = [](int ms) { return std::optional(Moment(std::chrono::milliseconds(ms))); };
     Chain chain{{{at(5000), "effect"},

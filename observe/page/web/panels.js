@@ -5,7 +5,7 @@
  * @param {Diagnosis} diagnosis
  * @param {{prefix?: string, advises?: boolean, nodes?: NodeState[]}} options
  */
-function drawVerdict({ state, sentence, findings = [], unknown = [] }, { prefix = "", advises = true, nodes = [] } = {}) {
+function drawVerdict({ state, sentence, findings = [], recent = [], unknown = [] }, { prefix = "", advises = true, nodes = [] } = {}) {
   // Without an address, a command might reach another cluster.
   const address = (nodes.find(node => node.role === "leader") ?? nodes.find(node => node.role !== "down"))?.client?.replace("tcp://", "");
   const addressed = text => address ? text.replace(/`raftbus (?!re)[^`]*/g, command => `${command} -e ${address}`) : text;
@@ -14,6 +14,8 @@ function drawVerdict({ state, sentence, findings = [], unknown = [] }, { prefix 
   show("findings",
     ...findings.map(({ kind, text, advice }) => html("li", { "data-kind": kind }, html("b", {}, text), " ", ...advises ? withCode(addressed(advice)) : [])),
     ...unknown.map(text => html("li", { class: "hint" }, text)));
+  show("recent", ...recent.map(({ kind, text, advice, ago_ms: ago }) =>
+    html("li", { "data-kind": kind }, `${durationText(ago)} ago: ${text} `, ...withCode(addressed(advice)))));
 }
 
 // Stays at the list's end, unless the reader has scrolled away from there.

@@ -46,6 +46,7 @@ interface Diagnosis {
   state: string;
   sentence: string;
   findings?: { kind: string; node: number; text: string; advice: string }[];
+  recent?: { kind: string; node: number; text: string; advice: string; ago_ms: number }[];
   unknown?: string[];
 }
 

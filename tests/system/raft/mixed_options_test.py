@@ -39,7 +39,7 @@ class MixedOptions(WithClusters):
         cluster.options = []
         cluster.start()
         eventually(lambda: all(cluster.status(i) for i in cluster.nodes), "the nodes answer")
-        self.assertIn("for a leader lease to end", self.cli(cluster, "status", exits=4).stdout)
+        self.assertIn("for a leader lease to end", self.cli(cluster, "status", exits=4).stderr)
         self.assertIn("for a leader lease to end", self.cli(cluster, "top", "--count", "1").stdout)
         why = json.loads(self.cli(cluster, "trace", "why", "leader", "-o", "json").stdout)
         self.assertEqual(why["cause"], "lease")

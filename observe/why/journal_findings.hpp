@@ -1,0 +1,15 @@
+// SPDX-License-Identifier: MPL-2.0
+// journal_findings: the findings that follow from the nodes' journals. Pure.
+//
+// Owns: which incidents are worth a finding, and their order. Must not know: where they are shown.
+#pragma once
+
+#include "observe/health/finding.hpp"
+#include "observe/why/evidence.hpp"
+
+namespace raftbus::observe {
+
+// Returns the problems that persist and those of the last kRecent, the gravest kind first.
+std::vector<Finding> journal_findings(const Evidence& evidence);
+
+}  // namespace raftbus::observe

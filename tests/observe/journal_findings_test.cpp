@@ -1,0 +1,179 @@
+// SPDX-License-Identifier: MPL-2.0
+// Which incidents become findings, and how the findings fit a screen.
+#include "observe/why/journal_findings.hpp"
+
+#include <gtest/gtest.h>
+
+#include "observe/health/diagnosis.hpp"
+#include "observe/health/diagnosis_text.hpp"
+
+namespace raftbus::observe {
+namespace journal_findings_test {
+
+using namespace std::chrono_literals;
+
+// Three healthy voters, which started an hour ago and elected n1.
+class JournalFindings : public ::testing::Test {
+protected:
+    static constexpr Moment kNow{10h};
+
+    JournalFindings() {
+        Look look{.at = kNow.time_since_epoch()};
+        for (std::uint32_t node = 1; node <= 3; ++node) {
+            const Value status =
+                Value::Map{{"role", node == 1 ? "leader" : "follower"}, {"leader", 1}, {"term", 1}};
+            look.nodes.push_back({{.node = node, .kind = "voter", .status = status}});
+            looks.journals.witnesses.insert(NodeId(node));
+            note(3601s, node, {Incident::started});
+            note(3600s, node,
+                 {node == 1 ? Incident::elected : Incident::follows, Term(1), NodeId(1)});
+        }
+        looks.add(std::move(look));
+        looks.journals.read_at = kNow;
+    }
+
+    void note(Duration ago, std::uint32_t node, Incident incident, std::string text = {}) {
+        if (incident.sender.empty()) incident.sender = "from app:1";
+        std::vector<Clue>& clues = looks.journals.clues;
+        clues.push_back({std::move(incident), NodeId(node), kNow - ago, std::move(text)});
+        std::ranges::stable_sort(clues, {}, &Clue::at);
+    }
+    void write_lock(Duration ago, std::uint32_t node, std::uint64_t revision, std::uint64_t ttl_ms,
+                    const std::string& key = "lock/a") {
+        note(ago, node,
+             {.kind = Incident::lock_written, .keys = key, .revision = revision, .ttl_ms = ttl_ms});
+    }
+
+    // Returns the kinds that persist, a bar, and the recent kinds.
+    std::string kinds() const {
+        const Diagnosis diagnosis = diagnose(looks);
+        std::string all;
+        for (const Finding& finding : diagnosis.findings) all += std::string(finding.kind) + " ";
+        all += "|";
+        for (const Finding& finding : diagnosis.recent) all += " " + std::string(finding.kind);
+        return all;
+    }
+    std::string text() const { return diagnosis_text(diagnose(looks).record()); }
+
+    Looks looks;
+};
+
+#define EXPECT_TEXT(part) EXPECT_TRUE(text().contains(part)) << text()
+
+TEST_F(JournalFindings, TheHiccupsOfABusyMachineAreNoFindings) {
+    note(3s, 1, {.kind = Incident::stalled, .took = 900ms});
+    note(3s, 2, {.kind = Incident::slow_sync, .took = 300ms});
+    note(2s, 2, {.kind = Incident::slow_request, .took = 900ms, .code = "SET"});
+    note(1s, 2, {.kind = Incident::slow_request, .took = 9s, .code = "SNAPSHOT"});
+    note(1s, 3, {.kind = Incident::refused, .code = "BUSY", .reason = Incident::Reason::stopping});
+    EXPECT_EQ(kinds(), "|");
+    EXPECT_EQ(diagnose(looks).state, "healthy");
+}
+
+TEST_F(JournalFindings, AProblemPersistsWhileItRecursAndIsForgottenInTheEnd) {
+    const Incident slow{.kind = Incident::slow_disk, .took = 70ms};
+    note(6min, 2, slow);
+    EXPECT_EQ(kinds(), "|");
+    note(3s, 2, slow);
+    EXPECT_EQ(kinds(), "| slow-disk");
+    EXPECT_EQ(diagnose(looks).state, "healthy");
+    note(2s, 2, slow);
+    EXPECT_EQ(kinds(), "slow-disk |");
+    EXPECT_TEXT("The cluster is available, but n2's disk is slow: 70 ms");
+    looks.journals.read_at += 10s;
+    EXPECT_TEXT("- 12 s ago: n2's disk was slow");
+}
+
+TEST_F(JournalFindings, AFrozenLeaderIsTheCauseOfASlowRequest) {
+    note(5s, 2, {.kind = Incident::slow_request, .took = 2s, .code = "SET", .keys = "k"});
+    note(5s, 1, {.kind = Incident::stalled, .took = 2200ms});
+    EXPECT_EQ(kinds(), "| paused slow-request");
+    EXPECT_TEXT("n1 was frozen for up to 2 s as the leader");
+    EXPECT_TEXT("n2 took 2 s for a SET of k from app:1, because n1 did not run");
+}
+
+TEST_F(JournalFindings, OnlyAnElectionThatNobodyWantedIsAFinding) {
+    note(61s, 2, {Incident::asked_to_lead, Term(1)});
+    note(60s, 2, {Incident::campaigns_at_once, Term(2)});
+    note(60s, 2, {Incident::elected, Term(2)});
+    EXPECT_EQ(kinds(), "|");
+    note(30s, 3, {Incident::leader_silent, Term(2), NodeId(2), 400ms});
+    note(30s, 3, {Incident::campaigns, Term(3)});
+    note(30s, 3, {Incident::elected, Term(3)});
+    note(29s, 2, {.kind = Incident::stalled, .took = 1500ms});
+    EXPECT_EQ(kinds(), "| election paused");
+    EXPECT_TEXT("The cluster elected n3 in term 3, because n2 did not run");
+}
+
+TEST_F(JournalFindings, ClientsAreNamedAndTheGravestProblemComesFirst) {
+    using enum Incident::Reason;
+    note(1s, 1, {.kind = Incident::refused, .code = "BAD_REQUEST"}, "BAD_REQUEST: no value");
+    note(2s, 1, {.kind = Incident::hot_key, .keys = "counter"}, "40 of 41 writes failed");
+    note(3s, 2, {.kind = Incident::refused, .code = "BUSY", .reason = fell_behind, .keys = "f/*"});
+    note(4s, 3, {.kind = Incident::large_scans, .keys = "big/*", .sender = "from dump:2"}, "8 MiB");
+    note(5s, 3, {.kind = Incident::flood, .code = "SET", .sender = "from loader:3"}, "9000");
+    EXPECT_EQ(kinds(), "| flood large-scan dropped-watch hot-key refused");
+    EXPECT_TEXT("n3 has had a flood from loader:3");
+    EXPECT_TEXT("large scans of big/* from dump:2");
+    EXPECT_TEXT("n2 ended a watch of f/* from app:1");
+    EXPECT_TEXT("the key counter: 40 of 41");
+    EXPECT_TEXT("from app:1: BAD_REQUEST: no value.");
+}
+
+TEST_F(JournalFindings, HiddenKeysAppearInNoFinding) {
+    for (const Incident::Kind kind : {Incident::refused, Incident::hot_key, Incident::large_scans,
+                                      Incident::flood, Incident::slow_request})
+        note(1s, 1, {.kind = kind, .took = 2s, .code = "SET", .keys = "secret"},
+             kind == Incident::refused ? "secret" : "");
+    write_lock(8s, 1, 5, 10'000, "lock/secret");
+    looks.journals.hides_keys = true;
+    EXPECT_EQ(kinds(), "stale-lock | flood large-scan hot-key slow-request refused");
+    EXPECT_FALSE(text().contains("secret")) << text();
+}
+
+TEST_F(JournalFindings, ALockIsStaleOnceItsRenewalIsOverdue) {
+    write_lock(4s, 1, 5, 10'000);
+    EXPECT_EQ(kinds(), "|");
+    looks.journals.read_at += 2s;
+    EXPECT_TEXT("holder of lock/a has not renewed it for 6 s, so it expires in 4 s");
+    looks.journals.read_at += 5s;
+    EXPECT_EQ(kinds(), "| stale-lock");
+}
+
+TEST_F(JournalFindings, ALockMayBeRenewedOrReleasedAtAnotherNode) {
+    write_lock(8s, 1, 5, 10'000);
+    write_lock(1s, 2, 6, 10'000);
+    // The times of two journals can disagree with the order of the log.
+    write_lock(8000ms, 1, 7, 10'000, "lock/b");
+    write_lock(8010ms, 3, 8, 0, "lock/b");
+    EXPECT_EQ(kinds(), "|");
+}
+
+TEST_F(JournalFindings, ALockIsNotJudgedIfANodeMayHaveForgottenItsRelease) {
+    write_lock(8s, 1, 5, 10'000);
+    const Looks before = looks;
+    note(3s, 2, {Incident::started});
+    EXPECT_EQ(kinds(), "|");
+    looks = before;
+    for (std::size_t i = 0; i < kIncidentsOfEachKindMax; ++i)
+        write_lock(2s, 2, 9 + i, 0, "lock/" + std::to_string(i));
+    EXPECT_EQ(kinds(), "|");
+}
+
+#undef EXPECT_TEXT
+
+TEST(FindingLines, EachProblemGetsItsLineBeforeAnyGetsItsAdvice) {
+    using Lines = std::vector<std::string>;
+    const Value findings = Value::List{Value::Map{{"text", "one\x1b"}, {"advice", "a"}},
+                                       Value::Map{{"text", "two"}, {"advice", "b"}},
+                                       Value::Map{{"text", "three"}, {"advice", "b"}}};
+    EXPECT_EQ(finding_lines(findings, 80, 9).lines,
+              (Lines{"- one\\x1b", "  a", "- two", "  b", "- three"}));
+    EXPECT_TRUE(finding_lines(findings, 80, 5).complete);
+    EXPECT_EQ(finding_lines(findings, 80, 3).lines, (Lines{"- one\\x1b", "- two", "- three"}));
+    EXPECT_EQ(finding_lines(findings, 80, 2).lines, (Lines{"- one\\x1b", "- and 2 more"}));
+    EXPECT_FALSE(finding_lines(findings, 80, 0).complete);
+}
+
+}  // namespace journal_findings_test
+}  // namespace raftbus::observe
