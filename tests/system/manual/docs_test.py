@@ -19,7 +19,6 @@ from manual.reader import Reader, file_of
 from harness.secure import SecureCluster
 from harness.terminal import Terminal
 from harness.timing import about_timing
-from observability.diagnosis_test import ask_node
 
 RUN_HERE = {"console", "sh", "python"}
 NOTATIONS = {"mermaid", "abnf"}
@@ -255,7 +254,7 @@ class Traces(Scene):
 class Recipes(Traces):
     """Stages the problem of each recipe before its command."""
 
-    CLUSTER = functools.partial(Cluster, options=["--allow-faults"])
+    CLUSTER = Cluster
 
     def follow(self, block):
         [(command, _), *_] = block.steps()
@@ -263,21 +262,26 @@ class Recipes(Traces):
             Scene.follow(self, block)
             assert self.holder.finish()[0] == 74, "the holder has not lost its lock"
             return
-        stages = {"--errors": self.failed_request, "why slow": self.slow_request, "--key colour": self.overwritten_key,
-                  "--key orders/17": self.call_of_a_library, "get lock/": self.stuck_lock, "why leader": self.election,
-                  "why refused": self.overload}
+        if command == "raftbus trace why":
+            self.dead_node_and_malformed_request()
+            super().follow(block)
+            self.cluster.heal()
+            self.cluster.wait_until_ready()
+            return
+        stages = {"--errors": self.failed_request, "--key colour": self.overwritten_key,
+                  "--key orders/17": self.call_of_a_library, "get lock/": self.stuck_lock}
         [stage] = [stage for words, stage in stages.items() if words in command]
         stage()
         super().follow(block)
 
+    def dead_node_and_malformed_request(self):
+        eventually(lambda: self.cluster.ask(1, "ELECT").get("leader") == 1, "n1 leads")
+        self.cluster.ask(1, "SET", key="size")
+        self.cluster.node(3).kill()
+
     def failed_request(self):
         self.cluster.ask(1, "SET", key="price", value="1")
         self.cluster.ask(1, "SET", key="price", value="3", if_value="2")
-
-    def slow_request(self):
-        ask_node(self.cluster.node(1), ask="faults", sync_us=400_000)
-        self.cluster.ask(1, "SET", key="price", value="2")
-        ask_node(self.cluster.node(1), ask="faults", sync_us=0)
 
     def overwritten_key(self):
         for _ in range(3):
@@ -290,22 +294,6 @@ class Recipes(Traces):
         command = [PROGRAM, "-e", self.cluster.node(1).client, "lock", "nightly", "--", "sleep", "600"]
         self.holder = self.stack.enter_context(Terminal(command))
         eventually(lambda: self.cluster.ask(1, "GET", key="lock/nightly").get("value"), "the lock is held")
-
-    def overload(self):
-        def is_refused():
-            for _ in range(4000):
-                client.send("APPEND", key="journal", value="+", timeout_ms=600_000)
-            reply = client.ask("SET", key="price", value="4", timeout_ms=1000)
-            return (reply.get("error"), reply.get("reason")) == ("BUSY", "commit-overload")
-
-        ask_node(self.cluster.node(1), ask="faults", sync_us=200_000)
-        client = self.stack.enter_context(self.cluster.client(1))
-        eventually(is_refused, "a write is refused for overload")
-        ask_node(self.cluster.node(1), ask="faults", sync_us=0)
-
-    def election(self):
-        self.kill_the_leader()
-        self.cluster.wait_until_ready()
 
 
 class Backups(Scene):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MPL-2.0
-"""Twelve faults on real nodes: the page of a node names each, and then lets it go (docs/operations/web-ui.md).
+"""Faults on real nodes: the page of a node names each, also in a browser, and then lets it go (docs/operations/web-ui.md).
 
 RAFTBUS_SHOW_TIMES=1 prints how long that took.
 """
@@ -8,6 +8,8 @@ import glob
 import json
 import os
 import random
+import re
+import shutil
 import subprocess
 import time
 import unittest
@@ -15,17 +17,23 @@ import unittest
 import msgpack
 import zmq
 
-from harness.cluster import PROGRAM, Cluster, eventually
+from harness.client import use_key
+from harness.cluster import PROGRAM, ROOT, Cluster, eventually, free_ports
+from harness.secure import SecureCluster
+from durability import rot_test
 from raft.digest_test import spoil
 from durability.full_disk_test import FullDisks, may_mount
 from observability.metrics_test import get, with_http
+from web_ui.overview import start_overview
 
 
-def ask_node(node, **question):
+def ask_node(node, key=None, /, **question):
     """As observe/trace/format.md describes it."""
     name, text = random.randrange(1, 2**53), ""
     with zmq.Context.instance().socket(zmq.SUB) as port:
         port.rcvtimeo = 30_000
+        if key:
+            use_key(port, key)
         port.subscribe(f"!{name}.")
         port.subscribe(b"?" + msgpack.packb([name, [], [], 0, [0, 0], 0, 0, json.dumps(question)]))
         port.connect(node.trace)
@@ -36,6 +44,8 @@ def ask_node(node, **question):
 
 class Tab:
     """Reads frames as the page does."""
+
+    overview = None  # While this is a browser, names() also looks there.
 
     def __init__(self, address, token=""):
         self.address, self.token, self.last, self.frame = address, token, "", None
@@ -57,6 +67,9 @@ class Tab:
         if os.environ.get("RAFTBUS_SHOW_TIMES"):
             print(f"\n{time.monotonic() - began:.1f} s: {finding['text']}")
         assert finding["advice"]
+        if self.overview:
+            eventually(lambda: (meanwhile(), self.overview.findings(f"http://{self.address}/", kind))[1],
+                       f"the browser shows {kind}")
         return finding["text"]
 
     def drops(self, kind):
@@ -66,6 +79,11 @@ class Tab:
 
 
 class Diagnosis(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        Tab.overview = start_overview(cls)
+        cls.addClassCleanup(setattr, Tab, "overview", None)
+
     def start(self, cluster):
         """The leader's page, the leader, and the followers."""
         cluster.options += ["--allow-faults", "--election-timeout", "1s-2s"]
@@ -73,11 +91,11 @@ class Diagnosis(unittest.TestCase):
         return Tab(cluster.node(leader).http).drops("dead-node"), leader, *cluster.others(leader)
 
     def expect_in_commands(self, asked, text):
-        """`status` in both formats and `top` print the page's finding, and still exit with 0."""
+        """`status` in both formats, `top` and `trace why` print the page's finding, and still exit with 0."""
         def prints_it(words):
             done = subprocess.run([PROGRAM, *words, "-e", asked.client], capture_output=True, text=True, check=False)
             return done.returncode == 0 and text in done.stdout
-        for words in ["status"], ["status", "-o", "json"], ["top", "--every", "100ms"]:
+        for words in ["status"], ["status", "-o", "json"], ["top", "--every", "100ms"], ["trace", "why"]:
             eventually(lambda: prints_it(words), f"{words} prints {text}")
 
     def test_dead_nodes_and_the_quorum(self):
@@ -129,6 +147,86 @@ class Diagnosis(unittest.TestCase):
         self.start(cluster)
         tab = Tab(cluster.node(1).http).drops("dead-node")
         tab.names("crowded", 3, lambda: self.enterContext(cluster.client(3)).send("STATUS"))
+
+    def expect_from_page_command(self, kind, text, *options, stage=lambda: None):
+        """For a cluster whose nodes cannot serve the overview themselves."""
+        if not Tab.overview:
+            self.skipTest("there is no browser")
+        server = self.enterContext(subprocess.Popen([PROGRAM, "page", "--http", f"127.0.0.1:{free_ports(1)}", *options],
+                                                    stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True))
+        self.addCleanup(server.terminate)
+        link = server.stdout.readline().strip()
+        stage()
+        eventually(lambda: text in Tab.overview.findings(link, kind), f"the browser shows {kind}")
+
+    def test_each_kind_of_the_manual_is_staged(self):
+        table = (ROOT / "docs/operations/web-ui.md").read_text().partition("## Diagnoses")[2].partition("\n## ")[0]
+        kinds = re.findall(r"`([a-z-]+)`", " ".join(re.findall(r"(?m)^\|([^|]*)", table)))
+        tests = "".join((ROOT / "tests/system/observability" / name).read_text()
+                        for name in ("diagnosis_test.py", "trace_faults_test.py"))
+        self.assertGreater(len(kinds), 25)
+        self.assertEqual([kind for kind in kinds if f'"{kind}"' not in tests], [])
+
+    def test_no_answer(self):
+        with Cluster(1) as cluster:
+            cluster.wait_until_ready()
+            self.expect_from_page_command("no-answer", "No node", "-e", cluster.node(1).client, stage=cluster.kill_all)
+
+    def test_a_secured_node_that_also_accepts_plain_clients(self):
+        cluster = self.enterContext(SecureCluster(1, ["--plain-client", f"tcp://127.0.0.1:{free_ports(1)}"]))
+        self.expect_from_page_command("insecure", "n1 still accepts unauthenticated connections",
+                                      "-e", cluster.node(1).client, "--key-file", cluster.key_file)
+
+    def test_a_founder_that_waits_and_nodes_that_hear_nobody(self):
+        cluster = with_http(Cluster(options=["--allow-faults", "--election-timeout", "1s-2s"]))
+        self.addCleanup(cluster.close)
+        cluster.start(1)
+        tab = Tab(cluster.node(1).http)
+        self.assertIn("founds no cluster until", tab.names("founding", 1))
+        cluster.start()
+        cluster.wait_until_ready()
+        for node in cluster.nodes.values():
+            ask_node(node, ask="faults", deaf_to=0b1110)
+        tab.names("no-leader")
+        tab.names("isolated", 1)
+
+    def test_a_node_that_is_restarted_kept_out_and_removed(self):
+        tab, leader, one, other = self.start(cluster := Cluster())
+        cluster.wait_for_version(leader)
+        eventually(lambda: all(member["bound"] for member in cluster.status(leader)["members"]), "directories are known")
+        cluster.node(one).kill()
+        tab.names("dead-node", one)
+        shutil.rmtree(cluster.node(one).data)
+        cluster.start(one)
+        tab.names("kept-out", one)
+        eventually(lambda: "restarted" in [finding["kind"] for finding in tab.next()["diagnosis"]["recent"]],
+                   lambda: f"a restart in {tab.frame['diagnosis']}")
+        if tab.overview:
+            eventually(lambda: tab.overview.findings(f"http://{tab.address}/", "restarted"), "the browser shows it")
+        self.assertTrue(cluster.ask(leader, "REMOVE", node=one)["ok"])
+        self.assertTrue(cluster.ask(leader, "REMOVE", node=other)["ok"])
+        Tab(cluster.node(other).http).names("removed", other)
+
+    def test_an_overload(self):
+        def overload():
+            for _ in range(4000):
+                client.send("APPEND", key="journal", value="+", timeout_ms=600_000)
+            client.ask("SET", key="price", value="4", timeout_ms=1000)
+
+        tab, _ = self.start(cluster := Cluster(1))
+        ask_node(cluster.node(1), ask="faults", sync_us=200_000)
+        with cluster.client(1) as client:
+            self.assertIn("faster than the log commits", tab.names("overload", 1, overload))
+
+    def test_a_damaged_state(self):
+        tab, _ = self.start(cluster := Cluster(1))
+        with cluster.client(1) as client:
+            client.ask_all([("SET", {"key": key, "value": rot_test.value_of(key)}) for key in rot_test.KEYS])
+            client.done("SNAPSHOT")
+        cluster.empty_caches()
+        rot_test.rot(cluster, 1)
+        with cluster.client(1) as client:
+            tab.names("damaged", 1, lambda: rot_test.read_by_scan(client))
 
     def test_a_diverged_state(self):
         tab, _, one, _ = self.start(cluster := Cluster())
