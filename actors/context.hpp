@@ -15,6 +15,7 @@
 #include "messages/incident.hpp"
 #include "messages/load_sample.hpp"
 #include "messages/mark_facts.hpp"
+#include "messages/protocol/client_name.hpp"
 
 namespace raftbus {
 
@@ -93,6 +94,8 @@ public:
 
     // Adds a sample to the node's statistics of the busiest prefixes and clients.
     virtual void add_load(const LoadSample&) {}
+    // Tells those statistics who has taken, renewed or released a lock.
+    virtual void add_lock_write(const LockWrite&) {}
 
     // True while somebody listens to the trace; otherwise there is no need for marks.
     virtual bool traced() const = 0;
@@ -101,7 +104,9 @@ public:
     virtual bool traces_failures() const { return traced(); }
     // Adds an event of this actor to the trace, under `request`: "Set colour (3 B)".
     virtual void mark(RequestId request, std::string_view text, const MarkFacts& facts) = 0;
-    // Returns the protocol and the address of a client. Only marks and notes may depend on them.
+    // The client has this name from now on.
+    virtual void name_client(std::string_view /* route */, const client::ClientName&) {}
+    // Returns the protocol, address and name of a client. Only marks and notes may depend on them.
     virtual RequestSender sender_of(std::string_view /* route */) const { return {}; }
 
 protected:

@@ -121,8 +121,8 @@ Status Bus::open() {
                            context_.send(shared_.address(ActorName::gateway), std::move(requests));
                        },
                        [this](const RepliesTaken& taken) { tell({ActorName::gateway}, taken); },
-                       [this](std::string_view route, int socket) {
-                           shared_.load.local_sockets().note(route, socket);
+                       [this](std::string_view packed, const LocalRoute& route) {
+                           shared_.load.note_local(packed, route);
                        }});
         worker_.add(*local, Rank::clients);
     }

@@ -61,6 +61,7 @@ public:
     Journal& journal() { return shared_.journal; }
     const RecentMarks& marks() const { return shared_.marks; }
     const RecentMarks& failures() const { return shared_.failures; }
+    const RecentMarks& expiries() const { return shared_.expiries; }
     // Blocks until the actors have reported; null if they do not in time. From any other thread.
     std::shared_ptr<const Vitals> vitals(Duration patience) {
         return shared_.vitals.ask(patience, [this] { network_worker().wake(); });

@@ -12,7 +12,7 @@ namespace {
 std::size_t cost_of_mark(const RecentMarks::Mark& mark) {
     const MarkFacts& facts = mark.facts;
     return sizeof mark + mark.text.size() + facts.keys.size() + facts.sender.user.size() +
-           facts.explanation.size() + facts.subject.size();
+           facts.sender.program.size() + facts.explanation.size() + facts.subject.size();
 }
 
 }  // namespace

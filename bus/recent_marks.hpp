@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// recent_marks: the gateway's latest marks, which give `trace last` the names and keys of requests.
+// recent_marks: an actor's latest marks, which give `trace last` its requests and expiries.
 #pragma once
 
 #include <deque>
@@ -26,10 +26,11 @@ public:
 
     struct Mark {
         Moment when;
-        MessageId handling;  // The message that the gateway was handling.
+        MessageId handling;  // The message that the actor was handling.
         RequestId request;
         std::string text;
         MarkFacts facts;
+        ActorName actor = ActorName::gateway;
     };
     struct Contents {
         std::vector<Mark> marks;  // The oldest comes first.

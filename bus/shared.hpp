@@ -111,7 +111,8 @@ struct NodeShared {
     Mailboxes mailboxes{};
     const NodeLog log;
     TraceSwitch tracing;
-    RecentMarks marks, failures;  // Successful requests cannot use up the budget of failures.
+    // Each kind of mark has its own budget, so that a flood of one kind displaces no other.
+    RecentMarks marks, failures, expiries;
     BusCounters counters;
     NodeMeters meters;
     Journal journal;

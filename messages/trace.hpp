@@ -71,10 +71,16 @@ inline constexpr std::string_view kTraceAnswer = "Answer";
 inline constexpr std::string_view kReplyMark = "Reply";
 // The name of the mark that begins a request which is no operation of the native protocol.
 inline constexpr std::string_view kOtherRequestMark = "Request";
+// The name of the state machine's mark for a key that has expired. It belongs to no request.
+inline constexpr std::string_view kExpiryMark = "Expire";
 
-// Removes everything that can contain a key from a mark. Its name, sender and outcome stay.
+// Removes everything that can contain a key from a mark, and also the name of the sender's program.
+// The mark's name, the sender's address and the outcome stay.
 void hide_keys(std::string& text, MarkFacts& facts);
-// Returns words such as {"from 10.0.0.7:51324", "user=shop", "via etcd"}.
+// Returns "worker.py[812]", or an empty text for a client without a name.
+std::string program_text(const RequestSender& sender);
+// Returns words such as {"from 10.0.0.7:51324", "user=shop", "via etcd", "by worker.py[812]"}.
+// Every line and every sentence about a client describes it with these words.
 std::vector<std::string> words_of(const RequestSender& sender);
 
 std::string query_topic(const TraceQuery& query);

@@ -15,6 +15,7 @@
 #include "base/program/ids.hpp"
 #include "base/program/json.hpp"
 #include "messages/text.hpp"
+#include "node/client_report.hpp"
 #include "node/config/printing.hpp"
 #include "node/trace_file.hpp"
 
@@ -44,38 +45,19 @@ bool may_commit(std::string_view type) {
     return type.starts_with("AppendEntries") || type == "Appended" || type == "Heartbeat";
 }
 
-// Returns [name, requests per second, bytes per second] for each name. Names are escaped, except
-// for the tabs between the parts of a client's name.
-Value load_rows(const LoadTable& table, Duration covered, bool has_parts) {
-    const double seconds = std::max(std::chrono::duration<double>(covered).count(), 1.0);
-    Value::List rows;
-    for (const auto& [name, load] : table.names())
-        rows.emplace_back(Value::List{has_parts ? name : escaped(name), load.requests / seconds,
-                                      load.bytes / seconds});
-    return rows;
-}
-
-Value load_answer(const LoadReport& report, bool with_keys) {
-    return Value::Map{
-        {"prefixes", with_keys ? load_rows(report.prefixes, report.covered, false) : Value()},
-        {"clients", load_rows(report.clients, report.covered, true)}};
-}
-
-Value vitals_answer(const Observed& observed) {
+// `hides_keys`: the asker shows the answer to readers who may not trace.
+Value vitals_answer(const Observed& observed, bool hides_keys) {
     const auto vitals = observed.node.vitals(std::chrono::seconds(1));
-    Value::List terms, clients;
-    if (vitals) {
-        for (const Term term : vitals->gateway.end.terms) terms.emplace_back(term.value);
-        for (const auto& [client, requests] : vitals->gateway.busiest)
-            clients.emplace_back(
-                Value::Map{{"client", fmt::format("{:08x}", client)}, {"in_flight", requests}});
-    }
-    return Value::Map{{"metrics", metrics_text(observed, vitals.get())},
+    const GatewayReport unanswered{.shows_keys = false};
+    const GatewayReport& gateway = vitals ? vitals->gateway : unanswered;
+    Value::List terms;
+    for (const Term term : gateway.end.terms) terms.emplace_back(term.value);
+    Value::Map answer{{"metrics", metrics_text(observed, vitals.get())},
                       {"terms", terms},
-                      {"clients", clients},
-                      {"load", load_answer(observed.node.load().report(steady_now()),
-                                           vitals && vitals->gateway.shows_keys)},
                       {"status", status_in(vitals.get())}};
+    answer.append_range(
+        client_report(observed.node.load(), gateway, gateway.shows_keys && !hides_keys));
+    return answer;
 }
 
 // A node without contact to a quorum cannot know whether the asker's credential was revoked.
@@ -109,11 +91,14 @@ Value journal_answer(const Journal& journal, bool with_keys) {
     return list;
 }
 
-Value marks_answer(NodeId node, RecentMarks::Contents kept, const RecentMarks::Contents& failures,
-                   bool with_keys) {
-    const auto middle =
-        kept.marks.insert(kept.marks.end(), failures.marks.begin(), failures.marks.end());
-    std::ranges::inplace_merge(kept.marks, middle, {}, &RecentMarks::Mark::when);
+Value marks_answer(NodeId node, const Node& source, bool with_keys) {
+    RecentMarks::Contents kept = source.marks().contents();
+    const RecentMarks::Contents failures = source.failures().contents();
+    const RecentMarks::Contents expiries = source.expiries().contents();
+    for (const RecentMarks::Contents* more : {&failures, &expiries}) {
+        const auto middle = kept.marks.insert_range(kept.marks.end(), more->marks);
+        std::ranges::inplace_merge(kept.marks, middle, {}, &RecentMarks::Mark::when);
+    }
     const Duration wall_ahead = Duration(wall_now().value) - steady_now().time_since_epoch();
     Value::List marks;
     for (RecentMarks::Mark& mark : kept.marks) {
@@ -122,8 +107,8 @@ Value marks_answer(NodeId node, RecentMarks::Contents kept, const RecentMarks::C
         marks.emplace_back(Blob{encode_trace({.node = node,
                                               .wall = WallTime((when + wall_ahead).count()),
                                               .steady_us = when.count(),
-                                              .actor = ActorName::gateway,
-                                              .other = {node, ActorName::gateway},
+                                              .actor = mark.actor,
+                                              .other = {node, mark.actor},
                                               .type = "Mark",
                                               .message = mark.handling,
                                               .cause = mark.handling,
@@ -334,12 +319,11 @@ void Inspector::log_slow(const Node& node, const SlowLine& line) {
 
 Value Inspector::answer(const Observed& observed, const Value& question) {
     const std::string_view ask = question["ask"].text();
-    if (ask == "vitals") return vitals_answer(observed);
+    if (ask == "vitals") return vitals_answer(observed, question["hide_keys"].is_true());
     if (ask == "options") return printed_config(options_);
     if (ask == "journal") return journal_answer(*journal_, shows_keys(observed));
     if (ask == "marks")
-        return marks_answer(NodeId(settings_.id), observed.node.marks().contents(),
-                            observed.node.failures().contents(), shows_keys(observed));
+        return marks_answer(NodeId(settings_.id), observed.node, shows_keys(observed));
     if (ask == "recording") {
         if (!settings_.recording_bytes)
             throw Failure(Exit::refused, "it runs with --recording-bytes 0");

@@ -34,7 +34,7 @@ MarkFacts stored_facts(std::string_view json) {
     const Result<Value> fields = from_json(json);
     if (!fields) return {};
     const auto text = [&](const char* name) { return stored_text((*fields)[name].text()); };
-    return {.sender = {text("protocol"), text("client"), text("user")},
+    return {.sender = sender_in(*fields),
             .revision = (*fields)["revision"].number(),
             .error = text("error"),
             .explanation = text("explanation"),
@@ -44,12 +44,23 @@ MarkFacts stored_facts(std::string_view json) {
 }  // namespace
 
 Value::Map fact_fields(const MarkFacts& facts) {
-    Value::Map fields{{"protocol", facts.sender.protocol}, {"client", facts.sender.address},
-                      {"user", facts.sender.user},         {"error", facts.error},
-                      {"explanation", facts.explanation},  {"subject", facts.subject}};
+    Value::Map fields{{"protocol", facts.sender.protocol},
+                      {"client", facts.sender.address},
+                      {"user", facts.sender.user},
+                      {"program", facts.sender.program},
+                      {"error", facts.error},
+                      {"explanation", facts.explanation},
+                      {"subject", facts.subject}};
     std::erase_if(fields, [](const auto& field) { return field.second.text().empty(); });
+    if (facts.sender.pid != 0) fields.emplace_back("pid", facts.sender.pid);
     if (facts.revision != 0) fields.emplace_back("revision", facts.revision);
     return fields;
+}
+
+RequestSender sender_in(const Value& fields) {
+    const auto text = [&](const char* name) { return stored_text(fields[name].text()); };
+    return {text("protocol"), text("client"), text("user"), text("program"),
+            fields["pid"].number()};
 }
 
 TraceWriter::TraceWriter(std::string path) : path_(std::move(path)) {

@@ -31,6 +31,8 @@ struct Recording {
 
 // Returns the facts that an event has, except its keys, under their names in JSON.
 Value::Map fact_fields(const MarkFacts& facts);
+// Reads the sender from such fields.
+RequestSender sender_in(const Value& fields);
 
 class TraceWriter {
 public:

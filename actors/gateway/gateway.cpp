@@ -133,6 +133,7 @@ void Gateway::take(const ClientFrame& frame, RequestId name, std::optional<Momen
     const client::Decoded decoded = frame.body
                                         ? client::decode_request(frame.body->view(), limits_)
                                         : client::Decoded{{}, client::not_whole(frame.fault)};
+    if (!decoded.sender.program.empty()) context_.name_client(frame.route.view(), decoded.sender);
     const ArrivedRequest arrived{frame, decoded, name};
     if (!held_until && context_.traced()) replies_.marks().arrived(arrived);
     if (!frame.body) return replies_.refuse(arrived, std::get<Failure>(decoded.outcome));

@@ -123,7 +123,10 @@ public:
     void on(const BodyPieceReply& reply, const Envelope&) { writes_.on_pieces(reply); }
     void on(const AuditRead& page, const Envelope&) { audits_.on_read(page); }
     void on(const AskReport& ask, const Envelope&) {
-        status_.report({.ask = ask.ask, .watches = watches_.size()});
+        status_.report({.ask = ask.ask,
+                        .watches = watches_.size(),
+                        .watchers = watches_.busiest(),
+                        .waiters = watches_.lock_waiters()});
     }
 
     void start() override;

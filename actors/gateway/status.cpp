@@ -210,7 +210,9 @@ void GatewayStatus::tell_bus(const Asked& asked, const client::StatusReply& stat
                       .credential_expiry = keys.has_file()
                                                ? next_expiry(keys.keyring(), context_.wall_time())
                                                : WallTime(),
-                      .shows_keys = !keys.has_file() || keys.recent()});
+                      .shows_keys = !keys.has_file() || keys.recent(),
+                      .watchers = asked.for_bus->watchers,
+                      .waiters = asked.for_bus->waiters});
 }
 
 std::vector<client::MemberInfo> GatewayStatus::described(const std::vector<Member>& members) const {

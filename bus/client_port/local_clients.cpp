@@ -107,7 +107,7 @@ bool LocalClients::take(std::size_t) {
         const LocalRoute& route = burst[i].route;
         if (i == 0 || route.number != burst[i - 1].route.number) {
             frame.route = packed(route.number);
-            handlers_.on_route(frame.route.view(), route.socket);
+            handlers_.on_route(frame.route.view(), route);
         }
         const std::string_view credential =
             route.credential.empty() ? auth::kNodeCredential : route.credential;

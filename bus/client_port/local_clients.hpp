@@ -43,7 +43,7 @@ public:
     struct Handlers {
         std::function<void(ClientRequests)> on_requests;
         std::function<void(const RepliesTaken&)> on_taken;
-        std::function<void(std::string_view route, int socket)> on_route;
+        std::function<void(std::string_view packed, const LocalRoute& route)> on_route;
     };
     void attach(Handlers handlers) { handlers_ = std::move(handlers); }
     // These two methods keep the messages of local routes, and return the others. The second one

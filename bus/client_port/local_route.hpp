@@ -3,8 +3,10 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 
+#include "messages/protocol/client_name.hpp"
 #include "messages/protocol/reply_summary.hpp"
 
 namespace raftbus {
@@ -16,6 +18,17 @@ struct LocalRoute {
     // empty for the node's own requests.
     std::string credential = {};
     int socket = -1;  // The client's connection, for statistics; -1 for the node's own requests.
+    // The client's user agent, for statistics. It is null before the connection's first request.
+    // Each request copies its route, so the text is shared.
+    std::shared_ptr<const std::string> program = {};
+
+    // Keeps the user agent of the first request.
+    void name_once(std::string_view user_agent) {
+        // The byte after those that are shown makes the name end in dots.
+        if (!program)
+            program =
+                std::make_shared<std::string>(user_agent.substr(0, client::kProgramBytesMax + 1));
+    }
 };
 
 // Whether a route takes the events of watches. A route is closed at first.

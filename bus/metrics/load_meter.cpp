@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "messages/load_rows.hpp"
+
 namespace raftbus {
 namespace {
 
@@ -30,6 +32,22 @@ std::vector<std::string> names_of_key(std::string_view key) {
 }
 
 }  // namespace
+
+Load& Load::operator+=(const Load& other) {
+    requests += other.requests;
+    bytes += other.bytes;
+    failed_conditions += other.failed_conditions;
+    errors += other.errors;
+    for (const auto& [op, count] : other.operations) {
+        const auto known =
+            std::ranges::find(operations, op, [](const auto& one) { return one.first; });
+        if (known == operations.end())
+            operations.emplace_back(op, count);
+        else
+            known->second += count;
+    }
+    return *this;
+}
 
 void LoadTable::add(std::string_view name, const Load& load, const Load& total) {
     auto found = names_.find(name);
@@ -59,30 +77,52 @@ void LoadTable::keep_largest(std::size_t count, const Load& total) {
 }
 
 RequestSender LoadMeter::sender_of(std::string_view route) const {
-    if (const auto local = local_.find(route))
-        return {local->internal ? "internal" : "etcd", local->address};
-    const auto native = native_.find(route);
-    return {"native", native ? native->address : ""};
-}
-
-std::string LoadMeter::client_name(const LoadSample& sample) const {
-    const RequestSender sender = sender_of(sample.route);
-    return sender.protocol + '\t' + std::string(sample.user) + '\t' + sender.address;
+    std::optional<ClientSockets::Client> client = native_.find(route);
+    std::string_view protocol = "native";
+    if (!client) {
+        client = local_.find(route);
+        if (!client) return {std::string(protocol)};
+        protocol = client->socket < 0 ? "internal" : "etcd";
+    }
+    return {.protocol = std::string(protocol),
+            .address = std::move(client->address),
+            .program = std::move(client->program),
+            .pid = client->pid};
 }
 
 void LoadMeter::add(const LoadSample& sample, Moment now) {
-    const Load load{sample.requests, sample.bytes};
-    const std::string client = client_name(sample);
-    const std::size_t port = client.find_last_of(":\t");
+    const auto requests_with = [&](SampledOutcome outcome) {
+        return sample.outcome == outcome ? sample.requests : 0;
+    };
+    Load load{.requests = sample.requests,
+              .bytes = sample.bytes,
+              .failed_conditions = requests_with(SampledOutcome::condition_failed),
+              .errors = requests_with(SampledOutcome::failed)};
+    RequestSender sender = sender_of(sample.route);
+    sender.user = sample.user;
     const std::scoped_lock lock(mutex_);
     advance_to(now);
     current_.total += load;
-    current_.clients.add(client, load, current_.total);
-    if (client[port] == ':')
-        current_.clients.add(client.substr(0, port + 1) + '*', load, current_.total);
-    if (!sample.key) return;
-    for (const std::string& name : names_of_key(*sample.key))
-        current_.prefixes.add(name, load, current_.total);
+    if (sample.key)
+        for (const std::string& name : names_of_key(*sample.key))
+            current_.prefixes.add(name, load, current_.total);
+    if (!sample.op.empty()) load.operations.emplace_back(sample.op, sample.requests);
+    current_.clients.add(row_name_of(sender), load, current_.total);
+    const std::size_t port = sender.address.rfind(':');
+    if (port == std::string::npos) return;
+    sender.address.replace(port + 1, std::string::npos, "*");
+    sender.pid = 0;
+    current_.clients.add(row_name_of(sender), load, current_.total);
+}
+
+void LoadMeter::add(const LockWrite& write, Moment now) {
+    const std::scoped_lock lock(mutex_);
+    locks_.add(write, now);
+}
+
+LockHolders::Entries LoadMeter::locks(Moment now) {
+    const std::scoped_lock lock(mutex_);
+    return locks_.recent(now);
 }
 
 void LoadMeter::advance_to(Moment now) {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
-// load_meter: the key prefixes and the clients that have loaded this node in the last seconds.
+// load_meter: the key prefixes and the clients that have loaded this node in the last seconds,
+// and the locks that those clients hold.
 #pragma once
 
 #include <map>
@@ -8,7 +9,9 @@
 #include <vector>
 
 #include "base/types.hpp"
+#include "bus/client_port/local_route.hpp"
 #include "bus/metrics/client_sockets.hpp"
+#include "bus/metrics/lock_holders.hpp"
 #include "messages/load_sample.hpp"
 #include "messages/mark_facts.hpp"
 
@@ -16,12 +19,11 @@ namespace raftbus {
 
 struct Load {
     double requests = 0, bytes = 0;
+    double failed_conditions = 0, errors = 0;  // These are two disjoint parts of `requests`.
+    // The requests of each operation; only for clients. The names point into kOperations.
+    std::vector<std::pair<std::string_view, double>> operations = {};
 
-    Load& operator+=(const Load& other) {
-        requests += other.requests;
-        bytes += other.bytes;
-        return *this;
-    }
+    Load& operator+=(const Load& other);
 };
 
 // The loads of at most kNamesMax names. A full table forgets the half with the smallest shares, so
@@ -42,12 +44,14 @@ private:
     Names names_;
 };
 
-// A name that ends in `*` includes the load of all names that begin like it.
 struct LoadReport {
     Duration covered{};
     Load total;
-    LoadTable prefixes;  // "user/*", "user/42"
-    LoadTable clients;   // The protocol, the user, and "HOST:*" or "HOST:PORT", with tabs between.
+    // "user/*", "user/42". A name that ends in `*` includes all names that begin like it.
+    LoadTable prefixes;
+    // The names are those of row_name_of(). The address "HOST:*" includes all connections of one
+    // program and user on that host.
+    LoadTable clients;
 };
 
 // Adds up the samples of the current and the previous period. It is thread-safe.
@@ -57,9 +61,12 @@ public:
 
     explicit LoadMeter(Moment now) : began_(now) {}
 
-    // The client port notes its routes in the first table, and local clients in the second.
+    // The client port notes its routes in this table.
     ClientSockets& native_sockets() { return native_; }
-    ClientSockets& local_sockets() { return local_; }
+    void note_local(std::string_view packed, const LocalRoute& route) {
+        local_.note(packed, route.socket, nullptr,
+                    route.program ? *route.program : std::string_view());
+    }
     // The result has no user.
     RequestSender sender_of(std::string_view route) const;
 
@@ -67,14 +74,17 @@ public:
     // The tables of the result have only the largest names.
     LoadReport report(Moment now);
 
+    void add(const LockWrite& write, Moment now);
+    LockHolders::Entries locks(Moment now);
+
 private:
-    std::string client_name(const LoadSample& sample) const;
     void advance_to(Moment now);
 
     ClientSockets native_, local_;
     std::mutex mutex_;  // It guards the remaining members.
     Moment began_;      // The start of the current period.
     LoadReport current_, previous_;
+    LockHolders locks_;
 };
 
 }  // namespace raftbus

@@ -11,7 +11,12 @@ SystemContext::SystemContext(NodeShared& shared, WorkerParts parts, ActorName ac
       parts_(parts),
       self_(shared.address(actor)),
       random_(splitmix(shared.seed) ^ static_cast<std::uint64_t>(actor)),
-      now_(steady_now()) {}
+      now_(steady_now()) {
+    if (actor == ActorName::state_machine) marks_ = &shared.expiries;
+    if (actor != ActorName::gateway) return;
+    marks_ = &shared.marks;
+    failures_ = &shared.failures;
+}
 
 void SystemContext::begin_message(const Envelope& envelope, const AnyMessage& message) {
     now_ = steady_now();
@@ -130,9 +135,14 @@ void SystemContext::trace_message(TraceKind kind, const Envelope& envelope,
 
 void SystemContext::mark(RequestId request, std::string_view text, const MarkFacts& facts) {
     if (parts_.trace == nullptr) return;
-    RecentMarks& marks =
-        !facts.error.empty() && keeps(shared_.failures) ? shared_.failures : shared_.marks;
-    if (keeps(marks)) marks.add({now_, cause_.message, request, std::string(text), facts});
+    RecentMarks* const marks = !facts.error.empty() && keeps(failures_) ? failures_ : marks_;
+    if (keeps(marks))
+        marks->add({.when = now_,
+                    .handling = cause_.message,
+                    .request = request,
+                    .text = std::string(text),
+                    .facts = facts,
+                    .actor = self_.actor});
     const auto publish = [&](std::uint64_t query, std::uint64_t sequence) {
         TraceEvent event = new_event(TraceKind::mark, sequence);
         event.other = self_;

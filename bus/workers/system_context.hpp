@@ -53,10 +53,14 @@ public:
         shared_.journal.add(now_, incident, text);
     }
     void add_load(const LoadSample& sample) override { shared_.load.add(sample, now_); }
-    bool traced() const override {
-        return shared_.tracing.taps_of(self_.actor, kMarkType) != 0 || keeps(shared_.marks);
+    void add_lock_write(const LockWrite& write) override { shared_.load.add(write, now_); }
+    void name_client(std::string_view route, const client::ClientName& name) override {
+        shared_.load.native_sockets().name(route, name);
     }
-    bool traces_failures() const override { return traced() || keeps(shared_.failures); }
+    bool traced() const override {
+        return shared_.tracing.taps_of(self_.actor, kMarkType) != 0 || keeps(marks_);
+    }
+    bool traces_failures() const override { return traced() || keeps(failures_); }
     RequestSender sender_of(std::string_view route) const override {
         return shared_.load.sender_of(route);
     }
@@ -66,8 +70,8 @@ protected:
     void post(Address to, AnyMessage&& message, const Cause& cause) override;
 
 private:
-    bool keeps(const RecentMarks& marks) const {
-        return self_.actor == ActorName::gateway && parts_.trace != nullptr && marks.wants(now_);
+    bool keeps(const RecentMarks* marks) const {
+        return marks != nullptr && parts_.trace != nullptr && marks->wants(now_);
     }
     TraceEvent new_event(TraceKind kind, std::uint64_t sequence) const;
     void trace_message(TraceKind kind, const Envelope& envelope, const AnyMessage& message);
@@ -75,6 +79,9 @@ private:
     NodeShared& shared_;
     const WorkerParts parts_;
     const Address self_;
+    // The node keeps this actor's marks here; null if it keeps none.
+    RecentMarks* marks_ = nullptr;
+    RecentMarks* failures_ = nullptr;
     Random random_;
     std::uint64_t sent_ = 0;  // messages that the actor has sent
     Moment now_;

@@ -89,6 +89,11 @@ std::string mark_explanation(std::string_view name, std::size_t columns) {
                               "A request whose operation cannot be read, or a call that the etcd "
                               "port has answered by itself."},
                              columns);
+    if (name == kExpiryMark)
+        return message_title({name, "state machine", "trace",
+                              "Notes that a key has expired. A trace shows the revision that gave "
+                              "the key its TTL, or the lease that was not renewed."},
+                             columns);
     if (name == observe::kMarkEventType)
         return message_title({name, "gateway", "trace",
                               "Notes that a client's request has arrived or was answered. A trace "

@@ -195,7 +195,8 @@ bool asks_for_marks(const TraceQuery& query) {
         return names.empty() || std::ranges::contains(names, name);
     };
     return !query.term && among(query.types, observe::kMarkEventType) &&
-           among(query.actors, to_string(ActorName::gateway));
+           (among(query.actors, to_string(ActorName::gateway)) ||
+            among(query.actors, to_string(ActorName::state_machine)));
 }
 
 std::vector<observe::OrderedEvent> recall_events(Session& session, const TraceQuery& query) {

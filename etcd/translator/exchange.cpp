@@ -354,7 +354,8 @@ std::uint64_t Exchange::watch(const client::Watch& request, OnReply on_message) 
     leave_lists();
     supervise();
     if (!watch_route_) {
-        watch_route_ = {translator_.new_route(), call_.route.credential, call_.route.socket};
+        watch_route_ = call_.route;
+        watch_route_->number = translator_.new_route();
         native.set_flow(*watch_route_, LocalFlow::open);
     }
     auto handler = [this, on_message = std::move(on_message)](const ValueView& message) {

@@ -74,6 +74,10 @@ public:
         if (name == "grpc-timeout") call_.timeout = timeout_from(value);
         if (name == "token" || name == "authorization") call_.token = token_from(value);
         if (name == "hasleader") call_.needs_leader = value == "true";
+        if (!call_.route.program && name == "user-agent") {
+            connection_.context.route.name_once(value);
+            call_.route.program = connection_.context.route.program;
+        }
         // A gRPC gateway sends this header, and must not lend its certificate's user to its
         // callers.
         if (name == "grpcgateway-accept") call_.route.credential = auth::client_credential({});

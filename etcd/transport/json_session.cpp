@@ -89,6 +89,7 @@ private:
     // ---- the request
 
     void on_head(const net::HttpHead& head) override {
+        context_.route.name_once(head.header("user-agent"));
         const Method* method = find_json_method(head.path());
         const bool is_page = method && method->is_page();
         if (!context_.translator.serves()) close_after_response();

@@ -181,12 +181,17 @@ struct RequestTimes {
     TimeBuckets times;
     RAFTBUS_FIELDS(RequestTimes, op, code, times);
 };
-// One connection's requests in flight.
+// The number of one client's requests in flight, or of its watches.
 struct ClientLoad {
-    static constexpr std::size_t kReportedMax = 8;
-    std::uint32_t client = 0;  // a checksum of its routing id
-    std::uint64_t requests = 0;
-    RAFTBUS_FIELDS(ClientLoad, client, requests);
+    SharedBytes route;
+    std::uint64_t count = 0;
+    RAFTBUS_FIELDS(ClientLoad, route, count);
+};
+// A client that watches a lock in order to take it.
+struct LockWaiter {
+    SharedBytes route;
+    SharedBytes lock;  // See messages/protocol/lock_keys.hpp.
+    RAFTBUS_FIELDS(LockWaiter, route, lock);
 };
 // gateway -> bus: Answers AskReport with the data for metrics.
 struct GatewayReport {
@@ -205,8 +210,10 @@ struct GatewayReport {
     // Whether the node knows of recent revocations, and may therefore show key names to users who
     // trace it.
     bool shows_keys = true;
+    std::vector<ClientLoad> watchers = {};  // The clients with the most watches.
+    std::vector<LockWaiter> waiters = {};   // The clients that have waited longest for a lock.
     RAFTBUS_FIELDS(GatewayReport, ask, status, requests, followers, watches, leader_changes, end,
-                   counts, busiest, credential_expiry, shows_keys);
+                   counts, busiest, credential_expiry, shows_keys, watchers, waiters);
 };
 
 }  // namespace raftbus

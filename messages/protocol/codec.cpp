@@ -674,6 +674,11 @@ std::string_view traceparent_in(Fields& fields) {
     return given;
 }
 
+[[gnu::noinline]] ClientName client_name_in(Fields& fields) {
+    return {fields.bytes(Field::program, UINT64_MAX).value_or(""),
+            fields.number(Field::pid).value_or(0)};
+}
+
 // A request for a newer release may have operations and fields that are no mistakes.
 Failure failure_of(Fields& fields) {
     const std::uint64_t needed = fields.number(Field::needs_version).value_or(0);
@@ -713,6 +718,7 @@ Decoded decode_request(std::string_view body, const Limits& limits) {
                                    fields.boolean(Field::with_last_change).value_or(false);
         if (fields.has(Field::traceparent)) request.traceparent = traceparent_in(fields);
     }
+    if (fields.has(Field::program)) decoded.sender = client_name_in(fields);
     if (fields.failure()) decoded.outcome = failure_of(fields);
     return decoded;
 }

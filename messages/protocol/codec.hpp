@@ -10,6 +10,7 @@
 #include <string_view>
 #include <variant>
 
+#include "messages/protocol/client_name.hpp"
 #include "messages/protocol/protocol.hpp"
 
 namespace raftbus::client {
@@ -26,6 +27,7 @@ struct Limits {
 struct Decoded {
     std::string_view id;  // the msgpack bytes of the request's `id`; empty: there is none
     std::variant<Request, Failure> outcome;
+    ClientName sender = {};  // Even an invalid request can name its client.
 };
 
 // Safe for any bytes. The result points into `body`.

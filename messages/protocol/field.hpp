@@ -24,7 +24,7 @@ RAFTBUS_PROTOCOL_FIELDS(
     keys_max, bytes_max, no_end, left_ms, owner, skip_only, with_ttl, keep_ttl, with_version,
     keep_value, existing, whole, lease_id, all_ids, with_progress, revision, compare, is, to, sort,
     new_term, schedule, epoch, peer_urls, client_urls, password_hash, access, image_bytes,
-    image_info, confirm_ms, keys, time_us, pin, with_last_change, with_size,
+    image_info, confirm_ms, keys, time_us, pin, with_last_change, with_size, program, pid,
     // The parts of a transaction.
     if_, then, else_, present, unchanged_since, count,
     // The fields of replies about alarms.

@@ -15,7 +15,8 @@ namespace raftbus::client {
 // Every request has these fields, in addition to those of its operation.
 inline constexpr FieldSet kRequestFields =
     field_set({Field::op, Field::id, Field::timeout_ms, Field::needs_version, Field::trace,
-               Field::traceparent, Field::with_last_change, Field::session, Field::seq});
+               Field::traceparent, Field::with_last_change, Field::session, Field::seq,
+               Field::program, Field::pid});
 // Every step of a transaction, except a nested transaction, has these fields instead.
 inline constexpr FieldSet kStepFields = field_set({Field::op, Field::with_version});
 inline constexpr FieldSet kNestedFields =

@@ -63,11 +63,15 @@ private:
     void run_in_background(JobId id, JobWork work) override;
     void read_in_background(JobId id, JobWork work) override;
     void log(LogLevel level, std::string_view text) override;
-    // Nothing that an actor does may depend on these six.
+    // Nothing that an actor does may depend on these eight.
     void note(const Incident& incident, std::string_view text) override {
         world_.note(incident, text);
     }
     void add_load(const LoadSample& sample) override { world_.add_load(sample); }
+    void add_lock_write(const LockWrite& write) override { world_.add_lock_write(write); }
+    void name_client(std::string_view route, const client::ClientName& name) override {
+        world_.name_client(route, name);
+    }
     bool traced() const override { return world_.traced(); }
     void mark(RequestId request, std::string_view text, const MarkFacts& facts) override {
         world_.mark(request, text, facts);

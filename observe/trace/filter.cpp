@@ -253,9 +253,9 @@ TraceQuery TraceFilter::query() const {
 }
 
 bool TraceFilter::of_wanted_request(const TraceEvent& event) {
-    if (event.kind == TraceKind::mark && event.request &&
-        ((!key_.empty() && names_key(event, key_)) ||
-         (prefix_ && touches_prefix(event, *prefix_)))) {
+    if (event.kind == TraceKind::mark && ((!key_.empty() && names_key(event, key_)) ||
+                                          (prefix_ && touches_prefix(event, *prefix_)))) {
+        if (!event.request) return true;  // An expiry belongs to no request.
         requests_.insert(event.request);
     }
     return request_.matches(event.request) || requests_.contains(event.request);

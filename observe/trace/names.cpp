@@ -39,6 +39,7 @@ std::vector<std::string> mark_names() {
         if (!operation.has(client::kInternal)) names.push_back(client::camel_case(operation.name));
     names.emplace_back(kOtherRequestMark);
     names.emplace_back(kReplyMark);
+    names.emplace_back(kExpiryMark);
     return names;
 }
 

@@ -21,8 +21,8 @@ inline bool is_reply(const TraceEvent& event) {
     return event.kind == TraceKind::mark && step_name(event) == kReplyMark;
 }
 
-// Returns the names that marks have: one for each operation of the client protocol, Request and
-// Reply.
+// Returns the names that marks have: one for each operation of the client protocol, Request,
+// Reply and Expire.
 std::vector<std::string> mark_names();
 
 // Compares two names, ignoring case, blanks, hyphens and underscores: NO-OP is NoOp.

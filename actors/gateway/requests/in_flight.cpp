@@ -3,8 +3,8 @@
 
 #include <limits>
 
+#include "actors/gateway/largest_entries.hpp"
 #include "base/check.hpp"
-#include "base/crc32c.hpp"
 #include "base/token_bucket.hpp"
 #include "messages/protocol/route.hpp"
 
@@ -142,13 +142,15 @@ std::vector<RequestKey> InFlight::due(Moment now, std::size_t most) const {
 }
 
 std::vector<ClientLoad> InFlight::busiest() const {
-    std::vector<ClientLoad> all, most(std::min(clients_.size(), ClientLoad::kReportedMax));
-    for (const auto& [client, share] : clients_) all.push_back({crc32c(client), share.requests});
-    std::partial_sort_copy(
-        all.begin(), all.end(), most.begin(), most.end(), [](ClientLoad a, ClientLoad b) {
-            return std::pair(a.requests, a.client) > std::pair(b.requests, b.client);
-        });
-    return most;
+    constexpr std::size_t kReportedMax = 8;
+    const auto size_of = [](const Share& share) { return share.requests; };
+    std::vector<ClientLoad> busiest;
+    for (const auto* client : largest_entries(clients_, kReportedMax, size_of)) {
+        const auto slot = std::ranges::find(slots_, client, &Slot::client);
+        if (slot != slots_.end() && !slot->request.internal)
+            busiest.push_back({slot->request.route, client->second.requests});
+    }
+    return busiest;
 }
 
 void InFlight::link_again() {

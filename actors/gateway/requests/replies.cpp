@@ -56,7 +56,7 @@ void Replies::refuse(const ArrivedRequest& request, const client::Failure& failu
     CHECK(size > 0);
     if (context_.traces_failures()) marks_.refused(request, {0, code, failure.message}, size);
     if (const double weight = sampler_.weight_of(size, context_.now()); weight > 0)
-        add_load(route, {}, keys.first(), weight, weight * static_cast<double>(size));
+        count_refusal(request, keys, weight, size);
     if (unread_.beyond(route.view(), size)) return bytes_.resize(begin);
     frames_.push_back({route, begin, {}});
     unread_.given(route.view(), size);
@@ -87,9 +87,36 @@ void Replies::mark_last_reply(const InFlightRequest& request, const KeySummary& 
     marks_.ended(request, keys, client::summarize_reply(reply), reply.size());
 }
 
-void Replies::add_load(const SharedBytes& route, auth::Caller caller,
-                       std::optional<std::string_view> key, double requests, double bytes) {
-    context_.add_load({route.view(), marks_.user_name(caller), key, requests, bytes});
+void Replies::count_reply(const InFlightRequest& request, const KeySummary& keys, double weight,
+                          std::size_t reply_bytes, SampledOutcome outcome) {
+    context_.add_load({.route = request.route.view(),
+                       .user = marks_.user_name(request.caller),
+                       .key = keys.first(),
+                       .requests = weight,
+                       .bytes = weight * static_cast<double>(request.bytes + reply_bytes),
+                       .op = request.held ? "" : info_of(request.op).name,
+                       .outcome = outcome});
+}
+
+void Replies::count_refusal(const ArrivedRequest& request, const KeySummary& keys, double weight,
+                            std::size_t reply_bytes) {
+    const auto* valid = std::get_if<client::Request>(&request.decoded.outcome);
+    context_.add_load({.route = request.frame.route.view(),
+                       .user = marks_.user_name(marks_.caller_of(request.frame)),
+                       .key = keys.first(),
+                       .requests = weight,
+                       .bytes = weight * static_cast<double>(reply_bytes),
+                       .op = valid ? info_of(client::op_of(valid->operation)).name : "",
+                       .outcome = SampledOutcome::failed});
+}
+
+void Replies::count_lock_write(const InFlightRequest& request, const KeySummary& keys,
+                               std::uint64_t revision) {
+    context_.add_lock_write({.route = request.route.view(),
+                             .user = marks_.user_name(request.caller),
+                             .key = keys.first().value_or("").substr(0, client::kShownKeyBytes),
+                             .revision = revision,
+                             .ttl_ms = request.op == client::kOp<client::Set> ? keys.ttl_ms() : 0});
 }
 
 bool Replies::worth_a_note(Moment& next, bool named) const {

@@ -20,6 +20,7 @@
 #include "actors/gateway/requests/request_marks.hpp"
 #include "actors/gateway/requests/request_tally.hpp"
 #include "actors/gateway/requests/unread_replies.hpp"
+#include "messages/protocol/lock_keys.hpp"
 #include "messages/protocol/replies.hpp"
 #include "messages/text.hpp"
 
@@ -61,6 +62,15 @@ constexpr bool counts_as_failure(const Reply&) {
     return std::is_same_v<Reply, client::Failure>;
 }
 
+inline SampledOutcome sampled_outcome(const client::Failure& failure) {
+    return failure.code == client::ErrorCode::condition_failed ? SampledOutcome::condition_failed
+                                                               : SampledOutcome::failed;
+}
+template <class Reply>
+SampledOutcome sampled_outcome(const Reply& reply) {
+    return counts_as_failure(reply) ? SampledOutcome::condition_failed : SampledOutcome::succeeded;
+}
+
 // The reply to every request that needs the state, from a node whose state cannot be read.
 // `what` is damaged; empty: it is not told.
 client::Failure state_damaged(const std::string& what = {});
@@ -91,8 +101,10 @@ public:
         // Monitors poll with STATUS, and must not appear as the load that they report.
         if (const double weight = sampler_.weight_of(request->bytes + size, context_.now());
             weight > 0 && request->op != client::kOp<client::Status>)
-            add_load(request->route, request->caller, keys.first(), weight,
-                     weight * static_cast<double>(request->bytes + size));
+            count_reply(*request, keys, weight, size, sampled_outcome(reply));
+        if constexpr (std::is_same_v<Reply, client::WriteReply>)
+            if (keys.first().value_or(std::string_view()).starts_with(client::kLockPrefix))
+                count_lock_write(*request, keys, reply.revision);
         if (took >= SlowRequest::kLeast && on_slow_)
             on_slow_({request->request, request->op, request->taken, took}, keys);
         if constexpr (std::is_same_v<Reply, client::Failure>) note_failure(reply, *request, keys);
@@ -121,7 +133,10 @@ public:
     void count_event(const SharedBytes& route, auth::Caller caller, std::string_view key,
                      std::uint64_t bytes) {
         if (const double weight = sampler_.weight_of(bytes, context_.now()); weight > 0)
-            add_load(route, caller, key, 0, weight * static_cast<double>(bytes));
+            context_.add_load({.route = route.view(),
+                               .user = marks_.user_name(caller),
+                               .key = key,
+                               .bytes = weight * static_cast<double>(bytes)});
     }
 
     // Is told the size of each reply to a client that has a name.
@@ -155,8 +170,13 @@ private:
     void note_failure(const client::Failure& failure, const InFlightRequest& request,
                       const KeySummary& keys);
     void note_slow(const InFlightRequest& request, const KeySummary& keys);
-    void add_load(const SharedBytes& route, auth::Caller caller,
-                  std::optional<std::string_view> key, double requests, double bytes);
+    // These three methods feed the load statistics. `weight` is that of the sampler.
+    void count_reply(const InFlightRequest& request, const KeySummary& keys, double weight,
+                     std::size_t reply_bytes, SampledOutcome outcome);
+    void count_refusal(const ArrivedRequest& request, const KeySummary& keys, double weight,
+                       std::size_t reply_bytes);
+    void count_lock_write(const InFlightRequest& request, const KeySummary& keys,
+                          std::uint64_t revision);
     bool worth_a_note(Moment& next, bool named) const;
 
     // Returns the reply's size in bytes.

@@ -60,7 +60,10 @@ std::string mark_text_of(const client::Operation& operation) {
 }
 
 void KeySummary::describe(const client::Operation& operation) {
-    if (const auto* set = std::get_if<client::Set>(&operation)) return describe_key(set->key);
+    if (const auto* set = std::get_if<client::Set>(&operation)) {
+        ttl_ms_ = set->ttl_ms.value_or(0);
+        return describe_key(set->key);
+    }
     if (const auto* get = std::get_if<client::Get>(&operation); get && get->list.empty())
         return describe_key(get->key);
     describe_other(operation);
@@ -123,10 +126,6 @@ std::vector<KeyUse> KeySummary::uses() const {
         rest.remove_prefix(kHeadBytes + key + end);
     }
     return all;
-}
-
-std::optional<std::string_view> KeySummary::first() const {
-    return size_ == 0 ? std::nullopt : std::optional(uses().front().key);
 }
 
 std::string KeySummary::text() const {

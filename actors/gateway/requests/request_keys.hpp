@@ -24,7 +24,12 @@ public:
     void describe(const client::Operation& operation);
 
     // Returns the first key, prefix or start of a range; nullopt if the request has no keys.
-    std::optional<std::string_view> first() const;
+    std::optional<std::string_view> first() const {
+        if (size_ == 0) return std::nullopt;
+        return std::string_view(&bytes_[kHeadBytes], static_cast<std::uint8_t>(bytes_[1]));
+    }
+    // Only for a SET: the TTL that the request gives its key, or 0.
+    std::uint64_t ttl_ms() const { return ttl_ms_; }
     // Returns "colour, user/* and more"; empty if the request has no keys.
     std::string text() const;
     // The result points into the summary.
@@ -44,6 +49,7 @@ private:
     std::array<char, 222> bytes_;
     std::uint8_t size_ = 0;
     bool omitted_ = false;  // Some keys did not fit.
+    std::uint64_t ttl_ms_ = 0;
 };
 
 }  // namespace raftbus

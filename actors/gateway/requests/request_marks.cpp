@@ -61,7 +61,7 @@ RequestSender RequestMarks::sender_of(const SharedBytes& route, auth::Caller cal
 }
 
 RequestSender RequestMarks::sender_of(const ClientFrame& frame) const {
-    return sender_of(frame.route, users_.identify(frame.public_key.view()));
+    return sender_of(frame.route, caller_of(frame));
 }
 
 MarkFacts RequestMarks::facts_of(const ArrivedRequest& request) const {
@@ -71,6 +71,9 @@ MarkFacts RequestMarks::facts_of(const ArrivedRequest& request) const {
         facts.subject = mark_text_of(valid->operation);
         client::for_each_key(valid->operation,
                              [&](const client::KeyUse& use) { uses.push_back(use); });
+        if (const auto* renew = std::get_if<client::Renew>(&valid->operation);
+            renew && renew->count == 1)
+            facts.lease = client::read_renewal(*renew).front();
     } else {
         facts.subject = describe_invalid(request.frame, uses);
     }

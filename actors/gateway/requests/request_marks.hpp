@@ -42,6 +42,9 @@ public:
     std::string_view user_name(auth::Caller caller) const {
         return caller ? users_.name(caller) : "";
     }
+    auth::Caller caller_of(const ClientFrame& frame) const {
+        return users_.identify(frame.public_key.view());
+    }
     RequestSender sender_of(const SharedBytes& route, auth::Caller caller) const;
     RequestSender sender_of(const ClientFrame& frame) const;
 

@@ -8,6 +8,7 @@
 
 #include "actors/gateway/requests/in_flight.hpp"
 #include "messages/local/watches.hpp"
+#include "messages/protocol/lock_keys.hpp"
 #include "messages/protocol/protocol.hpp"
 
 namespace raftbus {
@@ -58,6 +59,12 @@ struct WatchSpec {
         client::Watch watch{.key = key.view(), .prefix = prefix, .range = range};
         if (end) watch.end = end->view();
         return watch;
+    }
+
+    // Returns the lock for which the client waits, or an empty text. A waiter has just found the
+    // lock taken, so it watches from that revision on.
+    std::string_view awaited_lock() const {
+        return from && !prefix && !range ? client::lock_behind(key.view()) : std::string_view();
     }
 
     RAFTBUS_STATE(route, id, caller, key, end, prefix, range, only, previous, with_version, from,

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "actors/gateway/largest_entries.hpp"
 #include "actors/gateway/watches/watch_failures.hpp"
 #include "base/check.hpp"
 #include "base/token_bucket.hpp"
@@ -24,6 +25,8 @@ constexpr std::size_t kContinueAtOnce = 8;
 constexpr std::uint64_t kWatchOverhead = 512;
 // The limits of a client's queue are checked again after this much weight of events.
 constexpr std::uint64_t kCheckedEvery = 64;
+// Each stream of an etcd client has a route of its own, so a report must have room for many.
+constexpr std::size_t kReportedWatchersMax = 256;
 
 // True if the route has frames that the client or a proxy has added.
 bool proxied(std::string_view route) {
@@ -121,6 +124,7 @@ void GatewayWatches::add(RequestKey key, const client::Watch& watch) {
     watched.incarnation = watch.incarnation;
     watched.spoke = context_.now();
     ++by_name_[watched.spec.caller.holder];
+    if (!watched.spec.awaited_lock().empty()) awaiting_locks_.insert(last_watch_);
     bytes_ += bytes_of(watched);
     index_phase(last_watch_, watched);
     schedule(last_watch_, watched);
@@ -402,6 +406,7 @@ void GatewayWatches::leave_behind(ByNumber::iterator at) {
     watches_.erase(at);
     last_watch_ = last_watch_.next();
     owner_of(watched).ids.at(watched.spec.id) = last_watch_;
+    if (awaiting_locks_.erase(before) > 0) awaiting_locks_.insert(last_watch_);
     enter(last_watch_, watched, watch_phase::LeftBehind{});
     schedule(last_watch_, watches_[last_watch_] = std::move(watched));
     streams_.await_room(route);
@@ -469,6 +474,7 @@ GatewayWatches::Watched GatewayWatches::remove(ByNumber::iterator at, EndedBy by
     CHECK(bytes_ >= bytes_of(watched));
     bytes_ -= bytes_of(watched);
     --by_name_[watched.spec.caller.holder];
+    awaiting_locks_.erase(at->first);
     const auto connection = by_connection_.find(client_of(watched.spec.route.view()));
     CHECK(connection != by_connection_.end(), "each watch counts for its connection");
     if (--connection->second == 0) by_connection_.erase(connection);
@@ -478,6 +484,25 @@ GatewayWatches::Watched GatewayWatches::remove(ByNumber::iterator at, EndedBy by
     if (client->second.ids.empty()) clients_.erase(client);
     watches_.erase(at);
     return watched;
+}
+
+std::vector<ClientLoad> GatewayWatches::busiest() const {
+    const auto watches_of = [](const Client& client) { return client.ids.size(); };
+    std::vector<ClientLoad> busiest;
+    for (const auto* client : largest_entries(clients_, kReportedWatchersMax, watches_of))
+        busiest.push_back({SharedBytes::copy(client->first), watches_of(client->second)});
+    return busiest;
+}
+
+std::vector<LockWaiter> GatewayWatches::lock_waiters() const {
+    std::vector<LockWaiter> waiters;
+    for (const WatchNumber number : awaiting_locks_) {
+        if (waiters.size() == kReportedWatchersMax) break;
+        const WatchSpec& spec = watches_.at(number).spec;
+        const std::string_view lock = spec.awaited_lock().substr(0, client::kShownKeyBytes);
+        waiters.push_back({spec.route, spec.key.part(lock)});
+    }
+    return waiters;
 }
 
 void GatewayWatches::stop() {

@@ -100,6 +100,9 @@ public:
     bool idle() const { return streams_.empty(); }
 
     std::size_t size() const { return watches_.size(); }
+    // These two methods return the lists of GatewayReport.
+    std::vector<ClientLoad> busiest() const;
+    std::vector<LockWaiter> lock_waiters() const;
 
 private:
     struct Watched {
@@ -185,7 +188,7 @@ private:
     NodeId leader_;     // 0: none is known
     Timer leaderless_;  // runs while watches wait for one
     ByNumber watches_;
-    ByRoute<Client> clients_;               // those with watches; looked up, never iterated
+    ByRoute<Client> clients_;               // those with watches; their order has no effect
     ByRoute<std::uint64_t> by_connection_;  // numbers of watches; looked up, never iterated
     std::uint64_t bytes_ = 0;               // of keys, ids and routes
     absl::btree_map<std::uint32_t, std::uint64_t> by_name_;  // numbers of watches
@@ -194,6 +197,7 @@ private:
     Moment room_again_;                                    // when make_room() may search again
     absl::btree_set<std::pair<Moment, WatchNumber>> due_;  // when to look after each watch
     absl::btree_map<RequestKey, WatchNumber> unanswered_;  // those that have not begun
+    absl::btree_set<WatchNumber> awaiting_locks_;          // See WatchSpec::awaited_lock().
     WatchNumber last_watch_;
     LogIndex applied_;
     StoreRevision last_change_;  // The store's revision at applied_.
@@ -201,7 +205,7 @@ private:
     std::string own_fields_;     // say_shared() keeps it only for its memory.
     RAFTBUS_STATE(streams_, progress_timer_, awaits_report_, inbox_, leader_, leaderless_, watches_,
                   clients_, by_connection_, bytes_, by_name_, expelled_, room_again_, due_,
-                  unanswered_, last_watch_, applied_, told_max_, last_change_);
+                  unanswered_, last_watch_, applied_, told_max_, last_change_, awaiting_locks_);
 };
 
 template <class Reply>

@@ -110,6 +110,7 @@ public:
     // The history of before has broken off at `index`: clients are told so.
     void begin_incarnation(std::uint64_t index) {
         end_all_sessions(parts_);
+        parts_.recent_expiries.sessions_ended(parts_.progress.clock);
         if (parts_.incarnation.cause == Incarnation::Cause::recovered)
             parts_.keyring.suspend_all_but_admins(LogIndex(index));
         parts_.outcome_notes.compact_before(LogIndex(index).next());
@@ -232,6 +233,7 @@ private:
         const std::optional<KvFound> found = target_.find(key);
         if (!found || found->expires_at != at) return;  // the key was written since
         ++gone_;
+        parts_.recent_expiries.add(key, index, {.written = found->revision});
         expire_key(key, index);
         digest(static_cast<std::uint64_t>(at.value));
     }
@@ -255,6 +257,8 @@ private:
                 parts_.sessions.close(id);
                 note_gone(Gone::lease, index, id);
             } else if (const std::string key(*keys.begin()); keys_.ready(key, work)) {
+                RecentExpiries& recent = parts_.recent_expiries;
+                recent.add(key, index, recent.cause_of(id, *parts_.leases.find(id)));
                 expire_key(key, index);
             } else {
                 return false;

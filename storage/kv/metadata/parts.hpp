@@ -22,6 +22,7 @@
 #include "storage/kv/metadata/leases.hpp"
 #include "storage/kv/metadata/outcome_notes.hpp"
 #include "storage/kv/metadata/quotas.hpp"
+#include "storage/kv/metadata/recent_expiries.hpp"
 #include "storage/kv/metadata/sessions.hpp"
 #include "storage/kv/progress.hpp"
 #include "storage/machine/machine_state.hpp"
@@ -57,6 +58,7 @@ struct KvParts {
     KeyRuns key_runs;      // They are stored only with key versions, where no write is blind.
     MachineState machine;  // load() leaves it alone, because only its own program can load it.
     std::uint64_t keys_set = 0, keys_deleted = 0;  // They are for metrics, and are not stored.
+    RecentExpiries recent_expiries;
     DeletionLimits deletion_limits;
     bool detaches = false;                   // A deletion may leave its batch.
     std::shared_ptr<LongDeletion> deletion;  // The deletion that has done so; null if none is left.

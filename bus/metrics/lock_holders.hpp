@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: MPL-2.0
+// lock_holders: the last write to each lock that this node's clients have used lately.
+#pragma once
+
+#include <algorithm>
+#include <map>
+#include <string>
+
+#include "base/check.hpp"
+#include "base/types.hpp"
+#include "messages/load_sample.hpp"
+
+namespace raftbus {
+
+// A holder can move to another node, so a reader compares the revisions of all nodes. A released
+// lock therefore keeps its entry for a while.
+//
+// Invariant: there are at most kLocksMax entries. A full table forgets the locks that are not held,
+// and otherwise ignores a new lock until one of its renewals finds room.
+class LockHolders {
+public:
+    static constexpr std::size_t kLocksMax = 256;
+    // An entry outlasts its lock's TTL by this time.
+    static constexpr Duration kKeptAfterTtl = std::chrono::minutes(1);
+
+    struct Entry {
+        std::string route, user;
+        std::uint64_t revision = 0;
+        Moment written;
+        Duration ttl{};  // A release keeps the TTL of the write before it.
+        bool released = false;
+    };
+    using Entries = std::map<std::string, Entry, std::less<>>;
+
+    void add(const LockWrite& write, Moment now) {
+        constexpr std::uint64_t kTtlMsMax = std::uint64_t{1} << 40;  // A Moment can hold that.
+        auto found = entries_.find(write.key);
+        if (found == entries_.end()) {
+            if (!make_room(now)) return;
+            found = entries_.emplace(write.key, Entry()).first;
+        }
+        CHECK(entries_.size() <= kLocksMax);
+        Entry& entry = found->second;
+        if (write.revision <= entry.revision && now < entry.written + entry.ttl) return;  // a retry
+        entry.route = write.route;
+        entry.user = write.user;
+        entry.revision = write.revision;
+        entry.written = now;
+        entry.released = write.ttl_ms == 0;
+        if (!entry.released)
+            entry.ttl = std::chrono::milliseconds(std::min(write.ttl_ms, kTtlMsMax));
+    }
+
+    const Entries& recent(Moment now) {
+        std::erase_if(entries_, [&](const auto& lock) {
+            return now >= lock.second.written + lock.second.ttl + kKeptAfterTtl;
+        });
+        return entries_;
+    }
+
+private:
+    // Searches at most once a second, because a busy node may have thousands of locks.
+    bool make_room(Moment now) {
+        if (entries_.size() == kLocksMax && now >= next_search_) {
+            next_search_ = now + std::chrono::seconds(1);
+            std::erase_if(entries_, [&](const auto& lock) {
+                return lock.second.released || now >= lock.second.written + lock.second.ttl;
+            });
+        }
+        return entries_.size() < kLocksMax;
+    }
+
+    Entries entries_;
+    Moment next_search_;
+};
+
+}  // namespace raftbus
