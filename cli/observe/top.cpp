@@ -32,7 +32,6 @@ struct TopTables {
                    "cpu", "disk_ms"}},
         .actors = {{"node", "actor", "messages", "busy", "p50_us", "p99_us", "queued", "wait_us"}},
         .peers = {{"leader", "peer", "lag", "credit_bytes"}},
-        .connections = {{"node", "client", "in_flight"}},
         .slowest = {{"node", "request", "took_ms", "ago_s", "what", "keys"}},
         .machine = {{"node", "machine", "version", "supports", "commands", "saving", "save_ms",
                      "replay_ms"}}};
@@ -84,7 +83,7 @@ struct TopTables {
              ms("machine_replay_seconds")});
     }
 
-    void add_peers_and_clients(const observe::NodeLook& node, const observe::Look& now) {
+    void add_peers(const observe::NodeLook& node, const observe::Look& now) {
         for (const observe::NodeLook& peer : now.nodes) {
             if (&node != now.leader() || &peer == &node || node.figures.empty()) continue;
             const std::string label = fmt::format(R"(peer="{}")", peer.node);
@@ -92,9 +91,6 @@ struct TopTables {
                 {node.node, peer.node, lag_of(peer, now),
                  std::lround(node.figures.sum("raft_peer_credit_bytes", label))});
         }
-        for (const Value& client : node.vitals.value[Field::clients].list())
-            report.connections.rows.push_back(
-                {node.node, client[Field::client], client[Field::in_flight]});
     }
 
     // Of the last minute, as far as the journals have them.
@@ -133,11 +129,12 @@ TopReport report_of_looks(const Session& session, const observe::Looks& looks,
         if (!is_among(node, only)) continue;
         tables.add(node, before, looks.back());
         tables.add_machine(node);
-        tables.add_peers_and_clients(node, looks.back());
+        tables.add_peers(node, looks.back());
         loaded.push_back(&node);
         if (!node.figures.empty()) shown.push_back(static_cast<const blocking::NodeView&>(node));
     }
     report.busiest = observe::busiest_of(loaded);
+    report.connections = observe::connections_of(loaded);
     tables.add_slowest(*session.client, shown);
     auto& [columns, rows] = report.actors;
     if (const Setting* actor = session.options.find("actor"))
@@ -292,6 +289,7 @@ Verb top_verb() {
                 "run with --trace. The columns are:\n"
                 "  requests, messages   rate per second\n"
                 "  cpu, busy            percentage of time\n"
+                "  errors               percentage of requests that fail, also by a condition\n"
                 "  lag                  number of log entries behind the leader; - if unknown\n"
                 "  p50_us, p99_us       latency of requests, or of an actor's turns\n"
                 "  sync_us              p99 latency of log syncs\n"
@@ -300,9 +298,10 @@ Verb top_verb() {
                 "The busiest prefixes and clients are estimated from samples of the last 5 to 10 "
                 "seconds, for both protocols. A name that ends in * includes the rows that begin "
                 "like it. Bytes include replies and watch events.\n"
-                "Below the tables are the leader's remaining send window for each peer, the "
-                "connections with the most requests in flight, and the slowest requests of the "
-                "last minute, which raftbus trace why slow can explain.",
+                "Further tables show who holds and who waits for each lock, the leader's remaining "
+                "send window for each peer, the connections with the most requests in flight, "
+                "watches and locks, and the slowest requests of the last minute, which raftbus "
+                "trace why slow can explain.",
             .options = {{.name = "every",
                          .value = "TIME",
                          .help = "interval between reports (default 2s)"},

@@ -21,31 +21,51 @@ constexpr std::string_view kNodesTitle = "Nodes (lag: entries, requests: per sec
 
 struct TopSection {
     std::string_view title;
-    const Records* table;
-    std::string_view remark = {};  // A sentence below the table.
+    Records table;
+    std::string remark = {};  // A sentence below the table.
 };
+
+// Most clients lack a user, a name or both, so such a table omits its empty columns. A long table
+// would hide the sections that follow it.
+TopSection client_section(std::string_view title, const Records& all, std::string remark = {}) {
+    constexpr std::size_t kRowsMax = 10;
+    const auto rows = std::span(all.rows).first(std::min(all.rows.size(), kRowsMax));
+    TopSection section{
+        title, {{}, std::vector<std::vector<Value>>(rows.size())}, std::move(remark)};
+    for (std::size_t column = 0; column < all.columns.size(); ++column) {
+        if (std::ranges::all_of(rows, [&](const auto& row) { return row[column].empty(); }))
+            continue;
+        section.table.columns.push_back(all.columns[column]);
+        for (std::size_t row = 0; row < rows.size(); ++row)
+            section.table.rows[row].push_back(rows[row][column]);
+    }
+    if (rows.size() < all.rows.size())
+        section.remark = fmt::format("raftbus top -o json lists all {} rows.", all.rows.size());
+    return section;
+}
 
 // Returns the sections that follow the nodes.
 std::vector<TopSection> top_sections(const TopReport& report, bool actors_first) {
     std::vector<TopSection> sections{
-        {"Busiest prefixes (requests, bytes: per second)", &report.busiest.prefixes},
-        {"Busiest clients (requests, bytes: per second)", &report.busiest.clients,
-         report.busiest.caveat},
-        {"Replication (lag: entries)", &report.peers},
-        {"Busiest connections (in_flight: requests)", &report.connections},
-        {"Slowest requests of the last minute", &report.slowest}};
-    sections.insert(sections.begin() + (actors_first ? 0 : 2),
-                    {"Actors (messages: per second, busy: %, queued: messages)", &report.actors});
+        {"Busiest prefixes (requests, bytes: per second)", report.busiest.prefixes},
+        client_section("Busiest clients (requests, bytes: per second, errors: %)",
+                       report.busiest.clients, report.busiest.caveat),
+        client_section("Locks", report.connections.locks),
+        {"Replication (lag: entries)", report.peers},
+        client_section("Busiest connections (in_flight: requests)", report.connections.counts),
+        {"Slowest requests of the last minute", report.slowest}};
+    sections.insert(sections.begin() + (actors_first ? 0 : 3),
+                    {"Actors (messages: per second, busy: %, queued: messages)", report.actors});
     sections.insert(sections.begin() + (actors_first ? 1 : 0),
-                    {"Machine (version: in force, supports: of the program)", &report.machine});
+                    {"Machine (version: in force, supports: of the program)", report.machine});
     return sections;
 }
 
 void print_top_section(const Output& output, const TopSection& section) {
-    if (!section.table->rows.empty())
+    if (!section.table.rows.empty())
         output.out << '\n'
                    << output.painted(section.title, Colour::bold) << '\n'
-                   << aligned(*section.table);
+                   << aligned(section.table);
     if (!section.remark.empty()) output.out << '\n' << section.remark << '\n';
 }
 
@@ -115,14 +135,14 @@ public:
 
     void add_section(const TopSection& section) {
         constexpr std::size_t kLeastRows = 4;  // A blank line, the title, the header and one row.
-        if (section.table->rows.empty()) return;
+        if (section.table.rows.empty()) return;
         if (room() < kLeastRows) {
             complete_ = false;
             return;
         }
         add({""}, 1);
         add_title(section.title);
-        add(table_lines(*section.table, size_.columns), room());
+        add(table_lines(section.table, size_.columns), room());
     }
 
     void add_remark(const Value& text) {
@@ -194,7 +214,8 @@ void print_top_report(const Output& output, const TopReport& report) {
                        {"nodes", report.nodes.as_maps()},
                        {"actors", report.actors.as_maps()},
                        {"peers", report.peers.as_maps()},
-                       {"clients", report.connections.as_maps()},
+                       {"clients", report.connections.counts.as_maps()},
+                       {"locks", report.connections.locks.as_maps()},
                        {"slowest", report.slowest.as_maps()},
                        {"busiest_prefixes", report.busiest.prefixes.as_maps()},
                        {"busiest_clients", report.busiest.clients.as_maps()}};
@@ -207,7 +228,7 @@ void print_top_report(const Output& output, const TopReport& report) {
             output.out << line << '\n';
     } else {
         output.out << observe::diagnosis_text(report.diagnosis);
-        print_top_section(output, {kNodesTitle, &report.nodes});
+        print_top_section(output, {kNodesTitle, report.nodes});
         for (const TopSection& section : top_sections(report, /*actors_first=*/false))
             print_top_section(output, section);
     }

@@ -11,6 +11,7 @@
 #include "base/program/output.hpp"
 #include "base/program/terminal/window_size.hpp"
 #include "observe/health/busiest.hpp"
+#include "observe/health/connections.hpp"
 
 namespace raftbus::cli {
 
@@ -19,7 +20,7 @@ struct TopReport {
     Records nodes;    // The second column is the role, which is "down" for a dead node.
     Records actors;
     Records peers;
-    Records connections;
+    observe::Connections connections;
     Records slowest;
     Records machine;  // One row for each node that runs a user's machine.
     observe::Busiest busiest;

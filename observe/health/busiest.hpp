@@ -12,8 +12,10 @@ namespace raftbus::observe {
 // The rows have rates per second, and are sorted by requests. A name that ends in `*` includes the
 // load of the rows that begin like it.
 struct Busiest {
-    Records prefixes;    // prefix, requests, bytes
-    Records clients;     // client, protocol, user, requests, bytes
+    Records prefixes;  // prefix, requests, bytes
+    // client, program, pid, protocol, user, requests, bytes, errors, operations. `errors` is a
+    // percentage of the requests, and includes failed conditions.
+    Records clients;
     std::string caveat;  // A sentence that names the nodes whose load is missing, or an empty text.
 };
 

@@ -63,6 +63,9 @@ public:
     // Uses the endpoints, key and context of `like`, which outlives it.
     explicit Looker(const blocking::Client& like) : like_(like) {}
 
+    // Later looks have no keys and no names of programs, for readers who may not trace.
+    void hide_keys() { question_.emplace_back("hide_keys", true); }
+
     // Adds a look. Each silent port costs up to `patience`. Throws Failure only when interrupted.
     const Looks& look(Duration patience = std::chrono::seconds(1));
     // Adds a look at members that the caller has just surveyed.
@@ -73,6 +76,7 @@ private:
     void ask_the_silent(Look& look, Duration patience);
 
     const blocking::Client& like_;
+    Value::Map question_{{"ask", "vitals"}};
     std::vector<blocking::NodeView> members_;
     std::map<std::uint64_t, blocking::NodeView>
         known_;  // each member as it last answered, or was described

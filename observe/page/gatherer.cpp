@@ -102,6 +102,7 @@ Gatherer::Gatherer(Feed& feed, Keys keys, std::vector<std::string> endpoints, au
       thread_([this](const std::stop_token& stop) {
           enter_thread("raftbus-page");
           Looker looker(client_);
+          if (keys_ == Keys::hidden) looker.hide_keys();
           while (!stop.stop_requested()) {
               try {
                   if (feed_.wait_for_a_reader(stop, kSampleEvery))

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: MPL-2.0
+// connections: what clients hold at the nodes right now: requests in flight, watches and locks.
+#pragma once
+
+#include <vector>
+
+#include "base/program/output.hpp"
+#include "observe/health/look.hpp"
+
+namespace raftbus::observe {
+
+struct Connections {
+    // node, client, program, pid, in_flight, watches, locks. The connection with the most requests
+    // in flight comes first, and then the one with the most watches and locks.
+    Records counts;
+    // lock, state, node, client, program, pid. The state is "holds" or "waits". Locks with waiters
+    // come first, and a lock's holder precedes its waiters.
+    Records locks;
+};
+
+// Reads the nodes' answers to the question `vitals`. A holder can move to another node, so the
+// result may list a former holder unless `nodes` are all members.
+Connections connections_of(const std::vector<const NodeLook*>& nodes);
+
+// Returns the rows of Connections::locks that are waiters, as maps. The result is empty, and not an
+// empty list, if a running node does not report its waiters.
+Value lock_waiters_of(const std::vector<const NodeLook*>& nodes);
+
+}  // namespace raftbus::observe
