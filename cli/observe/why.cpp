@@ -10,7 +10,7 @@
 #include "base/os/clock.hpp"
 #include "base/program/display.hpp"
 #include "base/program/terminal/flow.hpp"
-#include "base/suggest.hpp"
+#include "cli/observe/why_key.hpp"
 #include "messages/text.hpp"
 #include "observe/trace/brief.hpp"
 #include "observe/why/chain.hpp"
@@ -92,9 +92,10 @@ void trace_why(Session& session) {
     const std::vector<std::string> questions = {"leader", "term", "commit", "refused", "slow"};
     const std::string& question = words[1];
     if (!std::ranges::contains(questions, question)) {
-        refuse("trace why", question, "is not a question",
-               did_you_mean(question, questions,
-                            fmt::format("there are {}", fmt::join(questions, ", "))));
+        const observe::Chain chain = chain_of_key(session, questions);
+        print_chain(session.output, chain);
+        if (chain.cause != observe::Chain::kUnknown) return;
+        throw Failure(Exit::answered_no, "the root cause is unknown");
     }
     if (words.size() > 2 && question != "refused" && question != "slow")
         throw Failure(Exit::refused, fmt::format("trace why {} takes no request", question),
