@@ -55,10 +55,9 @@ struct Incident {
         // the disk
         slow_disk,  // Several syncs in a row were slow, and took `took` on average.
         // how clients use the node; each of these has a `request` with its `keys` and `sender`
-        flood,         // The sender has thousands of requests in flight, and this one was slow.
-        large_scans,   // The sender reads many megabytes with scans.
-        hot_key,       // Most writes to the key fail their condition.
-        lock_written,  // The key of a lock was written or deleted, at `revision`.
+        flood,        // The sender has thousands of requests in flight, and this one was slow.
+        large_scans,  // The sender reads many megabytes with scans.
+        hot_key,      // Most writes to the key fail their condition.
     };
 
     // Why a request was refused, where the error's code has several causes. Clients get it too.
@@ -98,17 +97,7 @@ struct Incident {
     std::vector<NodeId> voters = {};
     std::string keys = {};    // The keys of `request`, as displayed text.
     std::string sender = {};  // Its sender, likewise.
-    std::uint64_t revision = 0;
-    std::uint64_t ttl_ms = 0;  // The TTL that `request` has given its key; 0: none.
-
-    // True if the incident makes an earlier one obsolete.
-    bool supersedes(const Incident& earlier) const {
-        return kind == lock_written && earlier.kind == kind && earlier.keys == keys;
-    }
 };
-
-// A journal keeps this many incidents of each kind.
-inline constexpr std::size_t kIncidentsOfEachKindMax = 128;
 
 inline constexpr std::string_view kIncidentNames[] = {"leader-disconnected",
                                                       "leader-silent",
@@ -145,9 +134,8 @@ inline constexpr std::string_view kIncidentNames[] = {"leader-disconnected",
                                                       "slow-disk",
                                                       "flood",
                                                       "large-scans",
-                                                      "hot-key",
-                                                      "lock-written"};
-static_assert(std::size(kIncidentNames) == Incident::lock_written + 1);
+                                                      "hot-key"};
+static_assert(std::size(kIncidentNames) == Incident::hot_key + 1);
 
 inline constexpr std::string_view kIncidentReasonNames[] = {"",
                                                             "state-wrong",

@@ -73,6 +73,7 @@ Value locks_answer(LoadMeter& meter, Moment now) {
         const Duration age = std::max(now - entry.written, Duration());
         locks.push_back(with_sender({{"lock", Blob{key}},
                                      {"revision", entry.revision},
+                                     {"released", entry.released},
                                      {"held", !entry.released && age < entry.ttl},
                                      {"ttl_ms", entry.ttl / milliseconds(1)},
                                      {"ago_ms", age / milliseconds(1)}},
@@ -97,6 +98,8 @@ Value::Map client_report(LoadMeter& meter, const GatewayReport& gateway, bool wi
                       {"load", load_answer(meter.report(now), with_keys)}};
     if (!with_keys) return fields;
     fields.emplace_back("locks", locks_answer(meter, now));
+    fields.emplace_back("locks_complete_ms",
+                        (now - meter.locks_complete_since()) / std::chrono::milliseconds(1));
     fields.emplace_back("waiters", waiters_answer(meter, gateway));
     return fields;
 }

@@ -88,8 +88,6 @@ Value journal_answer(const Journal& journal, bool with_keys) {
                                      {"voters", voters},
                                      {"keys", with_keys ? incident.keys : ""},
                                      {"sender", incident.sender},
-                                     {"revision", incident.revision},
-                                     {"ttl_ms", incident.ttl_ms},
                                      {"text", text}});
     }
     return list;

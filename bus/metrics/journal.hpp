@@ -17,6 +17,8 @@ namespace raftbus {
 
 class Journal {
 public:
+    static constexpr std::size_t kOfEachKindMax = 128;
+
     struct Entry {
         Moment when;
         Incident incident;
@@ -26,8 +28,7 @@ public:
     void add(Moment when, const Incident& incident, std::string_view text) {
         const std::scoped_lock lock(mutex_);
         std::deque<Entry>& entries = by_kind_[incident.kind];
-        std::erase_if(entries, [&](const Entry& old) { return incident.supersedes(old.incident); });
-        if (entries.size() == kIncidentsOfEachKindMax) entries.pop_front();
+        if (entries.size() == kOfEachKindMax) entries.pop_front();
         entries.push_back({when, incident, std::string(text)});
     }
     // Kind by kind, the oldest first.

@@ -125,6 +125,11 @@ LockHolders::Entries LoadMeter::locks(Moment now) {
     return locks_.recent(now);
 }
 
+Moment LoadMeter::locks_complete_since() {
+    const std::scoped_lock lock(mutex_);
+    return locks_.complete_since();
+}
+
 void LoadMeter::advance_to(Moment now) {
     const auto periods = (now - began_) / kPeriod;
     if (periods <= 0) return;

@@ -76,6 +76,7 @@ public:
 
     void add(const LockWrite& write, Moment now);
     LockHolders::Entries locks(Moment now);
+    Moment locks_complete_since();
 
 private:
     void advance_to(Moment now);

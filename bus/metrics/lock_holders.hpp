@@ -36,7 +36,10 @@ public:
         constexpr std::uint64_t kTtlMsMax = std::uint64_t{1} << 40;  // A Moment can hold that.
         auto found = entries_.find(write.key);
         if (found == entries_.end()) {
-            if (!make_room(now)) return;
+            if (!make_room(now)) {
+                complete_since_ = now;
+                return;
+            }
             found = entries_.emplace(write.key, Entry()).first;
         }
         CHECK(entries_.size() <= kLocksMax);
@@ -52,26 +55,35 @@ public:
     }
 
     const Entries& recent(Moment now) {
-        std::erase_if(entries_, [&](const auto& lock) {
-            return now >= lock.second.written + lock.second.ttl + kKeptAfterTtl;
-        });
+        forget_if(
+            [&](const Entry& lock) { return now >= lock.written + lock.ttl + kKeptAfterTtl; });
         return entries_;
     }
+    // The table has the last write to each lock that was written after this time.
+    Moment complete_since() const { return complete_since_; }
 
 private:
+    void forget_if(const auto& is_obsolete) {
+        std::erase_if(entries_, [&](const auto& lock) {
+            if (!is_obsolete(lock.second)) return false;
+            complete_since_ = std::max(complete_since_, lock.second.written);
+            return true;
+        });
+    }
+
     // Searches at most once a second, because a busy node may have thousands of locks.
     bool make_room(Moment now) {
         if (entries_.size() == kLocksMax && now >= next_search_) {
             next_search_ = now + std::chrono::seconds(1);
-            std::erase_if(entries_, [&](const auto& lock) {
-                return lock.second.released || now >= lock.second.written + lock.second.ttl;
-            });
+            forget_if(
+                [&](const Entry& lock) { return lock.released || now >= lock.written + lock.ttl; });
         }
         return entries_.size() < kLocksMax;
     }
 
     Entries entries_;
     Moment next_search_;
+    Moment complete_since_;
 };
 
 }  // namespace raftbus

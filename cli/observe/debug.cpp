@@ -31,10 +31,11 @@ public:
         std::filesystem::create_directory(top_);
         add_recorders();  // first, since they are being overwritten
         observe::Looker looker(client_);
+        looker.hide_keys();
         looker.look(client_.timeout());
         std::this_thread::sleep_for(std::chrono::milliseconds(1'500));  // some faults have to last
         looker.look(client_.timeout());
-        const observe::Looks& looks = looker.recall(observe::Keys::hidden, client_.timeout());
+        const observe::Looks& looks = looker.recall(client_.timeout());
         Value::List nodes;
         for (const observe::NodeLook& node : looks.back().nodes) nodes.push_back(add_node(node));
         summary = Value::Map{

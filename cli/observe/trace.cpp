@@ -340,7 +340,7 @@ constexpr std::string_view kOnlyNodes =
 
 constexpr Subcommand kTraceActions[] = {
     {.name = "why",
-     .synopsis = "[QUESTION [REQUEST]]",
+     .synopsis = "[QUESTION|KEY [REQUEST]]",
      .summary = "list what is wrong, with causes and next steps",
      .details =
          "Lists current and then recent problems, the worst first. A question prints one chain of "
@@ -348,7 +348,8 @@ constexpr Subcommand kTraceActions[] = {
          "  leader, term        the last election, or why there is no leader\n"
          "  commit              which voters delay the writes\n"
          "  refused [REQUEST]   the last error that a client has received\n"
-         "  slow [REQUEST]      the last request that took 50 ms or more",
+         "  slow [REQUEST]      the last request that took 50 ms or more\n"
+         "  [key] KEY           who last changed the key, or why it has expired",
      .without = kOnlyNodes,
      .examples = {{{"raftbus trace why", "start here when something is wrong"},
                    {"raftbus trace why leader", "explain the last election"}}},

@@ -88,8 +88,8 @@ void list_findings(const Session& session) {
     observe::Looker looker(*session.client);
     const observe::Look& look = first_look(session, looker);
     const NodeId node = node_asked_about(session, look);
-    observe::Diagnosis diagnosis = observe::final_diagnosis(
-        *session.client, looker.recall(observe::Keys::shown, patience_of_why(session)));
+    observe::Diagnosis diagnosis =
+        observe::final_diagnosis(*session.client, looker.recall(patience_of_why(session)));
     for (std::vector<observe::Finding>* findings : {&diagnosis.findings, &diagnosis.recent})
         std::erase_if(*findings, [&](const observe::Finding& finding) {
             return node && finding.node != 0 && finding.node != node.value;

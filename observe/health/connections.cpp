@@ -98,6 +98,13 @@ Connections connections_of(const std::vector<const NodeLook*>& nodes) {
     return {count_table(nodes, locks), lock_table(locks)};
 }
 
+std::vector<const Value*> last_lock_writes(const std::vector<const NodeLook*>& nodes) {
+    std::vector<const Value*> writes;
+    for (const auto& [lock, users] : users_by_lock(nodes))
+        if (users.last_writer) writes.push_back(users.last_writer->entry);
+    return writes;
+}
+
 Value lock_waiters_of(const std::vector<const NodeLook*>& nodes) {
     const auto withholds = [](const NodeLook* node) {
         return node->status && node->vitals.value["waiters"].empty();

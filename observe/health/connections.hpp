@@ -22,6 +22,9 @@ struct Connections {
 // result may list a former holder unless `nodes` are all members.
 Connections connections_of(const std::vector<const NodeLook*>& nodes);
 
+// Returns the entry of the last write to each lock, from the nodes' answers to `vitals`.
+std::vector<const Value*> last_lock_writes(const std::vector<const NodeLook*>& nodes);
+
 // Returns the rows of Connections::locks that are waiters, as maps. The result is empty, and not an
 // empty list, if a running node does not report its waiters.
 Value lock_waiters_of(const std::vector<const NodeLook*>& nodes);

@@ -2,6 +2,7 @@
 #include "observe/health/diagnosis.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <ranges>
 #include <utility>
@@ -14,6 +15,7 @@
 #include "messages/peers/member_advice.hpp"
 #include "messages/protocol/field.hpp"
 #include "messages/raft/versions.hpp"
+#include "messages/trace.hpp"
 #include "observe/health/busiest.hpp"
 #include "observe/health/mismatch.hpp"
 #include "observe/why/journal_findings.hpp"
@@ -620,12 +622,13 @@ std::string busiest_client_text(const Look& look) {
     for (const Value& row : busiest_of(nodes).clients.as_maps()) {
         if (row["client"].text().ends_with('*')) continue;  // The row is the sum of a host.
         if (row["requests"].number() < kRateMin) break;
-        std::string client;
-        for (const std::string_view part : {"name", "user", "client"})
-            if (!row[part].text().empty()) client += fmt::format(" {}", row[part].text());
-        return fmt::format("The busiest client is{}, with {} requests and {} per second.",
-                           client.empty() ? " unknown" : client, grouped(row["requests"].number()),
-                           bytes_text(row["bytes"].number()));
+        const RequestSender sender{.protocol = std::string(row["protocol"].text()),
+                                   .address = std::string(row["client"].text()),
+                                   .user = std::string(row["user"].text()),
+                                   .program = std::string(row["program"].text()),
+                                   .pid = row["pid"].number()};
+        return fmt::format("The busiest client sends {} requests per second {}.",
+                           grouped(row["requests"].number()), fmt::join(words_of(sender), " "));
     }
     return {};
 }

@@ -35,8 +35,6 @@ std::optional<Clue> clue_from(NodeId node, const Value& entry, Moment came) {
         clue.reason = Incident::Reason(reason - kIncidentReasonNames);
     clue.keys = with_readable_utf8(with_control_escapes(entry[Field::keys].text()));
     clue.sender = with_control_escapes(entry["sender"].text());
-    clue.revision = entry[Field::revision].number();
-    clue.ttl_ms = entry[Field::ttl_ms].number();
     for (const Value& voter : entry["voters"].list())
         clue.voters.emplace_back(NodeId::rep(voter.number()));
     return clue;

@@ -33,7 +33,7 @@ struct Journals {
     std::set<NodeId> witnesses;  // those whose journals are here
     std::vector<Clue> clues;     // the oldest first
     Moment read_at;              // when the last of the journals came; 0 if none was asked for
-    bool hides_keys = false;     // Findings must contain no key, and no message that can quote one.
+    bool hides_keys = false;  // Findings must contain no key, no sender, and no client's message.
 
     // Adds a node's answer to `journal`, which came at that moment.
     void add(NodeId node, const Value& journal, Moment came);

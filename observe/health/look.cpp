@@ -110,7 +110,7 @@ const Looks& Looker::look_at(std::vector<blocking::NodeView> members, Duration p
     return complete({.at = steady_now().time_since_epoch()}, patience);
 }
 
-const Looks& Looker::recall(Keys keys, Duration patience) {
+const Looks& Looker::recall(Duration patience) {
     // Journals are large, so a view that polls quickly does not read them for every look.
     constexpr Duration kFresh = std::chrono::milliseconds(1'500);
     CHECK(!looks_.empty());
@@ -118,7 +118,7 @@ const Looks& Looker::recall(Keys keys, Duration patience) {
     std::vector<blocking::NodeView> traced;
     for (const NodeLook& node : looks_.back().nodes)
         if (!node.figures.empty()) traced.push_back(static_cast<const blocking::NodeView&>(node));
-    looks_.journals = {.read_at = steady_now(), .hides_keys = keys == Keys::hidden};
+    looks_.journals = {.read_at = steady_now(), .hides_keys = looks_.journals.hides_keys};
     if (traced.empty()) return looks_;
     try {
         for (const auto& [node, answer] : ask_nodes(like_, traced, {{"ask", "journal"}}, patience))

@@ -61,16 +61,16 @@ struct Looks : std::deque<Look> {
     const Look* before(Duration least) const;
 };
 
-// Whether the readers of a report may see the keys of requests.
-enum class Keys : std::uint8_t { hidden, shown };
-
 class Looker {
 public:
     // Uses the endpoints, key and context of `like`, which outlives it.
     explicit Looker(const blocking::Client& like) : like_(like) {}
 
     // Later looks have no keys and no names of programs, for readers who may not trace.
-    void hide_keys() { question_.emplace_back("hide_keys", true); }
+    void hide_keys() {
+        question_.emplace_back("hide_keys", true);
+        looks_.journals.hides_keys = true;
+    }
 
     // Adds a look. Each silent port costs up to `patience`. Throws Failure only when interrupted.
     const Looks& look(Duration patience = std::chrono::seconds(1));
@@ -78,7 +78,7 @@ public:
     const Looks& look_at(std::vector<blocking::NodeView> members, Duration patience);
     // Reads the journals of the nodes that have answered the last look, unless the journals are
     // still fresh. Throws Failure only when interrupted.
-    const Looks& recall(Keys keys = Keys::shown, Duration patience = std::chrono::seconds(1));
+    const Looks& recall(Duration patience = std::chrono::seconds(1));
 
 private:
     const Looks& complete(Look look, Duration patience);

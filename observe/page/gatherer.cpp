@@ -129,7 +129,7 @@ void Gatherer::gather(Looker& looker, const std::stop_token& stop) {
         const Moment next = steady_now() + kFrameEvery;
         const WallTime at = wall_now();
         looker.look();
-        const Looks& looks = looker.recall(keys_);
+        const Looks& looks = looker.recall();
         Happenings happenings;
         for (Tap& tap : taps) tap.drain(looks.back(), happenings);
         std::erase_if(happenings.events, [&](const TraceEvent& event) {

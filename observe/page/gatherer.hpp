@@ -16,6 +16,9 @@ public:
     // Returns the maximum number of open files. Each member takes a client and three subscriptions.
     static constexpr std::uint64_t files_max(std::uint64_t members) { return 48 + 12 * members; }
 
+    // Whether the feed's readers may see the keys of requests.
+    enum class Keys : std::uint8_t { hidden, shown };
+
     Gatherer(Feed& feed, Keys keys, std::vector<std::string> endpoints, auth::ClientKey key = {},
              blocking::SharedContext context = blocking::started_context());
 

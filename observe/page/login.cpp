@@ -53,7 +53,7 @@ public:
           name_(client_.ask(client::Status{})[Field::user].text()),
           calls_(client_, true, nullptr),
           feed_(&of_node),
-          gatherer_(feed_, Keys::shown, {endpoint}, key, context),
+          gatherer_(feed_, Gatherer::Keys::shown, {endpoint}, key, context),
           site_(feed_, {.mode = "login",
                         .writes = true,
                         .call =

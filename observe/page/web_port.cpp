@@ -58,7 +58,8 @@ public:
         } else {
             site_.emplace(feed_, Offer{.mode = server_key.empty() ? "node" : "locked"});
         }
-        if (server_key.empty()) gatherer_.emplace(feed_, Keys::hidden, std::vector{client});
+        if (server_key.empty())
+            gatherer_.emplace(feed_, Gatherer::Keys::hidden, std::vector{client});
         serve(std::bind_front(&WebPort::answer, this, std::cref(observed)),
               {.remote = is_remote()});
     }

@@ -2,6 +2,7 @@
 #include "observe/why/journal_findings.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <map>
@@ -12,6 +13,9 @@
 #include "messages/protocol/errors.hpp"
 #include "messages/protocol/op_kinds.hpp"
 #include "messages/text.hpp"
+#include "messages/trace.hpp"
+#include "node/trace_file.hpp"
+#include "observe/health/connections.hpp"
 #include "observe/why/chain.hpp"
 
 namespace raftbus::observe {
@@ -127,8 +131,8 @@ private:
         return evidence_.hides_keys || clue.keys.empty() ? "" : std::string(prefix) + clue.keys;
     }
 
-    static std::string sender_of(const Clue& clue) {
-        return clue.sender.empty() ? "from an unknown client" : clue.sender;
+    std::string sender_of(const Clue& clue) const {
+        return evidence_.hides_keys || clue.sender.empty() ? "from a client" : clue.sender;
     }
 
     // ---- nodes
@@ -241,66 +245,42 @@ private:
         }
     }
 
-    // Returns the time from which the journals have the last write to every lock. A holder can
-    // renew or release its lock at any node, so each member must have run and remembered.
-    Moment locks_known_since() const {
-        Moment since = Moment::min();
+    // A holder can renew or release its lock at any node, so a write counts only if every member
+    // remembers all writes to locks since then.
+    void locks() {
+        std::vector<const NodeLook*> nodes;
+        std::uint64_t remembered_ms = UINT64_MAX;
         for (const NodeLook& node : evidence_.now.nodes) {
-            const Clue* start = evidence_.last(id_of(node), {Incident::started});
-            // A node of an older release does not note locks.
-            if (!start || node[Field::version] != evidence_.now.nodes.front()[Field::version])
-                return Moment::max();
-            const auto is_write = [&](const Clue& clue) {
-                return clue.node == start->node && clue.kind == Incident::lock_written;
-            };
-            const bool is_full = std::cmp_greater_equal(
-                std::ranges::count_if(evidence_.clues, is_write), kIncidentsOfEachKindMax);
-            since = std::max(
-                since, is_full ? std::ranges::find_if(evidence_.clues, is_write)->at : start->at);
+            nodes.push_back(&node);
+            remembered_ms = std::min({remembered_ms, node[Field::uptime_ms].number(),
+                                      node.vitals.value["locks_complete_ms"].number()});
         }
-        return since;
-    }
-
-    // Returns the last write to each lock, in the order of the locks' names.
-    std::vector<const Clue*> last_writes_to_locks() const {
-        std::map<std::string_view, const Clue*> writes;
-        for (const Clue& clue : evidence_.clues) {
-            if (clue.kind != Incident::lock_written) continue;
-            if (clue.keys.empty()) return {};  // The node hides keys, so any lock may be meant.
-            const Clue*& last = writes[clue.keys];
-            if (!last || last->revision <= clue.revision) last = &clue;
-        }
-        return std::ranges::to<std::vector>(std::views::values(writes));
+        const std::size_t findings_end = findings_.size() + kSeriesMax;
+        for (const Value* write : last_lock_writes(nodes))
+            if (!(*write)["released"].is_true() && (*write)["ago_ms"].number() < remembered_ms &&
+                findings_.size() < findings_end)
+                add_if_overdue(*write);
     }
 
     // A holder renews its lock after a third of the TTL (docs/clients/coordination.md).
-    void locks() {
-        const Moment known_since = locks_known_since();
-        const std::size_t findings_end = findings_.size() + kSeriesMax;
-        for (const Clue* write : last_writes_to_locks()) {
-            if (write->ttl_ms == 0 || write->at < known_since) continue;
-            const Duration ttl = std::chrono::milliseconds(std::min(write->ttl_ms, kIndexEnd >> 4));
-            const Duration age = now_ - write->at;
-            if (age < std::min(ttl, ttl / 3 + std::max(ttl / 20, kLongDelay))) continue;
-            if (age > ttl + kRecent || findings_.size() == findings_end) continue;
-            const std::string lock = evidence_.hides_keys ? "a lock" : write->keys;
-            Finding finding{.kind = "stale-lock",
-                            .advice = "Find out why that client hangs or has ended."};
-            if (age < ttl) {
-                finding.text = fmt::format(
-                    "the holder of {} has not renewed it for {}, so it expires in {}. The last "
-                    "write came {}.",
-                    lock, lasting_text(age), lasting_text(ttl - age), sender_of(*write));
-                finding.advice += " `raftbus scan lock/` shows the holders' processes.";
-            } else {
-                finding.text = fmt::format(
-                    "the holder of {} did not renew or release it, so it expired. The last write "
-                    "came {}.",
-                    lock, sender_of(*write));
-                finding.ago = age - ttl;
-            }
-            findings_.push_back(std::move(finding));
-        }
+    void add_if_overdue(const Value& write) {
+        const auto time_of = [&](std::string_view field) -> Duration {
+            return std::chrono::milliseconds(std::min(write[field].number(), kIndexEnd >> 4));
+        };
+        const Duration ttl = time_of("ttl_ms"), age = time_of("ago_ms");
+        if (age < std::min(ttl, ttl / 3 + std::max(ttl / 20, kLongDelay))) return;
+        const bool has_expired = age >= ttl;
+        const std::string fate = has_expired
+                                     ? "did not renew it, so it expired"
+                                     : fmt::format("has not renewed it for {}, so it expires in {}",
+                                                   lasting_text(age), lasting_text(ttl - age));
+        findings_.push_back(
+            {.kind = "stale-lock",
+             .text = fmt::format("the holder of {} {}. The last write came {}.",
+                                 escaped(write["lock"].text()), fate,
+                                 fmt::join(words_of(node::sender_in(write)), " ")),
+             .advice = "Find out why that client hangs or has ended. `raftbus top` lists waiters.",
+             .ago = has_expired ? std::optional(age - ttl) : std::nullopt});
     }
 
     void hot_keys() {

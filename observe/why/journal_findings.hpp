@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// journal_findings: the findings that follow from the nodes' journals. Pure.
+// journal_findings: the findings that follow from the nodes' journals and locks. Pure.
 //
 // Owns: which incidents are worth a finding, and their order. Must not know: where they are shown.
 #pragma once

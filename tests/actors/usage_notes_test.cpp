@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// Hot keys, large scans, locks and the ends of watches reach the journal; ordinary use does not.
+// Hot keys, large scans, floods and the ends of watches reach the journal; ordinary use does not.
 #include <gtest/gtest.h>
 
 #include "actors/gateway/requests/replies.hpp"
@@ -66,19 +66,6 @@ TEST_F(Usage, OnlyTheLargeScansOfOneClientAddUp) {
     for (int i = 0; i < 20; ++i) scan("large", 1 << 20);
     ASSERT_EQ(context.noted.size(), 1U);
     EXPECT_EQ(context.noted[0].keys, "big/*");
-}
-
-TEST_F(Usage, EachWriteToALockIsNotedWithItsTtl) {
-    write("locker", true);
-    write("lock/a", false);
-    replies.give(begin(client::Set{.key = "lock/a", .value = "", .ttl_ms = 9'000}),
-                 client::WriteReply{7, std::nullopt});
-    replies.give(begin(client::Delete{.key = "lock/a"}), client::WriteReply{8, true});
-    ASSERT_EQ(context.noted.size(), 2U);
-    const Incident &taken = context.noted[0], &released = context.noted[1];
-    EXPECT_EQ(std::tuple(taken.revision, taken.ttl_ms), std::tuple(7U, 9'000U));
-    EXPECT_EQ(std::tuple(released.revision, released.ttl_ms), std::tuple(8U, 0U));
-    EXPECT_TRUE(released.supersedes(taken));
 }
 
 TEST_F(Usage, ASlowRequestIsPartOfAFloodOnlyIfItsOwnClientHasThousandsInFlight) {

@@ -20,9 +20,12 @@ protected:
     JournalFindings() {
         Look look{.at = kNow.time_since_epoch()};
         for (std::uint32_t node = 1; node <= 3; ++node) {
-            const Value status =
-                Value::Map{{"role", node == 1 ? "leader" : "follower"}, {"leader", 1}, {"term", 1}};
+            const Value status = Value::Map{{"role", node == 1 ? "leader" : "follower"},
+                                            {"leader", 1},
+                                            {"term", 1},
+                                            {"uptime_ms", 3'601'000}};
             look.nodes.push_back({{.node = node, .kind = "voter", .status = status}});
+            look.nodes.back().vitals.value = Value::Map{{"locks_complete_ms", 60'000}};
             looks.journals.witnesses.insert(NodeId(node));
             note(3601s, node, {Incident::started});
             note(3600s, node,
@@ -38,10 +41,13 @@ protected:
         clues.push_back({std::move(incident), NodeId(node), kNow - ago, std::move(text)});
         std::ranges::stable_sort(clues, {}, &Clue::at);
     }
-    void write_lock(Duration ago, std::uint32_t node, std::uint64_t revision, std::uint64_t ttl_ms,
-                    const std::string& key = "lock/a") {
-        note(ago, node,
-             {.kind = Incident::lock_written, .keys = key, .revision = revision, .ttl_ms = ttl_ms});
+    // Sets a node's table of locks, which has one entry. A TTL of 0 stands for a release.
+    void write_lock(int node, int ago_ms, int revision, int ttl_ms, int complete_ms = 60'000) {
+        const Value::Map write{{"lock", "lock/a"},        {"revision", revision},
+                               {"released", ttl_ms == 0}, {"ttl_ms", ttl_ms},
+                               {"ago_ms", ago_ms},        {"client", "app:1"}};
+        looks.back().nodes.at(node - 1).vitals.value =
+            Value::Map{{"locks", Value::List{write}}, {"locks_complete_ms", complete_ms}};
     }
 
     // Returns the kinds that persist, a bar, and the recent kinds.
@@ -120,43 +126,39 @@ TEST_F(JournalFindings, ClientsAreNamedAndTheGravestProblemComesFirst) {
     EXPECT_TEXT("from app:1: BAD_REQUEST: no value.");
 }
 
-TEST_F(JournalFindings, HiddenKeysAppearInNoFinding) {
+TEST_F(JournalFindings, HiddenKeysAndSendersAppearInNoFinding) {
     for (const Incident::Kind kind : {Incident::refused, Incident::hot_key, Incident::large_scans,
                                       Incident::flood, Incident::slow_request})
         note(1s, 1, {.kind = kind, .took = 2s, .code = "SET", .keys = "secret"},
              kind == Incident::refused ? "secret" : "");
-    write_lock(8s, 1, 5, 10'000, "lock/secret");
     looks.journals.hides_keys = true;
-    EXPECT_EQ(kinds(), "stale-lock | flood large-scan hot-key slow-request refused");
-    EXPECT_FALSE(text().contains("secret")) << text();
+    EXPECT_EQ(kinds(), "| flood large-scan hot-key slow-request refused");
+    EXPECT_FALSE(text().contains("secret") || text().contains("app:1")) << text();
 }
 
 TEST_F(JournalFindings, ALockIsStaleOnceItsRenewalIsOverdue) {
-    write_lock(4s, 1, 5, 10'000);
+    write_lock(1, 4'000, 5, 10'000);
     EXPECT_EQ(kinds(), "|");
-    looks.journals.read_at += 2s;
+    write_lock(1, 6'000, 5, 10'000);
     EXPECT_TEXT("holder of lock/a has not renewed it for 6 s, so it expires in 4 s");
-    looks.journals.read_at += 5s;
+    EXPECT_TEXT("The last write came from app:1.");
+    write_lock(1, 11'000, 5, 10'000);
     EXPECT_EQ(kinds(), "| stale-lock");
 }
 
 TEST_F(JournalFindings, ALockMayBeRenewedOrReleasedAtAnotherNode) {
-    write_lock(8s, 1, 5, 10'000);
-    write_lock(1s, 2, 6, 10'000);
-    // The times of two journals can disagree with the order of the log.
-    write_lock(8000ms, 1, 7, 10'000, "lock/b");
-    write_lock(8010ms, 3, 8, 0, "lock/b");
+    write_lock(1, 8'000, 5, 10'000);
+    write_lock(2, 1'000, 6, 10'000);
+    EXPECT_EQ(kinds(), "|");
+    write_lock(2, 7'000, 6, 0);
     EXPECT_EQ(kinds(), "|");
 }
 
 TEST_F(JournalFindings, ALockIsNotJudgedIfANodeMayHaveForgottenItsRelease) {
-    write_lock(8s, 1, 5, 10'000);
-    const Looks before = looks;
-    note(3s, 2, {Incident::started});
+    write_lock(1, 8'000, 5, 10'000);
+    write_lock(2, 9'000, 4, 0, /*complete_ms=*/7'000);
     EXPECT_EQ(kinds(), "|");
-    looks = before;
-    for (std::size_t i = 0; i < kIncidentsOfEachKindMax; ++i)
-        write_lock(2s, 2, 9 + i, 0, "lock/" + std::to_string(i));
+    looks.back().nodes[1].vitals.value = {};  // An older release reports no locks.
     EXPECT_EQ(kinds(), "|");
 }
 

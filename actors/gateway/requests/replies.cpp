@@ -83,13 +83,10 @@ void Replies::report_end_of_watch(const InFlightRequest& watch, const KeySummary
         marks_.ended(watch, keys, {0, std::string(to_string(failure.code)), failure.message}, 0);
 }
 
-std::string_view Replies::last_reply() const {
-    const Frame& last = frames_.back();
-    return last.whole.empty() ? std::string_view(bytes_).substr(last.begin) : last.whole.view();
-}
-
 void Replies::mark_last_reply(const InFlightRequest& request, const KeySummary& keys) {
-    const std::string_view reply = last_reply();
+    const Frame& last = frames_.back();
+    const std::string_view reply =
+        last.whole.empty() ? std::string_view(bytes_).substr(last.begin) : last.whole.view();
     marks_.ended(request, keys, client::summarize_reply(reply), reply.size());
 }
 

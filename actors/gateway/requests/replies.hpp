@@ -170,7 +170,6 @@ private:
     };
     static constexpr std::size_t kLong = 16 << 10;  // bytes of a reply that gets its own memory
 
-    std::string_view last_reply() const;
     void mark_last_reply(const InFlightRequest& request, const KeySummary& keys);
     // For the journal: a few a second, and each one whose client has asked for its name.
     void note_failure(const client::Failure& failure, const InFlightRequest& request,
@@ -195,8 +194,8 @@ private:
                              std::is_same_v<Reply, client::TxnReply>) {
             if (counts_as_failure(reply))
                 usage_.add_failed_condition(request, keys);
-            else if (usage_.wants_write(keys))
-                usage_.add_write(request, keys, last_reply());
+            else
+                usage_.add_successful_write(keys);
         } else if constexpr (std::is_same_v<Reply, client::ScanReply> ||
                              std::is_same_v<Reply, client::PackedScanReply>) {
             usage_.add_scan(request, keys, size);

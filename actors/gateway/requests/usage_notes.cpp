@@ -1,18 +1,9 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "actors/gateway/requests/usage_notes.hpp"
 
-#include "base/check.hpp"
 #include "base/reminder.hpp"
 
 namespace raftbus {
-
-Incident UsageNotes::incident_of_first_key(Incident::Kind kind, const InFlightRequest& request,
-                                           const KeySummary& keys) const {
-    CHECK(keys.first().has_value());
-    Incident incident = marks_.incident_of(kind, request, keys);
-    incident.keys = client::to_text(keys.uses().front());
-    return incident;
-}
 
 void UsageNotes::add_failed_condition(const InFlightRequest& request, const KeySummary& keys) {
     const std::string_view key = keys.first().value_or(std::string_view());
@@ -22,23 +13,18 @@ void UsageNotes::add_failed_condition(const InFlightRequest& request, const KeyS
     ++key_.failed;
     // Two clients that take turns fail half of their writes, so a hot key needs more than 60 %.
     if (key_.failed != kHotKeyFailures || 2 * key_.failed <= 3 * key_.succeeded) return;
-    context_.note(incident_of_first_key(Incident::hot_key, request, keys),
-                  std::to_string(key_.failed) + " of " +
-                      std::to_string(key_.failed + key_.succeeded) +
-                      " writes failed their condition");
+    Incident incident = marks_.incident_of(Incident::hot_key, request, keys);
+    incident.keys = client::to_text(keys.uses().front());
+    context_.note(incident, std::to_string(key_.failed) + " of " +
+                                std::to_string(key_.failed + key_.succeeded) +
+                                " writes failed their condition");
 }
 
-void UsageNotes::add_write(const InFlightRequest& request, const KeySummary& keys,
-                           std::string_view reply) {
+void UsageNotes::count_success(const KeySummary& keys) {
     if (context_.now() >= key_.until)
         key_.name.clear();
     else if (keys.first() == key_.name)
         ++key_.succeeded;
-    if (!is_lock(keys)) return;
-    Incident incident = incident_of_first_key(Incident::lock_written, request, keys);
-    incident.revision = client::summarize_reply(reply).revision;
-    if (request.op == client::kOp<client::Set>) incident.ttl_ms = keys.ttl_ms();
-    context_.note(incident, {});
 }
 
 void UsageNotes::add_scan(const InFlightRequest& request, const KeySummary& keys,

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 // usage_notes: notes in the journal what `raftbus trace why` must know about successful requests
-// and failed conditions: hot keys, large scans, and the writes to locks.
+// and failed conditions: hot keys and large scans.
 #pragma once
 
 #include <string>
@@ -23,10 +23,9 @@ public:
     UsageNotes(Context& context, const RequestMarks& marks) : context_(context), marks_(marks) {}
 
     void add_failed_condition(const InFlightRequest& request, const KeySummary& keys);
-    // False if add_write() would ignore the write. Every write pays for this check.
-    bool wants_write(const KeySummary& keys) const { return !key_.name.empty() || is_lock(keys); }
-    // Takes a write that has succeeded, with its encoded reply.
-    void add_write(const InFlightRequest& request, const KeySummary& keys, std::string_view reply);
+    void add_successful_write(const KeySummary& keys) {
+        if (!key_.name.empty()) count_success(keys);
+    }
     void add_scan(const InFlightRequest& request, const KeySummary& keys, std::size_t reply_bytes);
 
 private:
@@ -41,11 +40,7 @@ private:
         std::uint64_t bytes = 0;
     };
 
-    static bool is_lock(const KeySummary& keys) {
-        return keys.first().value_or(std::string_view()).starts_with("lock/");
-    }
-    Incident incident_of_first_key(Incident::Kind kind, const InFlightRequest& request,
-                                   const KeySummary& keys) const;
+    void count_success(const KeySummary& keys);
 
     Context& context_;
     const RequestMarks& marks_;

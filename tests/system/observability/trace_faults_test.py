@@ -28,7 +28,7 @@ from harness.timing import about_timing
 from observability.diagnosis_test import ask_node
 from web_ui.overview import start_overview
 
-ADDRESS = r"from .*127\.0\.0\.1:\d+"
+ADDRESS = r"from 127\.0\.0\.1:\d+"
 # A row has the fault, the kind of its finding, and the cause. n1 leads whenever a fault is staged. All faults share one
 # cluster, so the mild ones come first: a screen that is full of recent problems keeps the gravest.
 FAULTS = (
@@ -253,7 +253,7 @@ class Faults(unittest.TestCase):
         self.assertEqual(bench.returncode, 0)
         for screen in *screens, self.screen("why"):
             self.assertRegex(screen, r"^The cluster is healthy: [^.]*\. No node has noted a problem")
-        self.assertRegex(" ".join(screens), r"The busiest client is .*127\.0\.0\.1:\d+")
+        self.assertRegex(" ".join(screens), rf"The busiest client sends [\d,]+ requests per second {ADDRESS}")
 
     def serve_page(self) -> str:
         server = self.enterContext(subprocess.Popen([PROGRAM, "page", "--http", f"127.0.0.1:{free_ports(1)}"],
