@@ -27,17 +27,17 @@ void hide_keys(std::string& text, MarkFacts& facts) {
     if (!text.starts_with(kReplyMark)) text = text.substr(0, text.find(' '));
     facts.subject = facts.subject.substr(0, facts.subject.find(' '));
     facts.keys.clear();
-    facts.sender.program.clear();
-    facts.sender.pid = 0;
+    facts.sender = without_name(facts.sender);
     // The messages of these two errors never quote a request.
     if (facts.error != to_string(client::ErrorCode::no_leader) &&
         facts.error != to_string(client::ErrorCode::timeout))
         facts.explanation.clear();
 }
 
-std::string program_text(const RequestSender& sender) {
-    if (sender.pid == 0) return sender.program;
-    return sender.program + "[" + std::to_string(sender.pid) + "]";
+RequestSender without_name(RequestSender sender) {
+    sender.program.clear();
+    sender.pid = 0;
+    return sender;
 }
 
 std::vector<std::string> words_of(const RequestSender& sender) {
@@ -46,7 +46,9 @@ std::vector<std::string> words_of(const RequestSender& sender) {
     if (!sender.address.empty()) words.push_back("from " + sender.address);
     if (!sender.user.empty()) words.push_back("user=" + sender.user);
     if (sender.protocol == "etcd") words.emplace_back("via etcd");
-    if (!sender.program.empty()) words.push_back("by " + program_text(sender));
+    if (sender.program.empty()) return words;
+    words.push_back("by " + sender.program);
+    if (sender.pid != 0) words.back() += "[" + std::to_string(sender.pid) + "]";
     return words;
 }
 

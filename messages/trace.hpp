@@ -77,8 +77,8 @@ inline constexpr std::string_view kExpiryMark = "Expire";
 // Removes everything that can contain a key from a mark, and also the name of the sender's program.
 // The mark's name, the sender's address and the outcome stay.
 void hide_keys(std::string& text, MarkFacts& facts);
-// Returns "worker.py[812]", or an empty text for a client without a name.
-std::string program_text(const RequestSender& sender);
+// Removes the name of the program, and its process ID.
+RequestSender without_name(RequestSender sender);
 // Returns words such as {"from 10.0.0.7:51324", "user=shop", "via etcd", "by worker.py[812]"}.
 // Every line and every sentence about a client describes it with these words.
 std::vector<std::string> words_of(const RequestSender& sender);

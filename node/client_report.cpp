@@ -7,16 +7,11 @@
 #include "base/os/clock.hpp"
 #include "base/program/display.hpp"
 #include "messages/load_rows.hpp"
+#include "messages/trace.hpp"
 #include "node/trace_file.hpp"
 
 namespace raftbus::node {
 namespace {
-
-RequestSender without_name(RequestSender sender) {
-    sender.program.clear();
-    sender.pid = 0;
-    return sender;
-}
 
 Value with_sender(Value::Map fields, const RequestSender& sender) {
     fields.append_range(fact_fields({.sender = sender}));

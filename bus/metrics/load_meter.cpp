@@ -115,7 +115,7 @@ void LoadMeter::add(const LoadSample& sample, Moment now) {
     current_.clients.add(row_name_of(sender), load, current_.total);
 }
 
-void LoadMeter::add(const LockWrite& write, Moment now) {
+void LoadMeter::add_lock_write(const LockWrite& write, Moment now) {
     const std::scoped_lock lock(mutex_);
     locks_.add(write, now);
 }

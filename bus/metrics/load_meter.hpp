@@ -74,7 +74,7 @@ public:
     // The tables of the result have only the largest names.
     LoadReport report(Moment now);
 
-    void add(const LockWrite& write, Moment now);
+    void add_lock_write(const LockWrite& write, Moment now);
     LockHolders::Entries locks(Moment now);
 
 private:

@@ -53,7 +53,9 @@ public:
         shared_.journal.add(now_, incident, text);
     }
     void add_load(const LoadSample& sample) override { shared_.load.add(sample, now_); }
-    void add_lock_write(const LockWrite& write) override { shared_.load.add(write, now_); }
+    void add_lock_write(const LockWrite& write) override {
+        shared_.load.add_lock_write(write, now_);
+    }
     void name_client(std::string_view route, const client::ClientName& name) override {
         shared_.load.native_sockets().name(route, name);
     }

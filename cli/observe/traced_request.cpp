@@ -185,7 +185,9 @@ public:
         blocking::Reply reply = last_attempt;
         if (!reply.ok()) reply.took = std::chrono::duration_cast<Duration>(Clock::now() - sent_);
         RequestId id = request_from_text(reply.body[Field::request].text()).value_or(RequestId());
-        const std::vector<TraceEvent> events = gather(*source_, id);
+        std::vector<TraceEvent> events = gather(*source_, id);
+        // The sender is this command, and its name would cost a row of the screen.
+        for (TraceEvent& event : events) event.facts.sender = without_name(event.facts.sender);
         if (!id && !reply.ok()) id = find_attempt(events, request);
         const observe::TracePath path = id ? observe::trace_path(events, id) : observe::TracePath();
         if (id)
