@@ -5,10 +5,12 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <cerrno>
 #include <cstdlib>
 #include <functional>
 #include <optional>
 #include <string>
+#include <string_view>
 
 namespace raftbus {
 
@@ -29,6 +31,11 @@ inline bool occupy_standard_streams() {
     for (const int stream : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO})
         if (::fcntl(stream, F_GETFD) < 0 && ::open("/dev/null", O_WRONLY) != stream) return false;
     return true;
+}
+
+// Returns the name under which this program was started, without its directory.
+inline std::string_view this_program() {
+    return program_invocation_short_name;
 }
 
 // Returns the value of a lock's key. The random `id` makes the value unique.

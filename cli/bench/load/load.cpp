@@ -14,7 +14,9 @@
 
 #include "base/os/tcp_probe.hpp"
 #include "base/random.hpp"
+#include "clients/cpp/core/own_name.hpp"
 #include "messages/auth/curve.hpp"
+#include "messages/protocol/value_view.hpp"
 
 namespace raftbus::bench {
 namespace {
@@ -35,6 +37,11 @@ double cpu_seconds() {
         return static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_usec) / 1e6;
     };
     return seconds(usage.ru_utime) + seconds(usage.ru_stime);
+}
+
+std::string named(std::string_view body) {
+    NativeRequest request(std::get<Value::Map>(ParsedReply(body).root().whole().data));
+    return with_own_name(std::move(request)).take();
 }
 
 class Driver {
@@ -85,6 +92,7 @@ private:
     struct Connection {
         zmq::socket_t socket;
         bool to_look_at = false;  // sending may have consumed the signal that something arrived
+        bool named = false;       // A request has carried the program's name.
     };
     struct Slot {
         std::size_t client = 0;
@@ -166,7 +174,10 @@ private:
             requests_.make(slot.op, number | slot.generation << kSlotBits, key);
         Connection& connection = connections_[slot.client];
         connection.socket.send(zmq::const_buffer("", 0), zmq::send_flags::sndmore);
-        connection.socket.send(zmq::buffer(body), zmq::send_flags::none);
+        if (std::exchange(connection.named, true))
+            connection.socket.send(zmq::buffer(body), zmq::send_flags::none);
+        else
+            connection.socket.send(zmq::buffer(named(body)), zmq::send_flags::none);
         ++sent_;
         look_at(slot.client);
     }

@@ -8,6 +8,7 @@
 
 #include "base/endpoint.hpp"
 #include "base/os/monitor.hpp"
+#include "clients/cpp/core/own_name.hpp"
 #include "messages/auth/curve.hpp"
 
 namespace raftbus::v1::detail {
@@ -138,6 +139,11 @@ void Link::send(const Body& request) {
     if (!up()) return;
     const std::string_view body = request.bytes();
     if (local()) return rules_.send_locally(body);
+    // The name must not push a request over the limit of a frame.
+    if (!named_ && body.size() < kUnsentBytesMax) {
+        named_ = true;
+        return send(with_own_name(request, rules_.name));
+    }
     if (!parcel_.has_room(body, kParcelBytesMax)) close_parcel();
     if (takes_parcels_ && parcel_.has_room(body, kParcelBytesMax))
         parcel_.add(body);
@@ -243,6 +249,7 @@ void Link::disconnect() {
     state_ = State::down;
     status_ = {};
     unauthorized_ = false;
+    named_ = false;
     takes_parcels_ = false;
     next_.stop();
     delayed_.stop();

@@ -35,6 +35,8 @@ struct LinkRules {
     // If it is set, the link leads to a node of this process, has no socket, and is always up. This
     // function takes the requests, and Link::receive() the replies. The link must not be standing.
     std::function<void(std::string_view request)> send_locally = {};
+    // The client's name in traces; empty: that of the program.
+    std::string name = {};
 };
 
 // Why a link is not up.
@@ -163,6 +165,7 @@ private:
     bool keys_suspected_ = false;  // the node's greeting may tell more than `trouble_`
     Value status_;
     bool unauthorized_ = false;
+    bool named_ = false;  // A request on this connection has carried the client's name.
     std::uint64_t last_id_ = 0;
     std::pmr::map<std::uint64_t, Exchange*> exchanges_{loop_.memory()};
     std::vector<zmq::message_t> unsent_;

@@ -5,6 +5,7 @@
 #include <random>
 
 #include "base/os/this_process.hpp"
+#include "messages/protocol/lock_keys.hpp"
 
 namespace raftbus::v1::detail {
 namespace {
@@ -22,7 +23,7 @@ std::int64_t default_ttl_ms(Duration failover_wait) {
 LockClaim LockClaim::draw(std::string_view name) {
     std::random_device random;
     const std::uint64_t id = std::uint64_t{random()} << 32 | random();
-    return {"lock/" + std::string(name), describe_holder(std::to_string(id))};
+    return {std::string(client::kLockPrefix).append(name), describe_holder(std::to_string(id))};
 }
 
 Body LockClaim::release_request() const {

@@ -73,6 +73,10 @@ enum { RAFTBUS_NO_DISCOVERY = 1 }; /* use only the endpoints that are given, as 
  */
 raftbus_code raftbus_open(const char* endpoints, const char* key_file, uint32_t timeout_ms,
                           unsigned flags, raftbus_client** client, raftbus_error* error);
+/* As raftbus_open, but traces and `raftbus top` show `name` instead of the program's name. */
+raftbus_code raftbus_open_as(const char* name, const char* endpoints, const char* key_file,
+                             uint32_t timeout_ms, unsigned flags, raftbus_client** client,
+                             raftbus_error* error);
 /* Runs all callbacks that are left, with RAFTBUS_CLOSED if they have no outcome yet, and frees the
  * client. Do not call it from a callback. Streams, leases and locks must still be freed.
  * Takes NULL. */

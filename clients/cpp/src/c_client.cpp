@@ -359,6 +359,12 @@ struct raftbus_lock {
 
 raftbus_code raftbus_open(const char* endpoints, const char* key_file, uint32_t timeout_ms,
                           unsigned flags, raftbus_client** client, raftbus_error* error) {
+    return raftbus_open_as(nullptr, endpoints, key_file, timeout_ms, flags, client, error);
+}
+
+raftbus_code raftbus_open_as(const char* name, const char* endpoints, const char* key_file,
+                             uint32_t timeout_ms, unsigned flags, raftbus_client** client,
+                             raftbus_error* error) {
     return c::guarded(error, [&] {
         c::given(client, "client") = nullptr;
         c::check_flags(flags, RAFTBUS_NO_DISCOVERY);
@@ -366,7 +372,7 @@ raftbus_code raftbus_open(const char* endpoints, const char* key_file, uint32_t 
         if (endpoints != nullptr) settings.endpoints = endpoints;
         if (key_file != nullptr) settings.key_file = key_file;
         if (timeout_ms > 0) settings.timeout = raftbus::Milliseconds(timeout_ms);
-        auto opened = raftbus::Client::open(settings).value();
+        auto opened = raftbus::Client::open_as(name != nullptr ? name : "", settings).value();
         *client = new raftbus_client{std::make_shared<c::Outbox>(), std::move(opened)};
     });
 }

@@ -104,11 +104,16 @@ Call<Deleted> erase(const SharedEngine& engine, std::string_view key, const Writ
 }  // namespace detail
 
 Outcome<Client> Client::open(const Settings& settings) {
+    return open_as({}, settings);
+}
+
+Outcome<Client> Client::open_as(std::string_view name, const Settings& settings) {
     if (settings.timeout.count() <= 0)
         return Failure{Code::bad_call, "the timeout must be at least a millisecond"};
     auto cluster = detail::cluster_of(settings);
     if (!cluster) return cluster.failure();
     try {
+        cluster->rules.name = name;
         cluster->rules.context = std::make_shared<zmq::context_t>();
         const detail::TimeLimit limit(detail::bounded(settings.timeout),
                                       settings.timeout == Settings().timeout);

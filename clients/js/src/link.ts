@@ -95,7 +95,8 @@ export class Link {
   #awaited?: Promise<unknown>; // the lookup or diagnosis that this link is waiting for
 
   constructor(
-    readonly endpoint: string, private key: Key | undefined, private onNews: (link: Link) => void,
+    readonly endpoint: string, private key: Key | undefined, private name: string,
+    private onNews: (link: Link) => void,
   ) {
     this.#connect();
   }
@@ -156,7 +157,7 @@ export class Link {
     const events: TransportEvents = {
       up: () => {
         this.up = true;
-        void this.#keepAsking();
+        void this.#keepAsking({ program: this.name, pid: process.pid });
       },
       body: (body) => this.#onBody(body),
       down: (reason) => {
@@ -197,9 +198,9 @@ export class Link {
   }
 
   // Its reply waits behind all others, so this also drops a backlog that only grows.
-  async #keepAsking(): Promise<void> {
+  async #keepAsking(introduction: Fields = {}): Promise<void> {
     const transport = this.#transport;
-    const reply = await this.ask({ op: "STATUS", timeout_ms: 1000 }, SILENCE_MS);
+    const reply = await this.ask({ op: "STATUS", timeout_ms: 1000, ...introduction }, SILENCE_MS);
     if (transport !== this.#transport) return;
     if (!reply.id) return this.#reconnect("it does not answer");
     this.#next = setTimeout(() => this.#keepAsking(), STATUS_EVERY_MS);

@@ -33,7 +33,7 @@ export class Nodes {
   #choiceTimer?: NodeJS.Timeout;
   #closed = false;
 
-  constructor(seeds: string[], private key: Key | undefined, private discover: boolean) {
+  constructor(seeds: string[], private key: Key | undefined, private name: string, private discover: boolean) {
     this.#seeds = [...new Set(seeds)];
     this.timeline = new Timeline(this.#seeds.length);
   }
@@ -140,7 +140,7 @@ export class Nodes {
     this.#links = this.#links.filter((link) => endpoints.includes(link.endpoint));
     for (const endpoint of endpoints) {
       if (this.#linksTo(endpoint).length) continue;
-      this.#links.push(new Link(endpoint, this.key, (link) => this.#onNews(link)));
+      this.#links.push(new Link(endpoint, this.key, this.name, (link) => this.#onNews(link)));
     }
   }
 }

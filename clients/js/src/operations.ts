@@ -12,7 +12,7 @@ import type {
   AuditOptions, ClientOptions, KeyChange, NodeOptions, QuotaOptions, ReadOptions, ScanOptions,
   SetOptions, VersionOptions, WatchOptions, WriteOptions,
 } from "./options.js";
-import { readEndpoint, readEndpoints, readKey } from "./settings.js";
+import { readEndpoint, readEndpoints, readKey, readName } from "./settings.js";
 import { readTxn, type Txn, type TxnResult } from "./txn.js";
 import {
   readAppended, readCounted, readDeleted, readDeletedKeys, readHistory, readIncremented,
@@ -25,7 +25,7 @@ import type {
 } from "./values.js";
 import { Watch } from "./watch.js";
 
-const CLIENT = ["key", "timeoutMs", "discover"];
+const CLIENT = ["key", "timeoutMs", "discover", "name"];
 const NODE = [...CALL, "at"];
 const READ = [...CALL, "at", "consistency"];
 const SCAN = [...READ, "limit", "pageSize", "keysOnly", "reverse", "oneRevision", "withVersion"];
@@ -45,11 +45,11 @@ export class Operations {
   constructor(endpoints: string | string[] | undefined, options?: Omit<ClientOptions, "endpoints">);
   constructor(first?: ClientOptions | string | string[], second?: ClientOptions) {
     const positional = typeof first === "string" || Array.isArray(first) || second !== undefined;
-    const { endpoints, key, timeoutMs, discover = true }: ClientOptions = positional
+    const { endpoints, key, timeoutMs, discover = true, name }: ClientOptions = positional
       ? { ...checked("new Client", second, CLIENT), endpoints: first as string }
       : checked("new Client", first, ["endpoints", ...CLIENT]);
     const given = readEndpoints(endpoints);
-    this.#calls = new Calls(new Nodes(given, readKey(key, given[0]), discover));
+    this.#calls = new Calls(new Nodes(given, readKey(key, given[0]), readName(name), discover));
     this.#timeoutMs = timeoutMs;
   }
 

@@ -14,6 +14,8 @@ export interface ClientOptions {
   timeoutMs?: number;
   /** Whether the other members are used, too. Default: true. */
   discover?: boolean;
+  /** The client's name in traces and in `raftbus top`. Default: the name of the script. */
+  name?: string;
 }
 
 /** `at`: only the node at this endpoint is asked. */

@@ -4,7 +4,7 @@
 
 import { existsSync, readFileSync } from "node:fs";
 import { homedir } from "node:os";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 
 const ADDRESS = /^(\[.+\]|[\w.-]+)(?::(\d+))?$/;
 const HTTP_URL = /^http:\/\/([^/]*)\/?$/; // as etcd writes endpoints
@@ -12,6 +12,12 @@ const KEY_LINE = /^(\w+) +([0-9a-zA-Z.:+=^!/*?&<>()[\]{}@%$#-]{40})\s*$/gm;
 
 /** The nodes' public CURVE key and this client's pair, as options of a socket. */
 export interface Key { curveServerKey: string; curvePublicKey: string; curveSecretKey: string }
+
+/** The client's name in traces. The default is the name of the script. */
+export function readName(given: unknown = ""): string {
+  if (typeof given !== "string") throw new TypeError(`name must be a string, not ${typeof given}`);
+  return given || basename(process.argv[1] ?? "") || "node";
+}
 
 /** ZeroMQ's form of each endpoint. A port alone belongs to the host before it. */
 export function readEndpoints(given: string | string[] = ""): string[] {

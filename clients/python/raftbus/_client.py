@@ -20,7 +20,8 @@ class Client(Operations):
     `endpoints` names one node or more (default: $RAFTBUS_ENDPOINTS, or the local cluster); with
     `discover` the other members are used, too. `key` is the path of a key file (default:
     $RAFTBUS_KEY, or ~/.config/raftbus/key if it exists). `timeout` is for calls that name no other
-    (default: 10 s, or longer if a failover takes longer). Times are seconds or timedeltas.
+    (default: 10 s, or longer if a failover takes longer). Times are seconds or timedeltas. Traces
+    and `raftbus top` show the client under `name` (default: the name of the script).
     """
 
     def lease(self, ttl: Duration = 10) -> Lease:

@@ -7,6 +7,7 @@ Owns: its socket, and which reply belongs to which request. Must not know: other
 import asyncio
 import contextlib
 import itertools
+import os
 from collections import deque
 from collections.abc import Callable, Iterator
 
@@ -97,8 +98,8 @@ class Link:
     """Keeps connecting until it is closed. Each connection has a new socket, so that nothing which
     was queued for an earlier one is sent late. `on_news` is called after each status and failure."""
 
-    def __init__(self, endpoint: str, key: Key | None, on_news: Callable[["Link"], None]) -> None:
-        self.endpoint, self._key, self._on_news = endpoint, key, on_news
+    def __init__(self, endpoint: str, key: Key | None, name: bytes, on_news: Callable[["Link"], None]) -> None:
+        self.endpoint, self._key, self._name, self._on_news = endpoint, key, name, on_news
         self.loop = asyncio.get_running_loop()
         self.up = False
         self.trouble = "no connection"
@@ -234,7 +235,9 @@ class Link:
                     exchange.put(reply, len(body) // len(replies) + REPLY_OVERHEAD)
 
     async def _keep_asking(self) -> None:
-        while "id" in (reply := await self.ask({"op": "STATUS", "timeout_ms": 1000}, SILENCE)):
+        introduction: Fields = {"program": self._name, "pid": os.getpid()}  # only in the first request
+        while "id" in (reply := await self.ask({"op": "STATUS", "timeout_ms": 1000, **introduction}, SILENCE)):
+            introduction = {}
             if reply["ok"]:
                 self.status = reply
             self.refusal = {} if reply["ok"] else reply

@@ -36,8 +36,9 @@ class Nodes:
     another cluster, as through a tunnel or after a mistake in the list.
     """
 
-    def __init__(self, seeds: list[str], key: Key | None, discover: bool) -> None:
+    def __init__(self, seeds: list[str], key: Key | None, name: bytes, discover: bool) -> None:
         self._seeds, self._key, self._discover = list(dict.fromkeys(seeds)), key, discover
+        self._name = name
         self._links: list[Link] = []  # the best one first
         self.timeline = Timeline(len(self._seeds))
         self._choice_timer: asyncio.TimerHandle | None = None
@@ -146,4 +147,4 @@ class Nodes:
             link.close()
         for endpoint in endpoints:
             if all(link.endpoint != endpoint for link in self._links):
-                self._links.append(Link(endpoint, self._key, self._on_news))
+                self._links.append(Link(endpoint, self._key, self._name, self._on_news))

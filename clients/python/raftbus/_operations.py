@@ -13,7 +13,7 @@ from ._arguments import (OMITTED, Duration, LeaseLike, NodeLike, Omitted, Value,
 from ._calls import DEFAULT_TIMEOUT, Favourite
 from ._connection import Connection
 from ._nodes import Nodes
-from ._settings import Endpoints, KeyPath, read_endpoint, read_endpoints, read_key
+from ._settings import Endpoints, KeyPath, read_endpoint, read_endpoints, read_key, read_name
 from ._txn import Txn, TxnResult, read_txn
 from ._values import (Appended, Consistency, Counted, Data, Deleted, DeletedKeys, Fields, History,
                       Incremented, Item, LeaseInfo, Lifetime,
@@ -31,8 +31,8 @@ class Operations:
     """The base of Client, on which locks and leases are built."""
 
     def __init__(self, endpoints: Endpoints = None, *, key: KeyPath = None, timeout: Seconds = None,
-                 discover: bool = True) -> None:
-        self._seeds = read_endpoints(endpoints)
+                 discover: bool = True, name: str | None = None) -> None:
+        self._seeds, self._name = read_endpoints(endpoints), read_name(name)
         self._key, self._discover = read_key(key, self._seeds[0]), discover
         self._timeout = None if timeout is None else to_seconds("timeout", timeout)
         self._connection: Connection | None = None
@@ -84,7 +84,7 @@ class Operations:
                                "each loop, or share a SyncClient")
         if self._connection:
             self._discard_connection()
-        self._connection = Connection(Nodes(self._seeds, self._key, self._discover))
+        self._connection = Connection(Nodes(self._seeds, self._key, self._name, self._discover))
         self._discard_connection = weakref.finalize(self, self._connection.discard)
         self._discard_connection.atexit = False
         if self._closed:

@@ -6,6 +6,7 @@ Owns: the defaults, and the forms of endpoints and key files. Must not know: soc
 
 import os
 import re
+import sys
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
@@ -29,6 +30,17 @@ class Key:
 def _ascii_lines(content: bytes) -> bytes:
     """Credentials are ASCII, so dropping the other bytes removes byte order marks and UTF-16."""
     return re.sub(rb"[^\x01-\x7f]", b"", content).replace(b"\r", b"\n")
+
+
+def read_name(given: str | None) -> bytes:
+    """The client's name in traces. The default is the name of the script, or of the package that -m runs."""
+    if given is not None and not isinstance(given, str):
+        raise TypeError(f"name must be a str, not {given!r}")
+    folder, script = os.path.split(sys.argv[0] if sys.argv else "")
+    if script == "__main__.py":
+        script = os.path.basename(folder)
+    name = given or (script if script and not script.startswith("-") else "python")
+    return name.encode(errors="backslashreplace")
 
 
 def read_endpoints(given: Endpoints) -> list[str]:

@@ -64,8 +64,8 @@ class SyncClient:
     and the children of a fork may share it."""
 
     def __init__(self, endpoints: Endpoints = None, *, key: KeyPath = None,
-                 timeout: Duration | None = None, discover: bool = True) -> None:
-        self._client = Client(endpoints, key=key, timeout=timeout, discover=discover)
+                 timeout: Duration | None = None, discover: bool = True, name: str | None = None) -> None:
+        self._client = Client(endpoints, key=key, timeout=timeout, discover=discover, name=name)
         self._runner = Runner(self._client.close)
 
     def __enter__(self) -> "SyncClient":

@@ -19,7 +19,7 @@ import time
 import unittest
 
 from harness import nodejs
-from harness.cluster import ROOT, Cluster, eventually
+from harness.cluster import PROGRAM, ROOT, Cluster, eventually
 from client_libraries.long_count_proxy import long_count_proxy
 from client_libraries.lossy_proxy import lossy_proxy
 from user_machine.machines import with_machine
@@ -96,6 +96,19 @@ class Package(Scenarios):
         with lossy_proxy(endpoints[0], self.app / "proxy.key") as proxy:
             self.call(*self.command(f"client_test.{self.SUFFIX}"), LOSSY_PROXY=proxy,
                       RAFTBUS_ENDPOINTS=",".join(endpoints))
+
+    def test_traces_show_its_name_and_process(self):
+        with Cluster(1) as cluster:
+            cluster.wait_until_ready()
+            endpoint, command = cluster.node(1).client, self.command(f"name_test.{self.SUFFIX}")
+            self.call(*command, RAFTBUS_ENDPOINTS=endpoint)
+            pid = int(cluster.ask(1, "GET", key="named/default")["value"])
+            trace = subprocess.check_output([PROGRAM, "trace", "last", "10m", "--prefix", "named/", "--type", "Set",
+                                             "-o", "json", "-e", endpoint, "-t", "20s"], text=True)
+        senders = {mark["text"].split()[1]: (mark["program"], mark["pid"])
+                   for mark in map(json.loads, trace.splitlines())}
+        self.assertEqual(senders, {"named/default": (pathlib.Path(command[-1]).name, pid),
+                                   "named/chosen": ("billing", pid)})
 
     def test_lowered_limits(self):
         with Cluster(1) as cluster, shrinking_proxy(cluster) as proxy:

@@ -132,6 +132,8 @@ class RAFTBUS_EXPORT Client {
 public:
     // Begins to connect, and does not wait for a node. Code::bad_call: a setting is wrong.
     static Outcome<Client> open(const Settings& settings = {});
+    // As open(), but traces and `raftbus top` show this name instead of the program's.
+    static Outcome<Client> open_as(std::string_view name, const Settings& settings = {});
 
     Client(Client&&) noexcept = default;
     Client& operator=(Client&& other) noexcept;
