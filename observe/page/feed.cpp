@@ -12,6 +12,7 @@
 #include "messages/protocol/field.hpp"
 #include "messages/text.hpp"
 #include "observe/health/busiest.hpp"
+#include "observe/health/connections.hpp"
 #include "observe/health/diagnosis.hpp"
 #include "observe/trace/draw.hpp"
 #include "observe/trace/names.hpp"
@@ -61,7 +62,8 @@ Value busiest_record(const Look& look) {
     const Busiest busiest = busiest_of(nodes);
     return Value::Map{{"prefixes", busiest.prefixes.as_maps()},
                       {"clients", busiest.clients.as_maps()},
-                      {"caveat", busiest.caveat}};
+                      {"caveat", busiest.caveat},
+                      {"waiters", lock_waiters_of(nodes)}};
 }
 
 // As web/timeline.js reads it.

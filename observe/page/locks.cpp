@@ -7,11 +7,12 @@
 
 #include "base/program/failure.hpp"
 #include "messages/protocol/field.hpp"
+#include "messages/protocol/lock_keys.hpp"
 
 namespace raftbus::observe::page {
 namespace {
 
-constexpr std::string_view kLockFolder = "lock/";
+constexpr std::string_view kLockFolder = client::kLockPrefix;
 constexpr std::uint64_t kLeasesSearched = 100;
 constexpr std::uint64_t kKeysSearchedPerLease = 100;
 constexpr std::size_t kQueuesShown = 50;

@@ -44,3 +44,9 @@ setInterval(() => {
   for (const element of document.querySelectorAll("[data-until]"))
     patch(element, durationText(Math.max(0, Number(element.getAttribute("data-until")) - Date.now())));
 }, 1000);
+
+/**
+ * Returns "worker.py[812]", or an empty text for a client without a name.
+ * @param {ClientRow} row
+ */
+const programText = ({ program, pid }) => `${program ?? ""}${pid ? `[${pid}]` : ""}`;

@@ -27,14 +27,19 @@ const contenderName = ({ preview, lease }) => previewOf(preview ?? "") || (lease
 /** @implements {View} */
 class LeasesView {
   #permissions;
+  #cluster;
   #reading = new Latest();
   #pagers = { locks: new Pager("locks-pager"), leases: new Pager("leases-pager") };
   /** The starts of the pages of locks, of leases and of the selected lease's keys; and that lease. */
   #place = { locks: "", after: "", start: "", lease: "" };
 
-  /** @param {UserPermissions} permissions */
-  constructor(permissions) {
+  /**
+   * @param {UserPermissions} permissions
+   * @param {ClusterState} cluster
+   */
+  constructor(permissions, cluster) {
     this.#permissions = permissions;
+    this.#cluster = cluster;
     $("scope").onsubmit = guarded(async () => {
       const name = labelOfTyped(control("scope-prefix").value);
       if (!await permissions.learn(name)) throw new Error(`Your role may not read the prefix ${shortened(name, 80)}.`);
@@ -103,8 +108,20 @@ class LeasesView {
     const link = row => html("a", { class: "mono", href: addressOfKey(labelOf(row.key)) }, contenderName(row));
     const queue = html("div", {}, ...waiters.map(row => html("div", {}, link(row))), more ? hint("and more") : waiters.length ? "" : hint("none"));
     return [html("a", { class: "mono", href: queued ? addressOf("keys", { prefix: label }) : addressOfKey(label) }, shortened(shown, 300)),
-      link(holder), queued ? queue : hint("not recorded"), holder.ttl_ms === null ? "never" : expiryCell(holder),
+      link(holder), queued ? queue : this.#watchingWaiters(label), holder.ttl_ms === null ? "never" : expiryCell(holder),
       this.#button("Release …", () => this.#release(label, labelOf(holder.key)))];
+  }
+
+  /**
+   * The waiters of a plain lock have no keys. The nodes report them, but only to a user who may trace.
+   * @param {string} label
+   */
+  #watchingWaiters(label) {
+    const REPORTED_BYTES_MAX = 128, { frame, trouble } = this.#cluster, all = frame?.busiest?.waiters;
+    if (!all || trouble || new TextEncoder().encode(label).length > REPORTED_BYTES_MAX) return hint("unknown");
+    const waiters = all.filter(({ lock }) => labelOf(lock) === label)
+      .map(row => html("div", { class: "mono" }, [programText(row), row.client].filter(Boolean).join(" · ") || "unnamed"));
+    return html("div", {}, ...waiters.length ? waiters : [hint("none")]);
   }
 
   /** @param {AbortSignal} signal */

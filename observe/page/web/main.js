@@ -24,7 +24,7 @@ function createViews(offer) {
   if (!browses) return { overview, keys: explanation, leases: explanation, raft: player };
   const permissions = new UserPermissions(offer.writes);
   editor = new Editor(permissions);
-  return { overview, keys: new KeysView(permissions, editor), leases: new LeasesView(permissions), raft: player };
+  return { overview, keys: new KeysView(permissions, editor), leases: new LeasesView(permissions, clusterState), raft: player };
 }
 
 /**

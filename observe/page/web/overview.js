@@ -76,7 +76,7 @@ function totalsOf(nodes, stale) {
 function loadCard(title, column, rows) {
   if (!rows.length) return [];
   const cellsOf = (/** @type {LoadRow} */ row) => {
-    const name = row.prefix ?? [row.user, row.client, row.protocol].filter(Boolean).join(" · ");
+    const name = row.prefix ?? [programText(row), row.user, row.client, row.protocol].filter(Boolean).join(" · ");
     return { cells: [html("span", { class: "mono", title: name }, name), figure(row.requests), sizeText(row.bytes)] };
   };
   return [html("div", { class: "card" }, html("h2", {}, title),

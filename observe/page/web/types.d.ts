@@ -50,9 +50,19 @@ interface Diagnosis {
 }
 
 /** A prefix or a client, with its requests and bytes per second. */
-interface LoadRow {
-  prefix?: string;
+interface ClientRow {
+  /** The client's address. */
   client?: string | null;
+  program?: string | null;
+  pid?: number | null;
+}
+
+interface WaiterRow extends ClientRow {
+  lock: Bytes;
+}
+
+interface LoadRow extends ClientRow {
+  prefix?: string;
   protocol?: string;
   user?: string | null;
   requests: number;
@@ -60,7 +70,7 @@ interface LoadRow {
 }
 
 interface Frame {
-  busiest?: { prefixes: LoadRow[]; clients: LoadRow[]; caveat: string };
+  busiest?: { prefixes: LoadRow[]; clients: LoadRow[]; caveat: string; waiters?: WaiterRow[] | null };
   at: number;
   nodes: NodeState[];
   diagnosis: Diagnosis;

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: MPL-2.0
 // What a person does in the web UI. page_test.py starts one scene; page_browser.mjs lists the arguments.
 import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
 import { readFileSync } from "node:fs";
 import {
-  browser, chooseFile, complaints, confirm, enter, examine, fault, follow, more, open, page, press, raftbus, scene, sees, until,
+  browser, chooseFile, complaints, confirm, endpoint, enter, examine, fault, follow, more, open, page, press, program, raftbus, scene, sees,
+  until,
 } from "./page_browser.mjs";
 import {
   binaryValues, browsing, compactedHistory, editing, keepingTheBytes, keepingTheExpiry, leasesAndLocks, longValues, openKey, save,
@@ -135,7 +137,22 @@ const scenes = {
   async busiest() {
     await sees("#busiest tr", /<b>hot<\/b>\/.*\*.*\d.*B/);
     await sees("#busiest tr", /127\.0\.0\.1:\d+ · native/);
+    await sees("#busiest tr", /raftbus\S*\[\d+\] · 127/);
     await examine("busiest");
+  },
+
+  async waiters() {
+    raftbus("set", "lock/job", "the holder");
+    await follow("Leases and locks");
+    await sees("#locks tr", /job.*the holder.*none/);
+    const waiter = spawn(program, ["lock", "-e", endpoint, "job", "--", "true"], { argv0: "<b>nightly", stdio: "ignore" });
+    try {
+      await sees("#locks tr", new RegExp(`job.*the holder.*<b>nightly\\[${waiter.pid}\\] · 127`));
+      await examine("waiters");
+    } finally {
+      waiter.kill();
+    }
+    await sees("#locks tr", /job.*the holder.*none/);
   },
 
   async values() {

@@ -124,6 +124,13 @@ class Page(unittest.TestCase):
         _, link = self.serve(PROGRAM, "page", "--http", f"127.0.0.1:{free_ports(1)}", "-e", endpoint)
         self.play("busiest", link, endpoint)
 
+    def test_the_waiters_of_a_lock(self):
+        cluster = self.enterContext(Cluster(1))
+        cluster.wait_until_ready()
+        endpoint = cluster.node(1).client
+        _, link = self.serve(PROGRAM, "page", "--http", f"127.0.0.1:{free_ports(1)}", "-e", endpoint)
+        self.play("waiters", link, endpoint)
+
     def test_the_simulator(self):
         _, link = self.serve(PROGRAM, "sim", "--seed", "1", "--nodes", "5", "--duration", "4s", "--page",
                              "--speed", "3")
