@@ -13,7 +13,7 @@ from harness.cluster import ROOT
 
 # Ports stay: they have four digits.
 VARYING = re.compile(r"\b[0-9a-f]{16}\b|n\d-\w+-\d+|\d+\.\d+(?![.\d:])|(?<![\d.])\d{1,3}(?![.\d])"
-                     r"|\d+\.\.\d+|\b(leader|follower)\b|(?<=from 127\.0\.0\.1:)\d+")
+                     r"|\d+\.\.\d+|\b(leader|follower)\b|(?<=from 127\.0\.0\.1:)\d+|(?<=\w\[)\d+(?=\])")
 # For pages whose other numbers mean something.
 REVISIONS = re.compile(r"(?<=revision )(is )?\d+|^\d+(?=\t)|\d{16}")
 # Marks a block that needs launch/cluster.sh and the default ports. readme_test.py runs these.
