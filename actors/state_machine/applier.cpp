@@ -153,6 +153,7 @@ bool Applier::execute(const Batch& batch, ChangeSink* sink) {
     state_.tell_changes_to(sink);
     const bool complete = state_.apply_some(batch, ours ? &outcomes_ : nullptr, pacer_.work());
     bound_answers(before);
+    expiry_marks_.mark_new(parts.recent_expiries);
     for (ChangeTrail* trail : trails()) {
         if (complete)
             trail->applied(parts.incarnation.id);
@@ -210,6 +211,11 @@ void Applier::abandon() {
     queue_.clear();
     prefetcher_.abandon();
     for (ChangeTrail* trail : trails()) trail->abandon();
+}
+
+void Applier::state_replaced() {
+    abandoned_ = false;
+    expiry_marks_.state_replaced(state_.parts().recent_expiries);
 }
 
 bool Applier::deleting() const {

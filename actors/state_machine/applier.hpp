@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 // applier: applies committed batches in order, over as many turns as they need, and records them in
-// the digest history, the audit and the archive.
+// the digest history, the audit, the archive and the trace.
 //
 // Owns: the queue of batches, and the outcomes of this node's proposals until they are reported.
 // Must not know: reads, flushes, who receives the outcomes.
@@ -14,6 +14,7 @@
 #include "actors/state_machine/archive_trail.hpp"
 #include "actors/state_machine/audit_trail.hpp"
 #include "actors/state_machine/digest_history.hpp"
+#include "actors/state_machine/expiry_marks.hpp"
 #include "actors/state_machine/lookups/prefetcher.hpp"
 #include "actors/state_machine/pacer.hpp"
 #include "actors/state_machine/value_reader.hpp"
@@ -26,7 +27,7 @@ public:
     // transactions that wait to be reported.
     Applier(NodeId self, KvApplying& state, Pacer& pacer, ValueReader& reader,
             Prefetcher& prefetcher, DigestHistory& digests, AuditTrail& audit,
-            ArchiveTrail& archive, std::uint64_t answer_bytes_max)
+            ArchiveTrail& archive, ExpiryMarks expiry_marks, std::uint64_t answer_bytes_max)
         : self_(self),
           state_(state),
           pacer_(pacer),
@@ -35,6 +36,7 @@ public:
           digests_(digests),
           audit_(audit),
           archive_(archive),
+          expiry_marks_(expiry_marks),
           answer_bytes_max_(answer_bytes_max) {
         state.detach_deletions();
     }
@@ -68,7 +70,7 @@ public:
     OutcomesReady take_outcomes();
     // Drops all batches, because the state is damaged.
     void abandon();
-    void state_replaced() { abandoned_ = false; }
+    void state_replaced();
 
 private:
     enum class Stage : std::uint8_t {
@@ -95,6 +97,7 @@ private:
     DigestHistory& digests_;
     AuditTrail& audit_;
     ArchiveTrail& archive_;
+    ExpiryMarks expiry_marks_;
     std::deque<Batch> queue_;  // The replicator's credit bounds the queue.
     Stage stage_ = Stage::reported;
     ScanStops batch_stops_, deletion_stops_;

@@ -20,9 +20,8 @@ StateMachine::StateMachine(Context& context, KvState& state, EntryId log_end,
           timers_, jobs_, state, work_max, [this] { resume(); },
           [this] { on_tombstones_skipped(); }),
       applier_(context.self().node, state, pacer_, reader_, prefetcher_, verdicts_.digests(),
-               audit_, archive_, txn_answer_bytes_max),
+               audit_, archive_, ExpiryMarks(context, log_end.index), txn_answer_bytes_max),
       watches_(context, timers_, jobs_, state, condition(), pacer_, queries_, past_piece_bytes),
-      expiry_marks_(context, log_end.index),
       log_end_(log_end) {
     if (state.machine().exists())
         machine_.emplace(context, timers_, state, flusher_, pacer_, verdicts_);
@@ -97,7 +96,6 @@ void StateMachine::apply_queued() {
     });
     state_.tell_changes_to(nullptr);
     if (!damage.empty()) return on_damage(damage);
-    expiry_marks_.mark_new(state_.parts().recent_expiries);
     applier_.resume_if_ready();
     if (!applier_.idle()) stall_watch_.watch();
     if (applier_.unreported() && !applier_.mid_batch()) report_applied();
@@ -436,7 +434,6 @@ void StateMachine::adopt_installed_state(const SnapshotName& snapshot) {
     flusher_.release_memory();
     flusher_.state_replaced();
     applier_.state_replaced();
-    expiry_marks_.state_replaced(state_.parts().recent_expiries);
     reader_.state_replaced();
     // Before that index, this node's log may hold entries that were never committed.
     state_.log_begins_at(applied.index.next());

@@ -26,7 +26,6 @@
 #include "actors/actor.hpp"
 #include "actors/state_machine/applier.hpp"
 #include "actors/state_machine/archive_confirmer.hpp"
-#include "actors/state_machine/expiry_marks.hpp"
 #include "actors/state_machine/flusher.hpp"
 #include "actors/state_machine/gateway_updates.hpp"
 #include "actors/state_machine/history/history_writer.hpp"
@@ -198,7 +197,6 @@ private:
     HistoryWriter history_writer_{context_, jobs_, state_, collector_};
     GatewayUpdates gateway_{context_, state_};
     std::optional<MachineKeeper> machine_;  // It is empty if the program has no user's machine.
-    ExpiryMarks expiry_marks_;
 
     // An InstallState waits here until the old state is no longer in use.
     std::variant<NoInstall, InstallState, Installing> install_;
