@@ -203,7 +203,7 @@ class Why(unittest.TestCase):
             for _ in range(60):
                 client.receive()
         self.why(f"refused --node {other}", "busy", "BUSY: .*50")
-        for words, says in (["leeder"], "did you mean leader"), (["term", "n1-1-1"], "takes no request"), \
+        for words, says in (["slwo", "n1-1"], "did you mean slow"), (["term", "n1-1-1"], "takes no request"), \
                            (["slow", "x"], "is not a request"), (["leader", "--node", "9"], "is not a member"):
             done = self.run_why(*words)
             self.assertEqual(done.returncode, 2)
