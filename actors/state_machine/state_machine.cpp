@@ -20,7 +20,7 @@ StateMachine::StateMachine(Context& context, KvState& state, EntryId log_end,
           timers_, jobs_, state, work_max, [this] { resume(); },
           [this] { on_tombstones_skipped(); }),
       applier_(context.self().node, state, pacer_, reader_, prefetcher_, verdicts_.digests(),
-               audit_, archive_, txn_answer_bytes_max),
+               audit_, archive_, ExpiryMarks(context, log_end.index), txn_answer_bytes_max),
       watches_(context, timers_, jobs_, state, condition(), pacer_, queries_, past_piece_bytes),
       log_end_(log_end) {
     if (state.machine().exists())

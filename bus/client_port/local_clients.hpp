@@ -46,7 +46,7 @@ public:
     struct Handlers {
         std::function<void(ClientRequests)> on_requests;
         std::function<void(const RepliesTaken&)> on_taken;
-        std::function<void(std::string_view route, int socket)> on_route;
+        std::function<void(std::string_view packed, const LocalRoute& route)> on_route;
     };
     // `bus` calls take().
     void attach(std::shared_ptr<Strand> bus, Handlers handlers);

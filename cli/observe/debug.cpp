@@ -16,6 +16,7 @@
 #include "cli/verb.hpp"
 #include "messages/protocol/field.hpp"
 #include "observe/health/diagnosis.hpp"
+#include "observe/health/diagnosis_text.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -30,9 +31,11 @@ public:
         std::filesystem::create_directory(top_);
         add_recorders();  // first, since they are being overwritten
         observe::Looker looker(client_);
+        looker.hide_keys();
         looker.look(client_.timeout());
         std::this_thread::sleep_for(std::chrono::milliseconds(1'500));  // some faults have to last
-        const observe::Looks& looks = looker.look(client_.timeout());
+        looker.look(client_.timeout());
+        const observe::Looks& looks = looker.recall(client_.timeout());
         Value::List nodes;
         for (const observe::NodeLook& node : looks.back().nodes) nodes.push_back(add_node(node));
         summary = Value::Map{

@@ -18,7 +18,6 @@
 #include "observe/health/busiest.hpp"
 #include "observe/health/final_diagnosis.hpp"
 #include "observe/health/lag.hpp"
-#include "observe/why/evidence.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -32,7 +31,6 @@ struct TopTables {
                    "cpu", "disk_ms"}},
         .actors = {{"node", "actor", "messages", "busy", "p50_us", "p99_us", "queued", "wait_us"}},
         .peers = {{"leader", "peer", "lag", "credit_bytes"}},
-        .connections = {{"node", "client", "in_flight"}},
         .slowest = {{"node", "request", "took_ms", "ago_s", "what", "keys"}},
         .machine = {{"node", "machine", "version", "supports", "commands", "saving", "save_ms",
                      "replay_ms"}}};
@@ -84,7 +82,7 @@ struct TopTables {
              ms("machine_replay_seconds")});
     }
 
-    void add_peers_and_clients(const observe::NodeLook& node, const observe::Look& now) {
+    void add_peers(const observe::NodeLook& node, const observe::Look& now) {
         for (const observe::NodeLook& peer : now.nodes) {
             if (&node != now.leader() || &peer == &node || node.figures.empty()) continue;
             const std::string label = fmt::format(R"(peer="{}")", peer.node);
@@ -92,23 +90,20 @@ struct TopTables {
                 {node.node, peer.node, lag_of(peer, now),
                  std::lround(node.figures.sum("raft_peer_credit_bytes", label))});
         }
-        for (const Value& client : node.vitals.value[Field::clients].list())
-            report.connections.rows.push_back(
-                {node.node, client[Field::client], client[Field::in_flight]});
     }
 
     // Of the last minute, as far as the journals have them.
-    void add_slowest(const blocking::Client& like, const std::vector<blocking::NodeView>& views) {
+    void add_slowest(const observe::Journals& journals,
+                     const std::vector<blocking::NodeView>& views) {
         constexpr std::size_t kShown = 3;
         auto& rows = report.slowest.rows;
-        for (const auto& [node, journal] :
-             observe::ask_nodes(like, views, {{"ask", "journal"}}, 1s))
-            for (const Value& entry : journal.value.list())
-                if (const auto clue = observe::clue_from({}, entry, journal.came);
-                    clue && clue->kind == Incident::slow_request && clue->code != "STATUS" &&
-                    journal.came - clue->at < 1min)
-                    rows.push_back({node, entry[Field::request], entry["took_us"].number() / 1'000,
-                                    entry["ago_us"].number() / 1'000'000, clue->code, clue->keys});
+        for (const observe::Clue& clue : journals.clues)
+            if (const Duration ago = journals.read_at - clue.at;
+                clue.kind == Incident::slow_request && clue.code != "STATUS" && ago < 1min &&
+                std::ranges::contains(views, clue.node.value, &blocking::NodeView::node))
+                rows.push_back({std::uint64_t{clue.node.value}, to_text(clue.request),
+                                std::int64_t{clue.took / 1ms}, std::int64_t{ago / 1s}, clue.code,
+                                clue.keys});
         std::ranges::stable_sort(rows, std::greater(),
                                  [](const auto& row) { return row[2].number(); });
         rows.resize(std::min(rows.size(), kShown));
@@ -133,12 +128,13 @@ TopReport report_of_looks(const Session& session, const observe::Looks& looks,
         if (!is_among(node, only)) continue;
         tables.add(node, before, looks.back());
         tables.add_machine(node);
-        tables.add_peers_and_clients(node, looks.back());
+        tables.add_peers(node, looks.back());
         loaded.push_back(&node);
         if (!node.figures.empty()) shown.push_back(static_cast<const blocking::NodeView&>(node));
     }
     report.busiest = observe::busiest_of(loaded);
-    tables.add_slowest(*session.client, shown);
+    report.connections = observe::connections_of(loaded);
+    tables.add_slowest(looks.journals, shown);
     auto& [columns, rows] = report.actors;
     if (const Setting* actor = session.options.find("actor"))
         std::erase_if(rows, [&](const auto& row) { return row[1].text() != actor->value; });
@@ -268,11 +264,11 @@ Exit run_top(Session& session) {
     observe::PeerLags lags(*session.client);
     const observe::Looks& looks = looker.look();
     lags.observe(looks.back());
-    if (display.redraws()) display.show(report_of_looks(session, looks, lags, only));
+    if (display.redraws()) display.show(report_of_looks(session, looker.recall(), lags, only));
     for (; left > 0 && session.output.out && display.wait_until(Moment(looks.back().at + every));
          --left) {
         lags.observe(looker.look().back());
-        auto report = report_of_looks(session, looks, lags, only);
+        auto report = report_of_looks(session, looker.recall(), lags, only);
         if (left == 1) report.diagnosis = observe::final_diagnosis(*session.client, looks).record();
         display.show(std::move(report));
     }
@@ -292,6 +288,7 @@ Verb top_verb() {
                 "run with --trace. The columns are:\n"
                 "  requests, messages   rate per second\n"
                 "  cpu, busy            percentage of time\n"
+                "  errors               percentage of requests that fail, also by a condition\n"
                 "  lag                  number of log entries behind the leader; - if unknown\n"
                 "  p50_us, p99_us       latency of requests, or of an actor's turns\n"
                 "  sync_us              p99 latency of log syncs\n"
@@ -300,9 +297,10 @@ Verb top_verb() {
                 "The busiest prefixes and clients are estimated from samples of the last 5 to 10 "
                 "seconds, for both protocols. A name that ends in * includes the rows that begin "
                 "like it. Bytes include replies and watch events.\n"
-                "Below the tables are the leader's remaining send window for each peer, the "
-                "connections with the most requests in flight, and the slowest requests of the "
-                "last minute, which raftbus trace why slow can explain.",
+                "Further tables show who holds and who waits for each lock, the leader's remaining "
+                "send window for each peer, the connections with the most requests in flight, "
+                "watches and locks, and the slowest requests of the last minute, which raftbus "
+                "trace why slow can explain.",
             .options = {{.name = "every",
                          .value = "TIME",
                          .help = "interval between reports (default 2s)"},

@@ -10,7 +10,7 @@
 #include "base/program/display.hpp"
 #include "base/program/parsing/values.hpp"
 #include "messages/protocol/field.hpp"
-#include "observe/health/diagnosis.hpp"
+#include "observe/health/diagnosis_text.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -21,31 +21,51 @@ constexpr std::string_view kNodesTitle = "Nodes (lag: entries, requests: per sec
 
 struct TopSection {
     std::string_view title;
-    const Records* table;
-    std::string_view remark = {};  // A sentence below the table.
+    Records table;
+    std::string remark = {};  // A sentence below the table.
 };
+
+// Most clients lack a user, a name or both, so such a table omits its empty columns. A long table
+// would hide the sections that follow it.
+TopSection client_section(std::string_view title, const Records& all, std::string remark = {}) {
+    constexpr std::size_t kRowsMax = 10;
+    const auto rows = std::span(all.rows).first(std::min(all.rows.size(), kRowsMax));
+    TopSection section{
+        title, {{}, std::vector<std::vector<Value>>(rows.size())}, std::move(remark)};
+    for (std::size_t column = 0; column < all.columns.size(); ++column) {
+        if (std::ranges::all_of(rows, [&](const auto& row) { return row[column].empty(); }))
+            continue;
+        section.table.columns.push_back(all.columns[column]);
+        for (std::size_t row = 0; row < rows.size(); ++row)
+            section.table.rows[row].push_back(rows[row][column]);
+    }
+    if (rows.size() < all.rows.size())
+        section.remark = fmt::format("raftbus top -o json lists all {} rows.", all.rows.size());
+    return section;
+}
 
 // Returns the sections that follow the nodes.
 std::vector<TopSection> top_sections(const TopReport& report, bool actors_first) {
     std::vector<TopSection> sections{
-        {"Busiest prefixes (requests, bytes: per second)", &report.busiest.prefixes},
-        {"Busiest clients (requests, bytes: per second)", &report.busiest.clients,
-         report.busiest.caveat},
-        {"Replication (lag: entries)", &report.peers},
-        {"Busiest connections (in_flight: requests)", &report.connections},
-        {"Slowest requests of the last minute", &report.slowest}};
-    sections.insert(sections.begin() + (actors_first ? 0 : 2),
-                    {"Actors (messages: per second, busy: %, queued: messages)", &report.actors});
+        {"Busiest prefixes (requests, bytes: per second)", report.busiest.prefixes},
+        client_section("Busiest clients (requests, bytes: per second, errors: %)",
+                       report.busiest.clients, report.busiest.caveat),
+        client_section("Locks", report.connections.locks),
+        {"Replication (lag: entries)", report.peers},
+        client_section("Busiest connections (in_flight: requests)", report.connections.counts),
+        {"Slowest requests of the last minute", report.slowest}};
+    sections.insert(sections.begin() + (actors_first ? 0 : 3),
+                    {"Actors (messages: per second, busy: %, queued: messages)", report.actors});
     sections.insert(sections.begin() + (actors_first ? 1 : 0),
-                    {"Machine (version: in force, supports: of the program)", &report.machine});
+                    {"Machine (version: in force, supports: of the program)", report.machine});
     return sections;
 }
 
 void print_top_section(const Output& output, const TopSection& section) {
-    if (!section.table->rows.empty())
+    if (!section.table.rows.empty())
         output.out << '\n'
                    << output.painted(section.title, Colour::bold) << '\n'
-                   << aligned(*section.table);
+                   << aligned(section.table);
     if (!section.remark.empty()) output.out << '\n' << section.remark << '\n';
 }
 
@@ -70,34 +90,16 @@ public:
     bool is_complete() const { return complete_; }
     FrameLines take() && { return std::move(lines_); }
 
-    // The details of the diagnosis leave `reserved` rows free. Each problem gets its line before
-    // any problem gets its advice.
+    // The details of the diagnosis leave `reserved` rows free.
     void add_diagnosis(const Value& diagnosis, std::size_t reserved) {
         const std::size_t sentence_rows = std::max(room_beyond(reserved), (room() + 2) / 3);
-        add(wrap("", diagnosis["sentence"]), sentence_rows);
-        const Value::List& findings = diagnosis["findings"].list();
-        std::size_t left = room_beyond(reserved);
-        std::vector<FrameLines> shown;
-        for (const Value& finding : findings) {
-            FrameLines text = wrap("- ", finding["text"]);
-            const std::size_t for_count = &finding == &findings.back() ? 0 : 1;
-            if (text.size() + for_count > left) break;
-            left -= text.size();
-            shown.push_back(std::move(text));
-        }
-        const std::size_t omitted = findings.size() - shown.size();
-        const bool counts_omitted = omitted > 0 && !shown.empty();
-        if (counts_omitted) --left;
-        for (std::size_t i = 0; i < shown.size(); ++i) {
-            add(shown[i], room());
-            const FrameLines advice = wrap("  ", findings[i]["advice"]);
-            const bool repeats =
-                i > 0 && findings[i]["advice"].text() == findings[i - 1]["advice"].text();
-            if (!repeats && add_whole(advice, left)) left -= advice.size();
-        }
-        if (counts_omitted)
-            add({shortened(fmt::format("- and {} more", omitted), size_.columns)}, 1);
-        complete_ = complete_ && omitted == 0;
+        add(wrap(diagnosis["sentence"]), sentence_rows);
+        const observe::FindingLines findings =
+            observe::finding_lines(diagnosis["findings"], size_.columns, room_beyond(reserved));
+        add(findings.lines, room());
+        complete_ = complete_ && findings.complete;
+        if (const std::string recent = observe::recent_summary(diagnosis); !recent.empty())
+            add({shortened(recent, size_.columns)}, room_beyond(reserved));
     }
 
     // Nodes that are down are the last to be omitted.
@@ -115,18 +117,18 @@ public:
 
     void add_section(const TopSection& section) {
         constexpr std::size_t kLeastRows = 4;  // A blank line, the title, the header and one row.
-        if (section.table->rows.empty()) return;
+        if (section.table.rows.empty()) return;
         if (room() < kLeastRows) {
             complete_ = false;
             return;
         }
         add({""}, 1);
         add_title(section.title);
-        add(table_lines(*section.table, size_.columns), room());
+        add(table_lines(section.table, size_.columns), room());
     }
 
     void add_remark(const Value& text) {
-        if (!text.text().empty()) add_whole(wrap("", text), room());
+        if (!text.text().empty()) add_whole(wrap(text));
     }
 
 private:
@@ -134,9 +136,8 @@ private:
         return room() - std::min(room(), reserved);
     }
 
-    FrameLines wrap(const std::string& margin, const Value& text) const {
-        return wrapped_lines(margin + with_unicode_escapes(escaped(text.text())), size_.columns,
-                             margin.size());
+    FrameLines wrap(const Value& text) const {
+        return wrapped_lines(with_control_escapes(text.text()), size_.columns);
     }
 
     void add(std::span<const std::string> lines, std::size_t rows_max) {
@@ -148,12 +149,8 @@ private:
         add(std::span(lines.begin(), lines.size()), rows_max);
     }
 
-    // Adds all lines or none, and returns whether it has added them.
-    bool add_whole(const FrameLines& lines, std::size_t rows_max) {
-        const bool fits = lines.size() <= rows_max;
-        add(lines, fits ? rows_max : 0);
-        return fits;
-    }
+    // Adds all lines or none.
+    void add_whole(const FrameLines& lines) { add(lines, lines.size() <= room() ? room() : 0); }
 
     void add_title(std::string_view title) {
         add({output_.painted(shortened(title, size_.columns), Colour::bold)}, 1);
@@ -194,7 +191,8 @@ void print_top_report(const Output& output, const TopReport& report) {
                        {"nodes", report.nodes.as_maps()},
                        {"actors", report.actors.as_maps()},
                        {"peers", report.peers.as_maps()},
-                       {"clients", report.connections.as_maps()},
+                       {"clients", report.connections.counts.as_maps()},
+                       {"locks", report.connections.locks.as_maps()},
                        {"slowest", report.slowest.as_maps()},
                        {"busiest_prefixes", report.busiest.prefixes.as_maps()},
                        {"busiest_clients", report.busiest.clients.as_maps()}};
@@ -207,7 +205,7 @@ void print_top_report(const Output& output, const TopReport& report) {
             output.out << line << '\n';
     } else {
         output.out << observe::diagnosis_text(report.diagnosis);
-        print_top_section(output, {kNodesTitle, &report.nodes});
+        print_top_section(output, {kNodesTitle, report.nodes});
         for (const TopSection& section : top_sections(report, /*actors_first=*/false))
             print_top_section(output, section);
     }

@@ -4,6 +4,7 @@
 #include <ranges>
 #include <set>
 
+#include "base/check.hpp"
 #include "base/os/clock.hpp"
 #include "base/program/interrupt.hpp"
 #include "clients/cpp/core/endpoints.hpp"
@@ -109,12 +110,31 @@ const Looks& Looker::look_at(std::vector<blocking::NodeView> members, Duration p
     return complete({.at = steady_now().time_since_epoch()}, patience);
 }
 
+const Looks& Looker::recall(Duration patience) {
+    // Journals are large, so a view that polls quickly does not read them for every look.
+    constexpr Duration kFresh = std::chrono::milliseconds(1'500);
+    CHECK(!looks_.empty());
+    if (steady_now() < looks_.journals.read_at + kFresh) return looks_;
+    std::vector<blocking::NodeView> traced;
+    for (const NodeLook& node : looks_.back().nodes)
+        if (!node.figures.empty()) traced.push_back(static_cast<const blocking::NodeView&>(node));
+    looks_.journals = {.read_at = steady_now(), .hides_keys = looks_.journals.hides_keys};
+    if (traced.empty()) return looks_;
+    try {
+        for (const auto& [node, answer] : ask_nodes(like_, traced, {{"ask", "journal"}}, patience))
+            if (answer.error.empty())
+                looks_.journals.add(NodeId(NodeId::rep(node)), answer.value, answer.came);
+    } catch (const std::exception&) {  // The diagnosis lists the missing journals.
+        throw_if_interrupted();
+    }
+    return looks_;
+}
+
 // Adds the members and their metrics to the look, and stores the look.
 const Looks& Looker::complete(Look look, Duration patience) {
     std::map<std::uint64_t, NodeAnswer> answers;
     try {
-        if (look.trouble.empty())
-            answers = ask_nodes(like_, members_, {{"ask", "vitals"}}, patience);
+        if (look.trouble.empty()) answers = ask_nodes(like_, members_, question_, patience);
     } catch (const std::exception& failure) {
         throw_if_interrupted();
         look.trouble = failure.what();
@@ -145,7 +165,7 @@ void Looker::ask_the_silent(Look& look, Duration patience) try {
     for (const NodeLook& node : look.nodes)
         if (!node.status && known_.contains(node.node)) silent.push_back(known_[node.node]);
     if (silent.empty()) return;
-    auto answers = ask_nodes(like_, silent, {{"ask", "vitals"}}, patience);
+    auto answers = ask_nodes(like_, silent, question_, patience);
     for (NodeLook& node : look.nodes) {
         const NodeAnswer& vitals = answers[node.node];
         if (vitals.value["status"].empty()) continue;

@@ -9,6 +9,7 @@
 #include "messages/protocol/field.hpp"
 #include "node/http/trouble.hpp"
 #include "observe/health/figures.hpp"
+#include "observe/health/journals.hpp"
 #include "observe/health/questions.hpp"
 
 namespace raftbus::observe {
@@ -53,6 +54,8 @@ struct Look {
 
 // The oldest first.
 struct Looks : std::deque<Look> {
+    Journals journals = {};  // They are empty unless Looker::recall() has read them.
+
     void add(Look look);
     // The newest one that is at least that much older than the last; null if there is none.
     const Look* before(Duration least) const;
@@ -63,16 +66,26 @@ public:
     // Uses the endpoints, key and context of `like`, which outlives it.
     explicit Looker(const blocking::Client& like) : like_(like) {}
 
+    // Later looks have no keys and no names of programs, for readers who may not trace.
+    void hide_keys() {
+        question_.emplace_back("hide_keys", true);
+        looks_.journals.hides_keys = true;
+    }
+
     // Adds a look. Each silent port costs up to `patience`. Throws Failure only when interrupted.
     const Looks& look(Duration patience = std::chrono::seconds(1));
     // Adds a look at members that the caller has just surveyed.
     const Looks& look_at(std::vector<blocking::NodeView> members, Duration patience);
+    // Reads the journals of the nodes that have answered the last look, unless the journals are
+    // still fresh. Throws Failure only when interrupted.
+    const Looks& recall(Duration patience = std::chrono::seconds(1));
 
 private:
     const Looks& complete(Look look, Duration patience);
     void ask_the_silent(Look& look, Duration patience);
 
     const blocking::Client& like_;
+    Value::Map question_{{"ask", "vitals"}};
     std::vector<blocking::NodeView> members_;
     std::map<std::uint64_t, blocking::NodeView>
         known_;  // each member as it last answered, or was described

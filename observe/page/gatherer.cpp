@@ -38,6 +38,7 @@ Gatherer::Gatherer(Feed& feed, Keys keys, std::vector<std::string> endpoints, au
       thread_([this](const std::stop_token& stop) {
           enter_thread("raftbus-page");
           Looker looker(client_);
+          if (keys_ == Keys::hidden) looker.hide_keys();
           while (!stop.stop_requested()) {
               try {
                   if (feed_.wait_for_a_reader(stop, kSampleEvery))
@@ -63,7 +64,8 @@ void Gatherer::gather(Looker& looker, const std::stop_token& stop) {
     while (feed_.is_read() && !stop.stop_requested()) {
         const Moment next = steady_now() + kFrameEvery;
         const WallTime at = wall_now();
-        const Looks& looks = looker.look();
+        looker.look();
+        const Looks& looks = looker.recall();
         Happenings happenings;
         for (Tap& tap : taps) tap.drain(looks.back(), happenings);
         std::erase_if(happenings.events, [&](const TraceEvent& event) {

@@ -10,12 +10,8 @@
 namespace raftbus {
 namespace {
 constexpr std::size_t kReservedMax = 64 << 10;
-
-std::string sender_text(const RequestSender& sender) {
-    std::string text;
-    for (const std::string& word : words_of(sender)) text.append(text.empty() ? "" : " ") += word;
-    return text;
-}
+// A client that has this many requests in flight has caused their delay itself.
+constexpr std::uint64_t kFloodFrom = 2'000;
 
 void note_refusal(Context& context, Incident incident, const std::string& message) {
     constexpr std::size_t kMessageMax = 500;  // it may quote the request
@@ -56,7 +52,7 @@ void Replies::refuse(const ArrivedRequest& request, const client::Failure& failu
     CHECK(size > 0);
     if (context_.traces_failures()) marks_.refused(request, {0, code, failure.message}, size);
     if (const double weight = sampler_.weight_of(size, context_.now()); weight > 0)
-        add_load(route, {}, keys.first(), weight, weight * static_cast<double>(size));
+        count_refusal(request, keys, weight, size);
     if (unread_.beyond(route.view(), size)) return bytes_.resize(begin);
     frames_.push_back({route, begin, {}});
     unread_.given(route.view(), size);
@@ -80,6 +76,13 @@ void Replies::trace_answered(const ClientFrame& frame, RequestId name) {
                      client::printable(call.reply.explanation, call.reply.explanation.size()));
 }
 
+void Replies::report_end_of_watch(const InFlightRequest& watch, const KeySummary& keys,
+                                  const client::Failure& failure) {
+    note_failure(failure, watch, keys);
+    if (context_.traces_failures())
+        marks_.ended(watch, keys, {0, std::string(to_string(failure.code)), failure.message}, 0);
+}
+
 void Replies::mark_last_reply(const InFlightRequest& request, const KeySummary& keys) {
     const Frame& last = frames_.back();
     const std::string_view reply =
@@ -87,9 +90,36 @@ void Replies::mark_last_reply(const InFlightRequest& request, const KeySummary& 
     marks_.ended(request, keys, client::summarize_reply(reply), reply.size());
 }
 
-void Replies::add_load(const SharedBytes& route, auth::Caller caller,
-                       std::optional<std::string_view> key, double requests, double bytes) {
-    context_.add_load({route.view(), marks_.user_name(caller), key, requests, bytes});
+void Replies::count_reply(const InFlightRequest& request, const KeySummary& keys, double weight,
+                          std::size_t reply_bytes, SampledOutcome outcome) {
+    context_.add_load({.route = request.route.view(),
+                       .user = marks_.user_name(request.caller),
+                       .key = keys.first(),
+                       .requests = weight,
+                       .bytes = weight * static_cast<double>(request.bytes + reply_bytes),
+                       .op = request.held ? "" : info_of(request.op).name,
+                       .outcome = outcome});
+}
+
+void Replies::count_refusal(const ArrivedRequest& request, const KeySummary& keys, double weight,
+                            std::size_t reply_bytes) {
+    const auto* valid = std::get_if<client::Request>(&request.decoded.outcome);
+    context_.add_load({.route = request.frame.route.view(),
+                       .user = marks_.user_name(marks_.caller_of(request.frame)),
+                       .key = keys.first(),
+                       .requests = weight,
+                       .bytes = weight * static_cast<double>(reply_bytes),
+                       .op = valid ? info_of(client::op_of(valid->operation)).name : "",
+                       .outcome = SampledOutcome::failed});
+}
+
+void Replies::count_lock_write(const InFlightRequest& request, const KeySummary& keys,
+                               std::uint64_t revision) {
+    context_.add_lock_write({.route = request.route.view(),
+                             .user = marks_.user_name(request.caller),
+                             .key = keys.first().value_or("").substr(0, client::kShownKeyBytes),
+                             .revision = revision,
+                             .ttl_ms = request.op == client::kOp<client::Set> ? keys.ttl_ms() : 0});
 }
 
 bool Replies::worth_a_note(Moment& next, bool named) const {
@@ -103,26 +133,22 @@ void Replies::note_failure(const client::Failure& failure, const InFlightRequest
                            const KeySummary& keys) {
     if (failure.code == client::ErrorCode::condition_failed) return;  // an answer like any other
     if (!worth_a_note(next_refusal_note_[{failure.code, failure.reason}], request.trace)) return;
-    note_refusal(context_,
-                 {.took = context_.now() - request.taken,
-                  .request = request.request,
-                  .code = std::string(to_string(failure.code)),
-                  .reason = failure.reason,
-                  .keys = keys.text(),
-                  .sender = sender_text(marks_.sender_of(request.route, request.caller))},
-                 failure.message);
+    Incident incident = marks_.incident_of(Incident::refused, request, keys);
+    incident.code = to_string(failure.code);
+    incident.reason = failure.reason;
+    note_refusal(context_, std::move(incident), failure.message);
 }
 
 void Replies::note_slow(const InFlightRequest& request, const KeySummary& keys) {
     if (!worth_a_note(next_slow_note_, request.trace)) return;
-    const std::string op(info_of(request.op).name);
-    context_.note({.kind = Incident::slow_request,
-                   .took = context_.now() - request.taken,
-                   .request = request.request,
-                   .code = op,
-                   .keys = keys.text(),
-                   .sender = sender_text(marks_.sender_of(request.route, request.caller))},
-                  op + "; other requests in flight: " + std::to_string(in_flight_.size()));
+    Incident incident = marks_.incident_of(Incident::slow_request, request, keys);
+    incident.code = info_of(request.op).name;
+    context_.note(incident, incident.code +
+                                "; other requests in flight: " + std::to_string(in_flight_.size()));
+    if (const std::uint64_t own = in_flight_.requests_of(request.route.view()); own >= kFloodFrom) {
+        incident.kind = Incident::flood;
+        context_.note(incident, std::to_string(own) + " requests in flight");
+    }
 }
 
 void Replies::flush() {
