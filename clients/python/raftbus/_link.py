@@ -24,6 +24,7 @@ SILENCE = 5.0  # a node that owes a reply for this long counts as gone
 RECONNECT_AFTER = 0.1
 LOOK_UP_AFTER = 0.5  # when no address of a host name has accepted a connection
 UNREAD_BYTES_MAX = 8 << 20  # of one exchange
+BATCH_BYTES_MAX = 512 << 10  # of the replies that one call of take_while() yields
 REPLY_OVERHEAD = 512  # about what a decoded reply takes beyond its bytes
 PARCEL_BODIES_MAX, PARCEL_BODY_BYTES_MAX = 64, 1024  # longer requests gain nothing in a parcel
 
@@ -75,6 +76,7 @@ class Exchange:
         wake(self._waiter)
         if self._bytes > UNREAD_BYTES_MAX:
             self.close()
+            self.link.send_now()  # the link reads without a pause until the node stops sending
 
     async def take(self, seconds: float) -> Fields:
         """The next reply; a TIMEOUT if it does not come in time, or cannot come."""
@@ -86,6 +88,15 @@ class Exchange:
         reply, size = self._unread.popleft()
         self._bytes -= size
         return reply
+
+    def take_while(self, wanted: Callable[[Fields], bool]) -> Iterator[Fields]:
+        """Yields replies that have already arrived, and leaves the first unwanted one unread."""
+        taken = 0
+        while self._unread and taken < BATCH_BYTES_MAX and wanted(self._unread[0][0]):
+            reply, size = self._unread.popleft()
+            self._bytes -= size
+            taken += size
+            yield reply
 
     def close(self) -> None:
         if self.link.exchanges.pop(self._id, None) and self._is_watch:
@@ -126,13 +137,17 @@ class Link:
             self.loop.call_soon(self._flush)
 
     def _flush(self) -> None:
+        self.send_now()
+        self._read_replies()  # sending may use up the signal that replies have come
+
+    def send_now(self) -> None:
+        """Hands over the waiting requests. The caller must read replies afterwards."""
         bodies, self._unsent = self._unsent, []
         takes_parcels = self.status.get("parcel_max", 0) >= PARCEL_BODIES_MAX
         with contextlib.suppress(zmq.Again):  # it has just broken, as the monitor will tell
             for body in in_parcels(bodies) if takes_parcels else bodies:
                 self._socket.send(b"", zmq.SNDMORE)
                 self._socket.send(body)
-        self._read_replies()  # sending may use up the signal that replies have come
 
     def close(self) -> None:
         self.up, self.status, self.refusal, self._unsent = False, {}, {}, []

@@ -7,6 +7,7 @@ Owns: the blocking form of each method of Client. Must not know: the protocol.
 import functools
 import os
 from collections.abc import AsyncGenerator, Awaitable, Callable
+from operator import attrgetter
 from typing import Concatenate, ParamSpec, TypeVar
 
 from ._arguments import Duration
@@ -16,7 +17,7 @@ from ._loop_thread import Runner
 from ._settings import Endpoints, KeyPath
 from ._sync_handles import Stream, SyncLease, SyncLock
 from ._sync_patterns import SyncElection, SyncLocalCopy
-from ._values import Change, Data, Error
+from ._values import Change, Data, Error, Item, Page
 from ._watch import HISTORY_GONE, Watch
 
 P = ParamSpec("P")
@@ -40,6 +41,15 @@ def _iterating(method: Callable[Concatenate[Client, P], AsyncGenerator[T, None]]
     return call
 
 
+def _scanning(method: Callable[Concatenate[Client, P], AsyncGenerator[Item, None]]
+              ) -> Callable[Concatenate["SyncClient", P], Stream[Item]]:
+    @functools.wraps(method)
+    def call(self: "SyncClient", /, *args: P.args, **kwargs: P.kwargs) -> Stream[Item]:
+        pages: Callable[..., AsyncGenerator[Page, None]] = self._client.pages  # It has the same parameters.
+        return Stream(self._runner, pages(*args, **kwargs), batch_of=attrgetter("items"))
+    return call
+
+
 def _watching(method: Callable[Concatenate[Client, P], Watch]
               ) -> Callable[Concatenate["SyncClient", P], Stream[Change]]:
     @functools.wraps(method)
@@ -55,7 +65,8 @@ def _watching(method: Callable[Concatenate[Client, P], Watch]
                     raise
             return watch
 
-        return Stream(self._runner, self._runner.thread().run(begin), os.getpid())
+        watch = self._runner.thread().run(begin)
+        return Stream(self._runner, watch, os.getpid(), lambda change: [change, *watch._take_arrived()])
     return call
 
 
@@ -114,7 +125,7 @@ class SyncClient:
     count = _blocking(Client.count)
     sorted_keys = _blocking(Client.sorted_keys)
     pages = _iterating(Client.pages)
-    scan = _iterating(Client.scan)
+    scan = _scanning(Client.scan)
     watch = _watching(Client.watch)
     grant_lease = _blocking(Client.grant_lease)
     lease_keys = _blocking(Client.lease_keys)

@@ -8,7 +8,8 @@ import asyncio
 import functools
 import inspect
 import os
-from collections.abc import AsyncGenerator, Callable, Generator
+from collections import deque
+from collections.abc import AsyncGenerator, Callable, Generator, Iterable
 from contextlib import suppress
 from types import TracebackType
 from typing import Any, Generic, ParamSpec, Self, TypeVar
@@ -28,11 +29,16 @@ C = TypeVar("C", bound=Claim)
 
 class Stream(Generator[T, None, None]):
     """The elements of a scan, a watch or a backup. Any thread may close() it, which ends the loop
-    of a thread that waits for the next element. The end of a `with` block closes it."""
+    of a thread that waits for the next element. The end of a `with` block closes it.
 
-    def __init__(self, runner: Runner, items: AsyncGenerator[T, None], pid: int = 0) -> None:
-        self._runner = runner
-        self._items: AsyncGenerator[T, None] | None = items  # the loop closes it once it is dropped
+    A call into the event loop's thread costs far more than an element, so each call fetches a batch:
+    `batch_of` runs on the loop, and returns the elements for one of the `items`, without waiting."""
+
+    def __init__(self, runner: Runner, items: AsyncGenerator[Any, None], pid: int = 0,
+                 batch_of: Callable[[Any], Iterable[T]] = lambda item: [item]) -> None:
+        self._runner, self._batch_of = runner, batch_of
+        self._items: AsyncGenerator[Any, None] | None = items  # the loop closes it once it is dropped
+        self._fetched: deque[T] = deque()  # the rest of the last batch
         self._pid = pid  # of the process in which the stream has begun, or 0
         self._readers: set[asyncio.Task[Any] | None] = set()
 
@@ -49,7 +55,9 @@ class Stream(Generator[T, None, None]):
         if self._pid != os.getpid():
             raise Error(failure("CLOSED", "the stream belongs to the parent process"))
         try:
-            return self._runner.thread().run(self._next)
+            while not self._fetched:
+                self._fetched.extend(self._runner.thread().run(self._next_batch))
+            return self._fetched.popleft()
         except BaseException as error:
             closed = self._items is None and isinstance(error, Error)
             self.close()  # an interrupted read may have consumed an element
@@ -67,16 +75,16 @@ class Stream(Generator[T, None, None]):
             items, self._items = self._items, None
             self._runner.post(lambda: asyncio.create_task(self._end(items)))
 
-    async def _next(self) -> T:
+    async def _next_batch(self) -> Iterable[T]:
         if (items := self._items) is None:
             raise StopAsyncIteration
         self._readers.add(reader := asyncio.current_task())
         try:
-            return await anext(items)
+            return self._batch_of(await anext(items))
         finally:
             self._readers.discard(reader)
 
-    async def _end(self, items: AsyncGenerator[T, None] | None) -> None:
+    async def _end(self, items: AsyncGenerator[Any, None] | None) -> None:
         if readers := list(filter(None, self._readers)):
             for reader in readers:
                 reader.cancel()

@@ -5,7 +5,7 @@ Owns: how far it has come. Must not know: sockets, sessions.
 """
 
 import asyncio
-from collections.abc import AsyncGenerator, Callable
+from collections.abc import AsyncGenerator, Callable, Iterator
 from contextlib import suppress
 from time import monotonic
 from types import TracebackType
@@ -81,6 +81,13 @@ class Watch(AsyncGenerator[Change, None]):
         self._closed = True
         if self._exchange:
             self._exchange.close()
+
+    def _take_arrived(self) -> Iterator[Change]:
+        """Continues a read with the changes that need no waiting. Any other reply is left to the next read."""
+        assert self._exchange
+        for reply in self._exchange.take_while(lambda next_: "event" in next_ and next_.get("seq") == self._seq):
+            self._advance(reply)
+            yield read_change(reply)
 
     def _start(self) -> asyncio.Task[Error | None]:
         connection = self._connect()

@@ -8,6 +8,7 @@ import ast
 import asyncio
 import gc
 import graphlib
+import inspect
 import json
 import os
 import pathlib
@@ -24,7 +25,7 @@ from unittest import mock
 import zmq
 
 import raftbus
-from raftbus import Client, Error, Op, Quota, SyncClient, Txn, When, _calls, _nodes
+from raftbus import Client, Error, Op, Quota, SyncClient, Txn, When, _calls, _link, _loop_thread, _nodes
 
 PACKAGE = pathlib.Path(raftbus.__file__).parent
 
@@ -145,12 +146,68 @@ class Watches(WithClient):
 
         self.assertEqual(asyncio.run(read_twice()), b"1")
 
+    def test_a_watch_with_too_many_unread_changes_is_cancelled_at_once_and_resumes(self):
+        put, unsent = _link.Exchange.put, []
+
+        def put_and_look(exchange, *reply):
+            put(exchange, *reply)
+            unsent.extend(exchange.link._unsent)
+
+        with self.client.watch(prefix="flood/") as changes, mock.patch.object(_link, "UNREAD_BYTES_MAX", 5000), \
+                mock.patch.object(_link.Exchange, "put", put_and_look):
+            self.client.txn(Txn().then(*(Op.set(f"flood/{number:02}", number) for number in range(30))))
+            eventually(lambda: not self.client.request("KEEPALIVE")["watches"])
+            self.assertEqual([body for body in unsent if b"CANCEL" in body], [])
+            self.assertEqual([int(next(changes).value) for _ in range(30)], list(range(30)))
+
     def test_a_dropped_watch_is_cancelled(self):
         changes = self.client.watch("dropped")
         self.assertEqual(self.client.request("KEEPALIVE")["watches"], 1)
         del changes
         gc.collect()
         eventually(lambda: not self.client.request("KEEPALIVE")["watches"])
+
+
+class Streams(WithClient):
+    def setUp(self):
+        super().setUp()
+        self.prefix = f"{self.id()}/"
+        self.keys = [f"{self.prefix}{number:03}".encode() for number in range(500)]
+        self.revision = self.client.txn(Txn().then(*(Op.set(key, "") for key in self.keys))).revision
+
+    def count_thread_calls(self):
+        run = _loop_thread.LoopThread.run
+        return self.enterContext(mock.patch.object(_loop_thread.LoopThread, "run", autospec=True, side_effect=run))
+
+    def test_a_scan_calls_the_clients_thread_once_for_each_page(self):
+        calls = self.count_thread_calls()
+        self.assertEqual([item.key for item in self.client.scan(self.prefix, page_size=200)], self.keys)
+        self.assertEqual(calls.call_count, 4)  # The last call finds the end.
+        self.assertEqual(list(self.client.scan(f"{self.prefix}absent")), [])
+
+    def test_scan_has_the_parameters_of_pages(self):
+        self.assertEqual(inspect.signature(Client.scan).parameters, inspect.signature(Client.pages).parameters)
+
+    def watch_until_all_has_arrived(self):
+        changes = self.enterContext(self.client.watch(prefix=self.prefix, after=self.revision - 1))
+        eventually(lambda: len(changes._items._exchange._unread) >= len(self.keys))
+        return changes
+
+    def test_a_watch_fetches_the_changes_that_have_arrived_together(self):
+        changes, calls = self.watch_until_all_has_arrived(), self.count_thread_calls()
+        self.assertEqual([next(changes).key for _ in self.keys], self.keys)
+        self.assertLess(calls.call_count, 5)
+
+    def test_a_watch_resumes_after_a_reply_of_a_batch_is_lost(self):
+        changes = self.watch_until_all_has_arrived()
+        del changes._items._exchange._unread[100]
+        self.assertEqual([next(changes).key for _ in self.keys], self.keys)
+
+    def test_a_closed_stream_returns_nothing_of_its_batch(self):
+        items = self.client.scan(self.prefix)
+        self.assertEqual(next(items).key, self.keys[0])
+        items.close()
+        self.assertEqual(list(items), [])
 
 
 class Claims(WithClient):
