@@ -203,7 +203,7 @@ test("a missing key is named", async ({ open }) => {
     said = await client.noop().catch((error) => error.message);
     match(said, /^UNREACHABLE.*executed: no/);
   }
-  throws(() => open({ key: "package.json" }), /server, public and secret/);
+  throws(() => open({ key: "package.json" }), /exactly one line .server/);
 });
 
 test("a watch fills gaps within a revision", async ({ client, lossy }) => {

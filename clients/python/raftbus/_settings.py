@@ -4,18 +4,22 @@
 Owns: the defaults, and the forms of endpoints and key files. Must not know: sockets.
 """
 
+import codecs
 import os
 import re
 from collections.abc import Sequence
 from dataclasses import dataclass
-from pathlib import Path
 
 Endpoints = str | Sequence[str] | None
 KeyPath = str | os.PathLike[str] | None
 
 _ADDRESS = re.compile(r"(\[.+\]|[\w.-]+)(?::(\d+))?")
 _URL = re.compile(r"^http://([^/]*)/?$")  # as etcd writes endpoints
-_KEY_LINE = re.compile(rb"^(\w+) +([0-9a-zA-Z.:+=^!/*?&<>()\[\]{}@%$#-]{40})\s*$", re.MULTILINE)
+_Z85_KEY = re.compile(rb"[0-9a-zA-Z.:+=^!/*?&<>()\[\]{}@%$#-]{40}")
+_KEY_FILE_BYTES_MAX = 1 << 20
+# The mark of UTF-32LE begins with that of UTF-16LE, so the order matters.
+_MARKED_ENCODINGS = {codecs.BOM_UTF32_LE: "UTF-32LE", codecs.BOM_UTF32_BE: "UTF-32BE",
+                     codecs.BOM_UTF16_LE: "UTF-16LE", codecs.BOM_UTF16_BE: "UTF-16BE"}
 
 
 @dataclass(frozen=True, repr=False)
@@ -26,9 +30,27 @@ class Key:
     secret: bytes
 
 
-def _ascii_lines(content: bytes) -> bytes:
-    """Credentials are ASCII, so dropping the other bytes removes byte order marks and UTF-16."""
-    return re.sub(rb"[^\x01-\x7f]", b"", content).replace(b"\r", b"\n")
+def _text_lines(content: bytes) -> list[bytes]:
+    """Decodes a file by the rules of the program (base/os/text_file.hpp)."""
+    if len(content) > _KEY_FILE_BYTES_MAX:
+        raise ValueError("it is larger than the limit of 1 MiB")
+    if encoding := next((name for mark, name in _MARKED_ENCODINGS.items() if content.startswith(mark)), None):
+        try:
+            content = content.decode(encoding).encode()
+        except UnicodeDecodeError:
+            raise ValueError(f"it begins as {encoding}, but has an invalid or incomplete character") from None
+    if b"\0" in content:
+        raise ValueError("it contains NUL bytes, like binary data or UTF-16 without a byte order mark")
+    return [re.sub(rb"^(\xef\xbb\xbf)+", b"", line) for line in content.splitlines()]
+
+
+def _key_on_line(name: str, lines: list[bytes]) -> bytes:
+    found = [words for words in map(bytes.split, lines) if words[:1] == [name.encode()]]
+    if len(found) != 1 or len(found[0]) < 2:
+        raise ValueError(f'it must have exactly one line "{name} …"')
+    if not _Z85_KEY.fullmatch(key := found[0][1]):
+        raise ValueError(f'the line "{name}" does not contain 40 characters of Z85')
+    return key
 
 
 def read_endpoints(given: Endpoints) -> list[str]:
@@ -69,7 +91,11 @@ def read_key(path: KeyPath, endpoint: str) -> Key | None:
         path = next((file for file in usual if os.path.exists(file)), "none")
     if path == "none":
         return None
-    lines = dict(_KEY_LINE.findall(_ascii_lines(Path(path).read_bytes())))
-    if not lines.keys() >= {b"server", b"public", b"secret"}:
-        raise ValueError(f"{path} needs the lines server, public and secret, each with a Z85 key")
-    return Key(lines[b"server"], lines[b"public"], lines[b"secret"])
+    with open(os.fspath(path), "rb") as file:
+        content = file.read(_KEY_FILE_BYTES_MAX + 1)
+    try:
+        lines = _text_lines(content)
+        return Key(*(_key_on_line(name, lines) for name in ("server", "public", "secret")))
+    except ValueError as cause:
+        raise ValueError(f"cannot use the key file {path}: {cause}; "
+                         "an admin can create a key file with raftbus keys add") from None

@@ -215,7 +215,7 @@ class Clients(unittest.IsolatedAsyncioTestCase):
             while "the key may be missing or wrong" not in said:  # until a handshake has failed
                 said = str(*await asyncio.gather(client.noop(), return_exceptions=True))
                 self.assertRegex(said, "^UNREACHABLE.*executed: no")
-        self.assertRaisesRegex(ValueError, "server, public and secret", Client, key=__file__)
+        self.assertRaisesRegex(ValueError, "exactly one line .server", Client, key=__file__)
 
     async def test_a_watch_fills_gaps_within_a_revision(self):
         keys = [b"g/%d" % i for i in range(8)]

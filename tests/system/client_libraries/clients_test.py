@@ -23,6 +23,7 @@ from harness.cluster import ROOT, Cluster, eventually
 from client_libraries.long_count_proxy import long_count_proxy
 from client_libraries.lossy_proxy import lossy_proxy
 from user_machine.machines import with_machine
+from process.configuration_test import ENCODINGS
 from process.names_test import machines
 from harness.namespaces import WORKSTATION
 from client_libraries.recipes_test import LIMIT
@@ -163,6 +164,38 @@ class ScriptPackage(Package):
             cluster.done(1, "KEYS")
             self.call(*self.command(f"usage_test.{self.SUFFIX}"), RAFTBUS_KEY=cluster.key_file,
                       RAFTBUS_ENDPOINTS=cluster.node(1).client, PLAIN_ENDPOINT=plain)
+
+    def test_a_key_file_is_read_as_the_program_reads_it(self):
+        (self.app / f"keys.{self.SUFFIX}").write_text({
+            "py": "import sys, raftbus\nfor path in sys.argv[1:]:\n    try:\n"
+                  "        with raftbus.SyncClient(key=path, timeout=30) as client:\n"
+                  "            client.noop()\n        print('ok')\n"
+                  "    except ValueError as error:\n        print(error)\n",
+            "mjs": "import { Client } from 'raftbus';\nfor (const key of process.argv.slice(2)) {\n  try {\n"
+                   "    using client = new Client({ key, timeoutMs: 30_000 });\n"
+                   "    await client.noop();\n    console.log('ok');\n"
+                   "  } catch (error) {\n    console.log(error.message);\n  }\n}\n"}[self.SUFFIX])
+        with SecureCluster(1) as cluster:
+            text = cluster.key_file.read_text()
+            valid = [*(encode("# café 😀\n" + text) for encode in ENCODINGS.values()),
+                     *(f"\ufeff{text}".encode(encoding) for encoding in ("utf-8", "utf-16-be", "utf-32-be")),
+                     text.replace("\n", "\n\ufeff").encode(), text.replace(" ", "\t").encode(),
+                     f"# café\n  {text}".encode("latin-1")]
+            invalid = [text.encode("utf-16-le"), text.encode("utf-32-be"), f"{text}\0".encode(),
+                       f"{text}\0".encode("utf-16"), text.encode("utf-16")[:-1], text.encode("utf-32") + b"\xff" * 4,
+                       f"{text}\ud83d".encode("utf-16", "surrogatepass"), text.replace("secret ", "secret é").encode(),
+                       text.replace("public", "püblic").encode(), 2 * text.encode(), text.encode() + b"\n" * (1 << 20)]
+            files = [cluster.file(f"variant{number}") for number in range(len(valid + invalid))]
+            for file, content in zip(files, valid + invalid):
+                file.write_bytes(content)
+            outcomes = self.call(*self.command(f"keys.{self.SUFFIX}"), *files,
+                                 RAFTBUS_ENDPOINTS=cluster.node(1).client).stdout.splitlines()
+            self.assertEqual(outcomes[:len(valid)], ["ok"] * len(valid))
+            for file in files[:len(valid)]:
+                cluster.cli("no-op", key=file)
+            for file, outcome in zip(files[len(valid):], outcomes[len(valid):], strict=True):
+                self.assertIn("cannot use the key file", outcome)
+                self.assertIn(outcome, cluster.cli("no-op", key=file, exits=2))
 
     def test_elections_and_local_copies(self):
         with Cluster(1) as cluster:
