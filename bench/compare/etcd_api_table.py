@@ -20,7 +20,7 @@ ROWS = (
     ("p99 until all watchers have that update", "update", "p99", 1e-3, " ms"),
     ("listing all keys in pages of 500", "list", "p50", 1e-3, " ms"),
     ("listing a tenth of the keys", "list-tenth", "p50", 1e-3, " ms"),
-    ("failover after kill -9 of the leader", "failover", "ms", 1, " ms"),
+    ("failover after kill -9 of the leader, 256 writes in flight", "failover", "ms", 1, " ms"),
     ("memory of the median node, with five times as many keys", "memory", "MB", 1, " MB"),
 )
 

@@ -8,6 +8,7 @@
 
 many_connections=10000
 many_watches=1000
+failover_in_flight=256
 probe=  # the pid of the program that waits for a node to serve
 figure= # the result of the last trial
 
@@ -34,6 +35,20 @@ end_probe() {
     client=
     served=$(tail -n 1 "$work/probe")
     figure=$(awk -v served="$served" -v begun="$1" 'BEGIN {printf "%.1f", (served - begun) / 1000}')
+}
+
+# begin_failover_load COMMAND...: starts the writes that are in flight when the leader is killed.
+begin_failover_load() {
+    launch failover-load chrt --batch 0 "$@"
+    need sleep $((warm_up + 1))
+    alive "${pids[failover-load]}" ||
+        fail "the load has ended before the failover: $*" "$(tail -n 5 "$work/failover-load.log")"
+}
+
+# end_failover_load: ends those writes, and sets `figure` to the answer of the probe.
+end_failover_load() {
+    figure=$(<"$work/answer")
+    [[ -z ${pids[failover-load]:-} ]] || crash failover-load
 }
 
 # told CONTESTANT WORK METRIC VALUE: writes a figure to the results and to stderr.

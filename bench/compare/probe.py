@@ -3,7 +3,7 @@
 
 Owns: the connections. Must not know: how nodes are started. Prints what was measured, or fails.
 
-    probe.py failover PID ENDPOINT...      kills PID; ms until one of ENDPOINTs acknowledges a write
+    probe.py failover PID ENDPOINT...      kills PID; ms until each ENDPOINT has acknowledged a write
     probe.py reconnect PID ENDPOINT...     the same until 1,000 new clients have each written
     probe.py half-open ENDPOINT PID N      memory for N connections that never finish a handshake
     probe.py serving ENDPOINT              "ready", then when a linearizable read was answered
@@ -78,7 +78,7 @@ def failover(pid, *endpoints):
     killed = time.monotonic()
     os.kill(int(pid), signal.SIGKILL)
     select.select([process], [], [])  # so that the dead leader cannot acknowledge it
-    print(f"{1000 * (first_write(nodes) - killed):.1f}")
+    print(f"{1000 * (all_have_written(nodes) - killed):.1f}")
 
 
 def reconnect(pid, *endpoints):
@@ -92,8 +92,8 @@ def reconnect(pid, *endpoints):
     print(f"{1000 * (time.monotonic() - killed):.1f}")
 
 
-def first_write(nodes):
-    """When a node acknowledged a write. A node that refuses, or does not answer, is asked again."""
+def all_have_written(nodes):
+    """When the last node acknowledged a write. A node that refuses, or does not answer, is asked again."""
     poller = zmq.Poller()
     begun = time.monotonic()
     sent = {}
@@ -105,12 +105,16 @@ def first_write(nodes):
                 node.send("SET", key="failover", value="after")
                 sent[node] = now
         poller.poll(5)
-        for node in nodes:
-            while reply := node.receive(0):
-                if reply["ok"]:
-                    return time.monotonic()
-                sent[node] = 0
-    raise SystemExit("no write was acknowledged after the kill")
+        for node in nodes.copy():
+            if not (reply := node.receive(0)):
+                continue
+            sent[node] = 0
+            if reply["ok"]:
+                nodes.remove(node)
+                poller.unregister(node.socket)
+        if not nodes:
+            return time.monotonic()
+    raise SystemExit("a node has acknowledged no write after the kill")
 
 
 def serving(endpoint):

@@ -85,16 +85,22 @@ etcd_leader() {
 
 # Like raftbus_failover.
 etcd_failover() {
-    local leader i survivors=()
+    local leader
     etcd_settle
     etcd_leader
-    for i in 1 2 3; do
-        ((i == leader)) || survivors+=("$(etcd_client_of "$i")")
-    done
-    need_etcd_load -op failover -endpoints "$(IFS=, && echo "${survivors[*]}")" \
-        -kill "${pids[etcd-$leader]}"
-    figure=$(<"$work/answer")
+    etcd_kill_leader "$leader" "${pids[etcd-$leader]}"
     etcd_launch "$leader"
+}
+
+# etcd_kill_leader NODE PID
+etcd_kill_leader() {
+    local followers
+    followers=$(etcd_client_of $(($1 % 3 + 1))),$(etcd_client_of $((($1 + 1) % 3 + 1)))
+    begin_failover_load "$build/bench/etcd_load" -op set -to-leader=false -endpoints "$followers" \
+        -concurrency "$failover_in_flight" -connections "$connections" -value-bytes "$value_bytes" \
+        -keys "$keys" -seconds 600
+    need_etcd_load -op failover -endpoints "$followers" -kill "$2"
+    end_failover_load
 }
 
 # Like raftbus_restart.

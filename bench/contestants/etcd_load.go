@@ -43,6 +43,7 @@ var (
 	endpoints   = flag.String("endpoints", "http://127.0.0.1:2379", "separated by commas")
 	concurrency = flag.Int("concurrency", 1, "requests outstanding")
 	connections = flag.Int("connections", 16, "over which they are spread, at most")
+	toLeader    = flag.Bool("to-leader", true, "send a load only to the leader, instead of all endpoints")
 	valueBytes  = flag.Int("value-bytes", 64, "of each value")
 	keys        = flag.Int("keys", 100000, "to draw from, or to write")
 	seconds     = flag.Float64("seconds", 3, "how long to measure")
@@ -65,10 +66,10 @@ func within(limit time.Duration) (context.Context, context.CancelFunc) {
 
 func key(i int) string { return fmt.Sprintf("key%013d", i) }
 
-// value returns random bytes, so that nothing can compress them.
-func value() string {
+// value returns new random bytes, as `raftbus bench --values random` does. Equal values would compress.
+func value(random *rand.Rand) string {
 	bytes := make([]byte, *valueBytes)
-	rand.New(rand.NewSource(42)).Read(bytes)
+	random.Read(bytes)
 	return string(bytes)
 }
 
@@ -142,11 +143,11 @@ func startWatches(links []*clientv3.Client) {
 }
 
 // perform sends one request of the load, and waits for its result.
-func perform(ctx context.Context, c *clientv3.Client, writer int64, random *rand.Rand, body string) (err error) {
+func perform(ctx context.Context, c *clientv3.Client, writer int64, random *rand.Rand) (err error) {
 	name := key(random.Intn(*keys))
 	switch *op {
 	case "set":
-		_, err = c.Put(ctx, name, body)
+		_, err = c.Put(ctx, name, value(random))
 	case "get":
 		_, err = c.Get(ctx, name)
 	case "get-zipfian":
@@ -157,12 +158,12 @@ func perform(ctx context.Context, c *clientv3.Client, writer int64, random *rand
 		_, err = c.Get(ctx, key(first), clientv3.WithRange(key(first+scanKeys)))
 	case "txn":
 		_, err = c.Txn(ctx).If(clientv3.Compare(clientv3.Version(name), ">", 0)).
-			Then(clientv3.OpPut(name, body), clientv3.OpPut(otherKey(random, name), body)).Commit()
+			Then(clientv3.OpPut(name, value(random)), clientv3.OpPut(otherKey(random, name), value(random))).Commit()
 	case "watch", "update":
 		if *op == "watch" {
-			_, err = c.Put(ctx, watchedKey(writer), body)
+			_, err = c.Put(ctx, watchedKey(writer), value(random))
 		} else {
-			err = update(ctx, c, writer, body)
+			err = update(ctx, c, writer, value(random))
 		}
 		fail(err)
 		delivered := deliveries[watchedKey(writer)]
@@ -234,10 +235,9 @@ func count() {
 func (w *worker) run(c *clientv3.Client, seed int64, from, until time.Time) {
 	w.errors = map[string]int{}
 	random := rand.New(rand.NewSource(seed))
-	body := value()
 	for begun := time.Now(); begun.Before(until); begun = time.Now() {
 		ctx, cancel := within(10 * time.Second)
-		err := perform(ctx, c, seed, random, body)
+		err := perform(ctx, c, seed, random)
 		cancel()
 		now := time.Now()
 		if begun.Before(from) || now.After(until) {
@@ -252,13 +252,16 @@ func (w *worker) run(c *clientv3.Client, seed int64, from, until time.Time) {
 }
 
 func load() {
-	leader := all()[leads()]
+	targets := all()
+	if *toLeader {
+		targets = []string{targets[leads()]}
+	}
 	links := make([]*clientv3.Client, *connections)
 	if *concurrency < *connections {
 		links = links[:*concurrency]
 	}
 	for i := range links {
-		links[i] = client(leader)
+		links[i] = client(targets[i%len(targets)])
 	}
 	switch *op {
 	case "get", "get-zipfian", "scan":
@@ -323,18 +326,17 @@ func report(workers []worker) {
 
 func fill() {
 	leader := all()[leads()]
-	body := value()
 	var next int64
 	var running sync.WaitGroup
 	for i := 0; i < fillers; i++ {
 		running.Add(1)
-		go func(c *clientv3.Client) {
+		go func(c *clientv3.Client, random *rand.Rand) {
 			defer running.Done()
 			for {
 				end := int(atomic.AddInt64(&next, fillTxn))
 				var puts []clientv3.Op
 				for k := end - fillTxn; k < end && k < *keys; k++ {
-					puts = append(puts, clientv3.OpPut(key(k), body))
+					puts = append(puts, clientv3.OpPut(key(k), value(random)))
 				}
 				if len(puts) == 0 {
 					return
@@ -344,7 +346,7 @@ func fill() {
 				cancel()
 				fail(err)
 			}
-		}(client(leader))
+		}(client(leader), rand.New(rand.NewSource(int64(-1-i))))
 	}
 	running.Wait()
 }
@@ -400,8 +402,8 @@ func served(address string) {
 	fail(fmt.Errorf("%s does not serve", address))
 }
 
-// failover kills a process and prints the milliseconds until a survivor acknowledges a write. Each
-// survivor has a writer of its own.
+// failover kills a process and prints the milliseconds until each survivor has acknowledged a write
+// that was sent afterwards.
 func failover() {
 	var survivors []*clientv3.Client
 	for _, address := range all() {
@@ -417,7 +419,7 @@ func failover() {
 	for runs(*victim) {
 		time.Sleep(100 * time.Microsecond)
 	}
-	done := make(chan time.Time, len(survivors))
+	done := make(chan struct{}, len(survivors))
 	for _, c := range survivors {
 		go func(c *clientv3.Client) {
 			for {
@@ -425,18 +427,20 @@ func failover() {
 				_, err := c.Put(ctx, "failover", "after")
 				cancel()
 				if err == nil {
-					done <- time.Now()
+					done <- struct{}{}
 					return
 				}
 			}
 		}(c)
 	}
-	select {
-	case acknowledged := <-done:
-		fmt.Printf("%.1f\n", float64(acknowledged.Sub(killed))/1e6)
-	case <-time.After(patience):
-		fail(fmt.Errorf("no write was acknowledged after the kill"))
+	for range survivors {
+		select {
+		case <-done:
+		case <-time.After(patience):
+			fail(fmt.Errorf("a survivor has acknowledged no write after the kill"))
+		}
 	}
+	fmt.Printf("%.1f\n", float64(time.Since(killed))/1e6)
 }
 
 // runs returns false also for a zombie: a process that has ended and waits for its parent.

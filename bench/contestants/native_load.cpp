@@ -133,7 +133,6 @@ void run_transactions(const Plan& plan) {
     Measurement measurement(plan, kTransactions);
     std::mt19937_64 random(std::random_device{}());
     const auto random_key = [&] { return fmt::format("key{:013}", random() % plan.keys); };
-    const std::vector<char> value = random_value(plan.value_bytes, random);
     const auto begin = [&](std::size_t slot) {
         measurement.begin(slot);
         connections.send("TXN", slot, 2, [&](Packer& packer) {
@@ -142,7 +141,7 @@ void run_transactions(const Plan& plan) {
             packer.pack("present").pack(true).pack("then").pack_array(2);
             for (const std::string& key : keys) {
                 packer.pack_map(3).pack("op").pack("SET").pack("key").pack(key);
-                packer.pack("value").pack(value);
+                packer.pack("value").pack(random_value(plan.value_bytes, random));
             }
         });
     };
@@ -168,12 +167,11 @@ void run_watches(const Plan& plan) {
 
     Measurement measurement(plan, kWrites);
     std::mt19937_64 random(std::random_device{}());
-    const std::vector<char> value = random_value(plan.value_bytes, random);
     const auto begin = [&](std::size_t slot) {
         measurement.begin(slot);
         connections.send("SET", slot, 2, [&](Packer& packer) {
             packer.pack("key").pack(fmt::format("{}{}", kWatchedPrefix, slot));
-            packer.pack("value").pack(value);
+            packer.pack("value").pack(random_value(plan.value_bytes, random));
         });
     };
     for (std::size_t slot = 0; slot < kWrites; ++slot) begin(slot);

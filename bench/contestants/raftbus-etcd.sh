@@ -23,14 +23,9 @@ raftbus_etcd_load() { through_etcd_port etcd_load "$@"; }
 raftbus_etcd_fill() { through_etcd_port etcd_fill "$@"; }
 
 raftbus_etcd_failover() {
-    local leader i survivors=()
+    local leader
     raftbus_settle
     leader=$(raftbus_node leader)
-    for i in 1 2 3; do
-        ((i == leader)) || survivors+=("$(through_etcd_port etcd_client_of "$i")")
-    done
-    need_etcd_load -op failover -endpoints "$(IFS=, && echo "${survivors[*]}")" \
-        -kill "$(raftbus_pid "$leader")"
-    figure=$(<"$work/answer")
+    through_etcd_port etcd_kill_leader "$leader" "$(raftbus_pid "$leader")"
     raftbus_cluster start "$leader" || fail "raftbus' node $leader does not come back"
 }

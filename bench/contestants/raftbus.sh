@@ -54,7 +54,7 @@ raftbus_load() {
     spread_as "$how" "$2"
     await "$bin" bench -e "$(raftbus_endpoints)" -o json --prefix key --keep \
         --op "$op" --clients "$clients" \
-        --in-flight "$each" --value-bytes "$3" --keys "$drawn" --seconds "$seconds" \
+        --in-flight "$each" --values random --value-bytes "$3" --keys "$drawn" --seconds "$seconds" \
         --warm-up "$warm_up" --prepare off "${options[@]}" || return 1
     read_json
 }
@@ -62,7 +62,8 @@ raftbus_load() {
 # raftbus_calm_gets calm|beside-large: 5,000 small GETs a second, alone, or while 1,000 values of
 # 64 KiB a second are read, half of them from their files.
 raftbus_calm_gets() {
-    local gets=("$bin" bench -e "$(raftbus_endpoints)" -o json --keep --op get --to leader --keys 1000)
+    local gets=("$bin" bench -e "$(raftbus_endpoints)" -o json --keep --op get --to leader --keys 1000
+        --values random)
     [[ $1 == calm ]] || launch large-gets "${gets[@]}" --prefix key --prepare off --in-flight 64 \
         --rate 1000 --seconds $((seconds + warm_up + 60))
     await "${gets[@]}" --prefix small --in-flight 256 --rate 5000 --seconds "$seconds" \
@@ -73,10 +74,8 @@ raftbus_calm_gets() {
 
 # raftbus_fill KEYS: writes this many keys.
 raftbus_fill() {
-    local values=()
-    ((${#sizes[@]} == 0)) || values=(--values random)
     need "$bin" bench -e "$(raftbus_endpoints)" -o json --prefix key --keep \
-        -t 60s --op get --keys "$1" --count 1 --value-bytes "$value_bytes" "${values[@]}"
+        -t 60s --op get --keys "$1" --count 1 --value-bytes "$value_bytes" --values random
 }
 
 # raftbus_large WORK: one of the works of large.sh.
@@ -138,7 +137,7 @@ raftbus_overwrite() {
     (($2 > 0)) || load=(--op get --count 1)
     need "$bin" bench -e "$(raftbus_endpoints)" -o json --prefix key --keep \
         -t 120s --to leader --keys "$1" \
-        --value-bytes 65536 "${load[@]}"
+        --values random --value-bytes 65536 "${load[@]}"
     read_json
 }
 
@@ -165,12 +164,20 @@ raftbus_settle() {
     done
 }
 
-# raftbus_failover: kills the leader; prints milliseconds to the next acknowledged write.
-raftbus_failover() { raftbus_kill_leader failover; }
+# raftbus_failover: kills the leader while writes are in flight at the followers. Sets `figure` to
+# the milliseconds until both followers have acknowledged a later write.
+raftbus_failover() {
+    spread "$failover_in_flight"
+    raftbus_kill_leader failover "$bin" bench -e "$(raftbus_endpoints)" --prefix key --keep --op set \
+        --to followers --clients "$clients" --in-flight "$each" --values random \
+        --value-bytes "$value_bytes" --keys "$keys" --seconds 600
+}
 
-# raftbus_reconnect: the same until 1,000 clients have connected to the other nodes, and written.
+# raftbus_reconnect: kills the leader of an idle cluster. Sets `figure` to the milliseconds until
+# 1,000 clients have connected to the other nodes, and written.
 raftbus_reconnect() { raftbus_kill_leader reconnect; }
 
+# raftbus_kill_leader PROBE [LOAD...]
 raftbus_kill_leader() {
     local leader i survivors=()
     raftbus_settle
@@ -178,9 +185,10 @@ raftbus_kill_leader() {
     for i in 1 2 3; do
         ((i == leader)) || survivors+=("$(raftbus_client_of "$i")")
     done
+    (($# == 1)) || begin_failover_load "${@:2}"
     need "$python" "$here/compare/probe.py" "$1" "$(raftbus_pid "$leader")" "${survivors[@]}"
+    end_failover_load
     raftbus_cluster start "$leader" || fail "raftbus' node $leader does not come back"
-    figure=$(<"$work/answer")
 }
 
 # raftbus_restart: kills a follower and starts it; prints milliseconds to a linearizable read there.
