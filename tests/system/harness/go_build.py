@@ -12,8 +12,8 @@ MOVED = {'etcd/clientv3"': 'etcd/client/v3"', 'etcd/mvcc/mvccpb"': 'etcd/api/mvc
          'etcd/etcdserver/etcdserverpb"': 'etcd/api/etcdserverpb"'}
 
 
-def build_go(name, sources):
-    """Returns the path of the program."""
+def build_go(name, sources, optimize=False):
+    """Returns the path of the program. The build is quicker without optimization."""
     home = ROOT / "build/go"
     copies = home / f"{name}-sources"
     copies.mkdir(parents=True, exist_ok=True)
@@ -25,6 +25,7 @@ def build_go(name, sources):
         (copies / source.name).write_text(text)
     environment = {"GO111MODULE": "off", "GOPATH": GOPATH, "GOFLAGS": "", "CGO_ENABLED": "0",
                    "GOCACHE": str(home / "cache")}
-    subprocess.run(["/usr/bin/go", "build", "-gcflags=all=-N -l", "-o", home / name,
+    flags = [] if optimize else ["-gcflags=all=-N -l"]
+    subprocess.run(["/usr/bin/go", "build", *flags, "-o", home / name,
                     *(copies / source.name for source in sources)], env={**os.environ, **environment}, check=True)
     return home / name
