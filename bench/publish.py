@@ -37,6 +37,7 @@ BENCHMARKS = (
     Benchmark("native", ("bench/compare.sh --only raftbus,etcd --seconds 10 --trials 3 --overwrites 4",),
               tables.native),
     Benchmark("control-plane", ("bench/compare.sh --control-plane --seconds 10",)),
+    Benchmark("light-load", ("bench/turns/light_load.py --rounds 7",)),
     Benchmark("workloads", ("bench/compare.sh --workloads --seconds 10 --rounds 1",), tables.workloads),
     Benchmark("overload", ("bench/overload/run.py --scenarios mixed lists --clients go etcd --loads 0.5 1 3 10",),
               tables.overload),
