@@ -8,11 +8,13 @@
 namespace raftbus {
 
 void WatchIndex::add(const WatchedKey& key, WatchNumber watch) {
+    if (key.range) return ranges_.add(*key.range, watch);
     const bool added = (key.prefix ? prefixes_ : keys_)[key.key].insert(watch).second;
     CHECK(added, "a watch is told of a change once");
 }
 
 void WatchIndex::remove(const WatchedKey& key, WatchNumber watch) {
+    if (key.range) return ranges_.remove(*key.range, watch);
     ByKey& watches = key.prefix ? prefixes_ : keys_;
     const auto at = watches.find(key.key);
     if (at == watches.end()) return;

@@ -42,9 +42,8 @@ WatchEvent event_of(const Change& change, bool with_previous, bool with_version)
 WatchedKey watched_key(const Watch& watch) {
     const std::string_view key = watch.key.view();
     if (!watch.range) return {std::string(key), watch.prefix};
-    if (!watch.end) return {"", true, KeyInterval::of(key, std::nullopt)};
-    return {std::string(key.begin(), std::ranges::mismatch(key, watch.end->view()).in1), true,
-            KeyInterval::of(key, watch.end->view())};
+    const auto end = watch.end ? std::optional(watch.end->view()) : std::nullopt;
+    return {.key = {}, .range = KeyInterval::of(key, end)};
 }
 
 // ---- beginning and end
@@ -138,8 +137,7 @@ bool WatchRegistry::needs_previous(std::string_view key) {
     bool needed = false;
     present_.each(key, [&](WatchNumber number) {
         const State& state = watches_.at(number);
-        needed |= state.previous && !state.overflow &&
-                  (!state.key.range || state.key.range->contains(key));
+        needed |= state.previous && !state.overflow;
     });
     return needed;
 }
@@ -192,7 +190,6 @@ void WatchRegistry::gather(const Change& change, const WatchIndex& index, const 
         State& state = watches_.at(number);
         ++watches;
         if (at < state.cursor.next() || state.only == unwanted || state.overflow) return;
-        if (state.key.range && !state.key.range->contains(change.key)) return;
         if (state.where != Where::present && !state.cursor.pass(at)) return;
         if (change.value_lost ||
             (state.with_version && change.event == KeyEvent::set && !change.origin)) {
