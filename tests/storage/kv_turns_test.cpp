@@ -328,6 +328,43 @@ TEST_P(KvTurnsTest, ATransactionThatIsLargerThanATurnComesToItsEnd) {
     EXPECT_GT(taken.turns, 1);
 }
 
+// Returns the work of a transaction that has these steps for each key of a store.
+std::uint64_t work_of_steps(int count, const std::vector<TransactionStep>& steps) {
+    Subject state(Kind::memory);
+    state.speak(kVersions.newest);
+    std::vector<std::string> keys;
+    for (int i = 0; i < count; ++i) keys.push_back(numbered(i));
+    Transaction transaction{.items_max = 1, .bytes_max = 4 << 20};
+    std::vector<Command> sets;
+    for (const std::string& key : keys) {
+        sets.push_back(set(key, "1"));
+        for (TransactionStep step : steps) {
+            if (step.on_key()) step.key = key;
+            transaction.then.push_back(step);
+        }
+    }
+    state.apply(sets);
+    std::string body;
+    append_transaction(body, transaction);
+    const Batch batch = testing::batch_of(state.next(), Term(1), {testing::transaction(body)});
+    std::vector<CommandOutcome> outcomes;
+    Work work;
+    EXPECT_TRUE(state->apply_some(batch, &outcomes, work));
+    EXPECT_TRUE(std::holds_alternative<Transacted>(outcomes.at(0)));
+    return work.spent();
+}
+
+TEST(KvTurns, TheWorkOfATransactionGrowsInProportionToItsSteps) {
+    const TransactionStep first_key{
+        .kind = StepKind::scan, .limit = 1, .whole = true, .up_to_limit = true};
+    const std::vector<std::vector<TransactionStep>> shapes{{{.kind = StepKind::get}},
+                                                           {{.kind = StepKind::increment, .by = 1}},
+                                                           {{.kind = StepKind::erase}, first_key}};
+    for (const std::vector<TransactionStep>& steps : shapes)
+        EXPECT_LT(work_of_steps(2'000, steps), 5 * work_of_steps(500, steps))
+            << info_of(steps[0].kind).name;
+}
+
 TEST_P(KvTurnsTest, KeysThatExpireTogetherTakeTurnsAndAllBelongToTheirBatch) {
     state.at_ms(1'000);
     write(0, 20'000, [](const std::string& key) { return ttl(500, set(key, "x")); });

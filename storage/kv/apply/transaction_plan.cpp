@@ -10,7 +10,7 @@ namespace {
 
 constexpr std::size_t kNumberBytesMax = 20;            // "-9223372036854775808"
 constexpr std::uint64_t kAppendedBytesMax = 15 << 20;  // no gateway allows more
-constexpr std::uint64_t kStepsForOneUnit = 16;         // that are passed in search of a key
+constexpr std::uint64_t kScanItemBytes = 32;  // Each item of a whole scan counts this much more.
 
 std::string digits_of(std::string_view value) {
     return std::string(value.size() <= kNumberBytesMax ? value : "");
@@ -36,25 +36,6 @@ std::optional<std::string> incremented(std::optional<std::string_view> value, st
     return std::to_string(number);
 }
 
-// Returns the parts of `range` that none of the steps deletes, in ascending order.
-std::vector<KeyInterval> spared_by(std::span<const TransactionStep> steps, KeyInterval range) {
-    std::vector<KeyInterval> deleted, spared;
-    for (const TransactionStep& step : steps) {
-        if (step.kind == StepKind::erase) deleted.push_back(KeyInterval::of_key(step.key));
-        if (step.kind == StepKind::erase_range && step.limit == 0)
-            deleted.push_back(KeyInterval::of(step.key, step.end));
-    }
-    std::ranges::sort(deleted, {}, &KeyInterval::start);
-    for (const KeyInterval& gap : deleted) {
-        if (!gap.contains(gap.start) || !gap.overlaps(range)) continue;
-        if (range.start < gap.start) spared.push_back({range.start, gap.start});
-        if (!gap.end || !range.contains(*gap.end)) return spared;
-        range.start = *gap.end;
-    }
-    spared.push_back(std::move(range));
-    return spared;
-}
-
 }  // namespace
 
 WalkBudget::WalkBudget(const KvParts& parts)
@@ -70,6 +51,7 @@ TransactionPlan::TransactionPlan(std::span<const TransactionStep> steps, KeyWrit
     : steps_(steps),
       keys_(keys),
       bytes_max_(bytes_max),
+      planned_(steps),
       quotas_(keys.parts.quotas),
       walked_(walked),
       measures_(walked.limited() &&
@@ -77,8 +59,8 @@ TransactionPlan::TransactionPlan(std::span<const TransactionStep> steps, KeyWrit
                     1) {}
 
 bool TransactionPlan::go_on(Work& work) {
-    while (written_.size() < steps_.size() && !obstacle_ && bytes_ <= bytes_max_)
-        if (!work.left() || !plan(steps_[written_.size()], work)) return false;
+    while (planned_.size() < steps_.size() && !obstacle_ && bytes_ <= bytes_max_)
+        if (!work.left() || !plan(steps_[planned_.size()], work)) return false;
     if (!obstacle_) obstacle_ = keys_.parts.quotas.obstacle(quotas_);
     return true;
 }
@@ -100,9 +82,10 @@ bool TransactionPlan::plan(const TransactionStep& step, Work& work) {
     if (needs_key && !held->size && (!obstacle_ || parts.old.reports_key_before_lease))
         obstacle_ = {.by = Obstacle::key_not_found, .subject = Obstructed::subject_of(step.key)};
     if (returns) bytes_ += held->size.value_or(0);
-    written_.push_back(after(step, *held));
-    if (counts) quotas_.count(step.key, held->size, written_.back().size);
-    count_written(written_.back().size.value_or(0));
+    Held written = after(step, *held);
+    if (counts) quotas_.count(step.key, held->size, written.size);
+    count_written(written.size.value_or(0));
+    planned_.add(std::move(written));
     return true;
 }
 
@@ -121,39 +104,49 @@ bool TransactionPlan::measure(const TransactionStep& step, Work& work) {
 }
 
 // Adds an upper bound of what the scan returns: the range before the transaction, and what earlier
-// steps write into it. With a limit, only the first keys that no earlier step deletes count.
-// False: not done yet.
+// steps write into it. False: not done yet.
 bool TransactionPlan::measure_whole(const TransactionStep& step, Work& work) {
-    constexpr std::uint64_t kItemBytes = 32;
     const KeyInterval range = KeyInterval::of(step.key, step.end);
+    if (!unmeasured_) unmeasured_ = range;
+    if (!measure_stored(step, work)) return false;
+    unmeasured_.reset();
+    walk_keys_ = 0;
+    const PlannedWrites::Totals written = planned_.totals_in(range, work);
+    bytes_ += written.writes * kScanItemBytes + written.key_bytes;
+    if (!step.keys_only) bytes_ += written.value_bytes;
+    // How far the walk has gone beyond the limit depends on the turns.
+    if (bytes_ > bytes_max_) bytes_ = bytes_max_ + 1;
+    return true;
+}
+
+// Adds the stored keys of `unmeasured_`. With a limit, only the first keys that no earlier step
+// deletes count. False: not done yet.
+bool TransactionPlan::measure_stored(const TransactionStep& step, Work& work) {
     const std::uint64_t limit = step.up_to_limit ? step.limit : UINT64_MAX;
     const bool reverse = step.up_to_limit && step.reverse;
-    if (unmeasured_.empty()) {
-        const auto earlier = steps_.first(step.up_to_limit ? written_.size() : 0);
-        unmeasured_ = spared_by(earlier, range);
-        if (!reverse) std::ranges::reverse(unmeasured_);
-        work.spend(earlier.size());
-    }
-    while (!unmeasured_.empty() && walk_keys_ < limit && bytes_ <= bytes_max_) {
-        if (!walk_) walk_.emplace(unmeasured_.back(), reverse);
-        const std::optional<ScanAnswer> part = walk_->next(keys_.target, work, limit - walk_keys_);
+    KeyInterval& rest = unmeasured_.value();
+    while (walk_keys_ < limit && bytes_ <= bytes_max_) {
+        const KeyInterval keys =
+            step.up_to_limit ? planned_.spared_part(rest, reverse, work) : rest;
+        if (!keys.contains(keys.start)) break;
+        const std::optional<ScanAnswer> part =
+            RangeWalk(keys, reverse).next(keys_.target, work, limit - walk_keys_);
         if (!part) return false;
         walk_keys_ += part->items.size();
         if (!step.keys_only) bytes_ += part->bytes_read;
         for (const Item& item : part->items)
-            bytes_ += kItemBytes + (step.keys_only ? item.key.size() : 0);
-        if (!walk_->done()) continue;
-        walk_.reset();
-        unmeasured_.pop_back();
+            bytes_ += kScanItemBytes + (step.keys_only ? item.key.size() : 0);
+        if (part->items.empty()) planned_.note_empty(keys);
+
+        if (reverse)
+            rest.end = part->more ? part->items.back().key.view() : keys.start;
+        else if (part->more)
+            rest.start = successor(part->items.back().key.view());
+        else if (keys.end)
+            rest.start = *keys.end;
+        else
+            break;
     }
-    walk_.reset();
-    walk_keys_ = 0;
-    unmeasured_.clear();
-    for (std::size_t i = 0; i < written_.size(); ++i)
-        if (written_[i].size && range.contains(steps_[i].key))
-            bytes_ += kItemBytes + steps_[i].key.size() + (step.keys_only ? 0 : *written_[i].size);
-    // How far the walk has gone beyond the limit depends on the turns.
-    if (bytes_ > bytes_max_) bytes_ = bytes_max_ + 1;
     return true;
 }
 
@@ -167,14 +160,7 @@ void TransactionPlan::count_written(std::uint64_t bytes) {
 // What an earlier step has put there, or what is stored now. Nullopt: that has not come yet.
 std::optional<TransactionPlan::Held> TransactionPlan::before(const TransactionStep& step,
                                                              Work& work) {
-    work.spend(written_.size() / kStepsForOneUnit);
-    for (std::size_t i = written_.size(); i-- > 0;) {
-        const TransactionStep& earlier = steps_[i];
-        const bool touches = earlier.on_range() ? earlier.key <= step.key &&
-                                                      (!earlier.end || step.key < *earlier.end)
-                                                : earlier.key == step.key;
-        if (touches && !earlier.reads()) return written_[i];
-    }
+    if (std::optional<Held> planned = planned_.find(step.key, work)) return planned;
     std::optional<KvFound> found = keys_.target.find(step.key);
     work.spend_find(found ? found->value.size() : 0);
     if (!found) return Held();

@@ -11,6 +11,7 @@
 
 #include "storage/commands/transaction.hpp"
 #include "storage/kv/apply/key_writer.hpp"
+#include "storage/kv/apply/planned_writes.hpp"
 
 namespace raftbus {
 
@@ -54,14 +55,12 @@ public:
     const std::optional<Obstructed>& obstacle() const { return obstacle_; }
 
 private:
-    // What a key holds.
-    struct Held {
-        Quotas::Size size;
-        std::string digits = {};  // the value, if it is short enough to be a number
-    };
+    using Held = PlannedWrites::Held;
+
     bool plan(const TransactionStep& step, Work& work);
     bool measure(const TransactionStep& step, Work& work);
     bool measure_whole(const TransactionStep& step, Work& work);
+    bool measure_stored(const TransactionStep& step, Work& work);
     void count_written(std::uint64_t bytes);
     std::optional<Held> before(const TransactionStep& step, Work& work);
     Held after(const TransactionStep& step, const Held& before);
@@ -69,15 +68,15 @@ private:
     const std::span<const TransactionStep> steps_;
     KeyWriter& keys_;
     const std::uint64_t bytes_max_;
-    std::vector<Held> written_;  // by each step so far; so its size is the place of the next
-    Quotas quotas_;              // as they would be; deleted ranges are not taken off
+    PlannedWrites planned_;
+    Quotas quotas_;  // as they would be; deleted ranges are not taken off
     std::uint64_t bytes_ = 0;
     std::uint64_t written_bytes_ = 0;  // of the values that the steps so far would write
     WalkBudget walked_;
     const bool measures_;  // the COUNTs could exceed the budget, so their ranges are walked first
-    std::optional<RangeWalk> walk_;        // of the COUNT that is being measured
-    std::uint64_t walk_keys_ = 0;          // that this walk has visited
-    std::vector<KeyInterval> unmeasured_;  // The rest of a whole scan; the walk is in the last one.
+    std::optional<RangeWalk> walk_;          // of the COUNT that is being measured
+    std::uint64_t walk_keys_ = 0;            // that this walk has visited
+    std::optional<KeyInterval> unmeasured_;  // The rest of a whole scan that is being measured.
     std::optional<Obstructed> obstacle_;
 };
 
