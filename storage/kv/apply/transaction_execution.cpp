@@ -42,6 +42,10 @@ bool tests_value(const TransactionCondition& condition) {
                                condition.comparison->target == client::Comparison::Target::value);
 }
 
+bool uses_old_value(const TransactionStep& step) {
+    return step.previous || step.kind == StepKind::get || step.action() == StepAction::update;
+}
+
 // Every member that returns a bool returns false if it is not done yet.
 class TransactionExecution final : public CommandExecution {
 public:
@@ -249,8 +253,7 @@ private:
 
     // Loads what a step on one key needs. `found` receives the key, if the step depends on it.
     bool look_up(const TransactionStep& step, std::optional<KvFound>& found, Work& work) {
-        const bool needs_value =
-            step.previous || step.reads() || step.action() == StepAction::update;
+        const bool needs_value = uses_old_value(step);
         if ((needs_value && !fetch_for(step)) || (!step.reads() && !keys_.ready(step.key, work)))
             return false;
         if (needs_value || step.kind == StepKind::erase || step.keep_ttl)
@@ -274,7 +277,7 @@ private:
     bool fetch_for(const TransactionStep& step) {
         if (target_.fetch(step.key)) return true;
         for (const TransactionStep& later : std::span(*steps_).subspan(at_ + 1))
-            if (later.kind == StepKind::get || later.previous) target_.fetch_along(later.key);
+            if (uses_old_value(later)) target_.fetch_along(later.key);
         return false;
     }
 
