@@ -2,19 +2,12 @@
 #include "messages/protocol/txn.hpp"
 
 #include <algorithm>
+#include <set>
 
 #include "messages/protocol/operation_fields.hpp"
 
 namespace raftbus::client {
 namespace {
-
-bool names_a_key_twice(const std::vector<TxnStep>& earlier, const TxnStep& next) {
-    const auto* set = std::get_if<Set>(&next);
-    return set && set->sequence && std::ranges::any_of(earlier, [&](const TxnStep& step) {
-               const auto* other = std::get_if<Set>(&step);
-               return other && other->sequence && other->key == set->key;
-           });
-}
 
 class TxnDecoder {
 public:
@@ -25,6 +18,7 @@ public:
         const Level top{fields_};
         add_conditions(top);
         add_steps(top, Field::then, txn_.then);
+        sequence_keys_.clear();
         add_steps(top, Field::else_, txn_.otherwise);
         if (count_ > limits_.txn_parts_max)
             bad("a TXN takes at most " + std::to_string(limits_.txn_parts_max) +
@@ -99,7 +93,8 @@ private:
     bool add_step(std::vector<TxnStep>& steps, std::string_view map, Fields& fields) {
         std::optional<TxnStep> step;
         if (!fields.failure()) step = read_step_(map, fields);
-        if (step && names_a_key_twice(steps, *step))
+        const Set* const set = step ? std::get_if<Set>(&*step) : nullptr;
+        if (set != nullptr && set->sequence && !sequence_keys_.insert(set->key).second)
             fields.fail(ErrorCode::bad_request,
                         "an earlier SET with 'sequence' has the same 'key', and both would get "
                         "this revision: let their keys differ");
@@ -196,6 +191,8 @@ private:
     std::string place_;         // of the map that is looked at
     bool given_ = false;        // there is a list at all
     std::uint64_t count_ = 0;   // of maps in all lists so far
+    // The keys of the SETs with `sequence` in the current branch of the outermost transaction.
+    std::set<std::string_view> sequence_keys_;
 };
 
 }  // namespace
