@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "etcd/services/read_only_txn.hpp"
 
+#include <set>
+
 #include "etcd/services/key_burst.hpp"
 #include "etcd/services/keys.hpp"
 #include "etcd/services/ranges.hpp"
@@ -63,8 +65,11 @@ public:
             if (!take_step(levels_.back())) return;
         // A user needs the permission for all keys of the Txn, also for those that were not read.
         if (revision_ == 0 || auth::claims_user(exchange_.call().route.credential)) {
-            const auto unread = std::ranges::find(uses_, false, &Use::checked);
-            if (unread != uses_.end()) return probe(*unread);
+            for (; probed_ < uses_.size(); ++probed_) {
+                const Use& use = uses_[probed_];
+                if (!use.checked && probed_keys_.emplace(use.key, use.range_end).second)
+                    return probe(use);
+            }
         }
         if (revision_ > 0) return finish();
         run_otherwise();
@@ -247,8 +252,6 @@ private:
     }
 
     void probe(const Use& keys) {
-        for (Use& use : uses_)
-            use.checked = use.checked || (use.key == keys.key && use.range_end == keys.range_end);
         exchange_.ask(probe_of(keys), [self = shared_from_this()](const ValueView& reply) {
             if (self->revision_ == 0) self->revision_ = revision_of_read(reply);
             self->proceed();
@@ -270,7 +273,10 @@ private:
     TxnResponse response_{{}, true, {}};
     std::vector<Level> levels_;  // The innermost transaction is last.
     std::vector<Use> uses_;
-    std::size_t current_ = 0;           // The position of the current step in uses_.
+    std::size_t current_ = 0;  // The position of the current step in uses_.
+    std::size_t probed_ = 0;   // The steps before this position need no further probe.
+    // The key and the end of the range of each probe.
+    std::set<std::pair<std::string_view, std::string_view>> probed_keys_;
     bool uses_bursts_ = true;           // No burst has failed.
     std::optional<BurstResult> burst_;  // The result of the last burst.
     std::optional<bool> serializable_;  // It is nullopt if the Txn has no Range.

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "etcd/services/txn_check.hpp"
 
-#include <absl/container/flat_hash_set.h>
+#include <absl/container/btree_set.h>
 
 #include <algorithm>
+#include <ranges>
 
 #include "etcd/services/keys.hpp"
 #include "etcd/services/writes.hpp"
@@ -15,22 +16,17 @@ namespace {
 
 // The writes that some operations may make, on any path through them.
 struct Writes {
-    absl::flat_hash_set<std::string_view> puts;
+    absl::btree_set<std::string_view> puts;
     std::vector<const DeleteRangeRequest*> deletions;
 
-    bool delete_a_put_of(const Writes& other) const {
-        return std::ranges::any_of(deletions, [&](const DeleteRangeRequest* erase) {
-            if (erase->range_end.empty()) return other.puts.contains(erase->key);
-            return std::ranges::any_of(other.puts, [&](std::string_view key) {
-                return range_contains(erase->key, erase->range_end, key);
-            });
-        });
-    }
-    // The time depends on the puts of `other`, which should therefore be the smaller side.
-    bool conflict_with(const Writes& other) const {
-        return std::ranges::any_of(other.puts,
-                                   [&](std::string_view key) { return puts.contains(key); }) ||
-               (!other.puts.empty() && delete_a_put_of(other)) || other.delete_a_put_of(*this);
+    // Returns true if these writes put or delete a key that `other` puts.
+    bool change_a_put_of(const Writes& other) const {
+        const auto repeats = [&](std::string_view key) { return other.puts.contains(key); };
+        const auto deletes = [&](const DeleteRangeRequest* erase) {
+            const auto put = other.puts.lower_bound(erase->key);
+            return put != other.puts.end() && range_contains(erase->key, erase->range_end, *put);
+        };
+        return std::ranges::any_of(puts, repeats) || std::ranges::any_of(deletions, deletes);
     }
     void add(const Writes& other) {
         puts.insert(other.puts.begin(), other.puts.end());
@@ -62,14 +58,21 @@ public:
 
 private:
     Writes check(const std::vector<RequestOp>& branch, std::size_t depth) {
+        std::vector<Writes> operations;
+        for (auto op = branch.begin(); op != branch.end() && !fault_; ++op)
+            operations.push_back(check(*op, depth));
+        if (operations.size() == 1) return std::move(operations.front());
+        Writes all = merge(operations);
+        // A deletion also conflicts with a put that follows it.
+        if (!all.deletions.empty()) merge(std::views::reverse(operations));
+        return all;
+    }
+
+    // Notes a fault if an operation changes a key that an earlier one puts.
+    Writes merge(const std::ranges::range auto& operations) {
         Writes all;
-        for (auto op = branch.begin(); op != branch.end() && !fault_; ++op) {
-            Writes own = check(*op, depth);
-            if (op == branch.begin()) {
-                all = std::move(own);
-                continue;
-            }
-            if (all.conflict_with(own))
+        for (const Writes& own : operations) {
+            if (own.change_a_put_of(all))
                 note(etcd_error(Code::invalid_argument, "duplicate key given in txn request"));
             all.add(own);
         }
