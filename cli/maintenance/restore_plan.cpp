@@ -93,12 +93,12 @@ private:
     void check_sizes() {
         std::uint64_t key_bytes = 0, value_bytes = 0;
         std::string longest_key, largest_value;  // keys
-        each_key(view_, "", [&](const StateView::Key& one) {
+        each_key(view_, "", LargeValueAccess::size_only, [&](const StateView::Key& one) {
             ++plan_.keys;
             if (one.key.size() > key_bytes) longest_key = one.key;
-            if (one.value.size() > value_bytes) largest_value = one.key;
+            if (one.value_bytes() > value_bytes) largest_value = one.key;
             key_bytes = std::max<std::uint64_t>(key_bytes, one.key.size());
-            value_bytes = std::max<std::uint64_t>(value_bytes, one.value.size());
+            value_bytes = std::max(value_bytes, one.value_bytes());
         });
         for (const auto& [prefix, limits] : plan_.quotas)
             if (prefix.size() > key_bytes) key_bytes = (longest_key = prefix).size();
@@ -154,12 +154,12 @@ private:
         };
         ScanItems present(client_, KeyRange::of_prefix(prefix));
         Usage keys{quota[Field::keys].number()}, bytes{quota[Field::bytes].number()};
-        each_key(view_, prefix, [&](const StateView::Key& one) {
+        each_key(view_, prefix, LargeValueAccess::size_only, [&](const StateView::Key& one) {
             while (present.item() && (*present.item())[0].text() < one.key) present.next();
             const bool there = present.item() && (*present.item())[0].text() == one.key;
             keys.replace(there, 1);
             bytes.replace(there ? one.key.size() + (*present.item())[1].text().size() : 0,
-                          one.key.size() + one.value.size());
+                          one.key.size() + one.value_bytes());
         });
         for (const auto& [unit, total] :
              {std::pair("keys", keys.peak), std::pair("bytes", bytes.peak)}) {
@@ -210,14 +210,14 @@ RestorePlan RestorePlan::checked(Session& session, StateView& view) {
     return RestoreCheck(session, view).run();
 }
 
-std::uint64_t each_key(StateView& view, std::string_view prefix,
+std::uint64_t each_key(StateView& view, std::string_view prefix, LargeValueAccess access,
                        const std::function<void(const StateView::Key&)>& use) {
     const auto visit = [&](const StateView::Key& key) {
         throw_if_interrupted();
         use(key);
         return true;
     };
-    return or_refuse(view.each(prefix, visit), "use another backup");
+    return or_refuse(view.each(prefix, visit, access), "use another backup");
 }
 
 }  // namespace raftbus::cli::moving

@@ -27,7 +27,7 @@ struct RestorePlan {
 [[noreturn]] void refuse_restore(const std::string& why, const std::string& next);
 
 // Throws the error of a view that cannot be read. Returns the number of keys that have expired.
-std::uint64_t each_key(StateView& view, std::string_view prefix,
+std::uint64_t each_key(StateView& view, std::string_view prefix, LargeValueAccess access,
                        const std::function<void(const StateView::Key&)>& use);
 
 }  // namespace raftbus::cli::moving

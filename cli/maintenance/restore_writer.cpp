@@ -66,16 +66,17 @@ private:
 
     void write_keys() {
         Progress progress(session_.output);
-        restored_.expired = each_key(view_, "", [&](const StateView::Key& one) {
-            client::Set set{.key = one.key, .value = one.value};
-            if (one.lease && plan_.with_leases)
-                set.lease = one.lease;
-            else if (one.ttl_ms != 0)
-                set.ttl_ms = one.ttl_ms;
-            bulk_.write(set);
-            restored_.timed += one.ttl_ms > 0;
-            progress.count("restoring", ++restored_.written, plan_.keys, "keys");
-        });
+        restored_.expired =
+            each_key(view_, "", LargeValueAccess::read, [&](const StateView::Key& one) {
+                client::Set set{.key = one.key, .value = one.value};
+                if (one.lease && plan_.with_leases)
+                    set.lease = one.lease;
+                else if (one.ttl_ms != 0)
+                    set.ttl_ms = one.ttl_ms;
+                bulk_.write(set);
+                restored_.timed += one.ttl_ms > 0;
+                progress.count("restoring", ++restored_.written, plan_.keys, "keys");
+            });
         bulk_.finish();
     }
 

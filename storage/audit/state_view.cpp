@@ -261,7 +261,8 @@ std::optional<StateView::Key> StateView::alive(Key key, WallTime expires_at) con
 }
 
 Result<std::uint64_t> StateView::each(std::string_view prefix,
-                                      const std::function<bool(const Key&)>& use) {
+                                      const std::function<bool(const Key&)>& use,
+                                      LargeValueAccess access) {
     std::uint64_t expired = 0;
     bool wanted = true;
     const auto visit = [&](const Key& key, WallTime expires_at) {
@@ -284,16 +285,21 @@ Result<std::uint64_t> StateView::each(std::string_view prefix,
         }
         return reached;
     };
-    const Status read = stored_.each(prefix, [&](std::string_view key, const KvFound& found) {
-        if (visit_amended(key) || !wanted) return wanted;
-        const std::uint64_t lease = parts_->leases.of(key);
-        const WallTime expires_at =
-            lease ? parts_->leases.find(lease)->expires_at : found.expires_at;
-        visit(
-            {key, found.value, found.revision, ms_until(expires_at, parts_->progress.clock), lease},
-            expires_at);
-        return wanted;
-    });
+    const Status read =
+        stored_.each(prefix, access, [&](std::string_view key, const KvFound& found) {
+            if (visit_amended(key) || !wanted) return wanted;
+            const std::uint64_t lease = parts_->leases.of(key);
+            const WallTime expires_at =
+                lease ? parts_->leases.find(lease)->expires_at : found.expires_at;
+            visit({.key = key,
+                   .value = found.value,
+                   .revision = found.revision,
+                   .ttl_ms = ms_until(expires_at, parts_->progress.clock),
+                   .lease = lease,
+                   .unread = found.unread},
+                  expires_at);
+            return wanted;
+        });
     if (!read) return read.error();
     visit_amended(std::nullopt);
     return expired;

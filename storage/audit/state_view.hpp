@@ -22,6 +22,9 @@ public:
         std::uint64_t revision = 0;
         std::uint64_t ttl_ms = 0;  // the time that the key or its lease has left; 0: no limit
         std::uint64_t lease = 0;   // one of leases(); 0: none
+        std::uint64_t unread = 0;  // The size of a large value that was not read.
+
+        std::uint64_t value_bytes() const { return value.size() + unread; }
     };
     struct Lease {
         std::uint64_t id = 0, ttl_ms = 0, left_ms = 0;
@@ -48,7 +51,8 @@ public:
 
     // Visits the keys with that prefix in order, until `use` returns false. The views are valid
     // until it returns. Returns the number of keys that were left out because they have expired.
-    Result<std::uint64_t> each(std::string_view prefix, const std::function<bool(const Key&)>& use);
+    Result<std::uint64_t> each(std::string_view prefix, const std::function<bool(const Key&)>& use,
+                               LargeValueAccess access = LargeValueAccess::read);
     // Sessions are not among them: a restore ends sessions, and their keys get a time to live.
     std::vector<Lease> leases() const;
     const Quotas& quotas() const { return quotas_; }

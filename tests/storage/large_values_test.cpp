@@ -77,6 +77,32 @@ TEST(LargeValues, AStateWithThemHasAFormatThatOlderReleasesRefuse) {
     EXPECT_EQ(kv::encode(KvArchive::open(store.path() + "/state").value()->progress())[0], 3);
 }
 
+TEST(LargeValues, AnArchiveVisitsThemInTheOrderOfTheKeysOrOnlyMeasuresThem) {
+    ValueStore store;
+    for (const char* key : {"b/z", "c", "b/x", "a"}) {
+        store.write(set(key, large(std::string_view(key).back())));
+        store.flush();
+    }
+    store.write(set("b/y", "small"));
+    store.flush();
+    const auto archive = std::move(KvArchive::open(store.path() + "/state").value());
+    const auto visit = [&](LargeValueAccess access) {
+        std::string text;
+        const Status read = archive->each("b/", access, [&](auto key, const KvFound& found) {
+            text += std::string(key) + "=" + std::string(found.value) + "+" +
+                    std::to_string(found.unread) + " ";
+            return true;
+        });
+        return read ? text : read.error().message;
+    };
+    EXPECT_EQ(visit(LargeValueAccess::read),
+              "b/x=" + large('x') + "+0 b/y=small+0 b/z=" + large('z') + "+0 ");
+
+    store.rot("b/z");
+    EXPECT_EQ(visit(LargeValueAccess::size_only), "b/x=+1000 b/y=small+0 b/z=+1000 ");
+    EXPECT_TRUE(visit(LargeValueAccess::read).contains("wrong checksum"));
+}
+
 TEST(LargeValues, AReferenceNamesTheEntryThatReplacedATruncatedOne) {
     ValueStore store;
     store.logged({set("a", large('x'))});

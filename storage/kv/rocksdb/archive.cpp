@@ -7,6 +7,7 @@
 #include <rocksdb/table.h>
 
 #include <algorithm>
+#include <deque>
 #include <filesystem>
 #include <numeric>
 
@@ -122,15 +123,22 @@ public:
         }
         const auto verify_values = [&](std::vector<ValueRef> refs, bool in_history) {
             constexpr std::size_t kDamagesMax = 100;
+            constexpr std::uint64_t kBytesAtOnce = 1 << 20;
             std::ranges::sort(refs, {}, &ValueRef::place);
-            for (auto ref = refs.begin(); ref != refs.end() && damaged_values < kDamagesMax;
-                 ++ref) {
-                if (const auto value = value_of(*ref); !value) {
-                    damages.push_back({value_file_name(ref->place.file), ref->place.offset,
-                                       value.error().message, in_history});
+            std::string bytes;
+            for (auto end = refs.begin(); end != refs.end() && damaged_values < kDamagesMax;) {
+                const auto begin = end;
+                for (std::uint64_t size = 0; end != refs.end() && size < kBytesAtOnce; ++end)
+                    size += end->size;
+                for (const ValueRead& one : read_together({begin, end}, bytes)) {
+                    const std::string damage =
+                        damage_in([&] { verify_value(one.ref, {one.into, one.got}); });
+                    if (damage.empty() || damaged_values == kDamagesMax) continue;
+                    damages.push_back({value_file_name(one.ref.place.file), one.ref.place.offset,
+                                       damage, in_history});
                     ++damaged_values;
                 }
-                done(read += ref->size);
+                done(read += bytes.size());
             }
         };
         // References that cannot be read are among the damaged tables.
@@ -211,9 +219,9 @@ public:
         return segment_files::read_block(*db_, directory_, segment, block);
     }
 
-    Status each(std::string_view prefix, const Use& use) override {
+    Status each(std::string_view prefix, LargeValueAccess access, const Use& use) override {
         Status status = Done{};
-        const std::string damage = damage_in([&] { status = visit(prefix, use); });
+        const std::string damage = damage_in([&] { status = visit(prefix, access, use); });
         return damage.empty() ? status : Error{kv::damaged(directory_, damage)};
     }
 
@@ -258,23 +266,72 @@ private:
         ValueRef ref_;
     };
 
-    Status visit(std::string_view prefix, const Use& use) {
-        References large(*this);
+    // Walks over the keys with a prefix that have large values. Neighbouring keys have their values
+    // in different files, so it reads a window of values at a time, and opens each file once for
+    // it. Throws StateDamaged.
+    class LargeKeys {
+    public:
+        LargeKeys(const RocksdbArchive& archive, std::string_view prefix, LargeValueAccess access)
+            : archive_(archive), prefix_(prefix), access_(access), unread_(archive) {
+            while (unread_.valid() && unread_.key() < prefix) unread_.advance();
+        }
+
+        // Returns nullopt if the key has no large value. The keys must ascend from call to call.
+        // The view is valid until the next call.
+        std::optional<KvFound> find(std::string_view key) {
+            for (;; window_.pop_front()) {
+                if (window_.empty()) fill_window();
+                if (window_.empty() || window_.front().key > key) return std::nullopt;
+                if (window_.front().key == key) return window_.front().found;
+            }
+        }
+
+    private:
+        struct Entry {
+            std::string key;
+            KvFound found;
+        };
+
+        void fill_window() {
+            constexpr std::uint64_t kWindowBytes = 16 << 20;
+            std::vector<ValueRef> refs;
+            for (std::uint64_t size = 0;
+                 size < kWindowBytes && unread_.valid() && unread_.key().starts_with(prefix_);
+                 unread_.advance()) {
+                const ValueRef& ref = refs.emplace_back(unread_.ref());
+                window_.push_back({std::string(unread_.key()),
+                                   KvFound{{}, ref.revision, ref.expires_at, ref.size}});
+                size += sizeof(Entry) + unread_.key().size() + ref.size;
+            }
+            if (access_ == LargeValueAccess::size_only) return;
+            for (const ValueRead& read : archive_.read_together(refs, values_))
+                verify_value(read.ref, {read.into, read.got});
+            std::string_view values = values_;
+            for (Entry& entry : window_) {
+                entry.found.value = values.substr(0, std::exchange(entry.found.unread, 0));
+                values.remove_prefix(entry.found.value.size());
+            }
+        }
+
+        const RocksdbArchive& archive_;
+        const std::string_view prefix_;
+        const LargeValueAccess access_;
+        References unread_;  // It is at the first key after the window.
+        std::deque<Entry> window_;
+        std::string values_;  // The entries of the window point into these bytes.
+    };
+
+    Status visit(std::string_view prefix, LargeValueAccess access, const Use& use) {
+        LargeKeys large(*this, prefix, access);
         rocksdb::ReadOptions options = iterator_options();
         options.fill_cache = false;
         const std::unique_ptr<rocksdb::Iterator> at(db_->NewIterator(options));
         const std::string begin = std::string(1, kv::kUserPrefix) + std::string(prefix);
         for (at->Seek(begin); at->Valid() && view(at->key()).starts_with(begin); at->Next()) {
-            auto found = kv::decode_record(view(at->value()));
+            const auto found = kv::decode_record(view(at->value()));
             if (!found) return Error{kv::damaged(directory_, "a value without a revision")};
             const std::string_view key = view(at->key()).substr(1);
-            while (large.valid() && large.key() < key) large.advance();
-            if (large.valid() && large.key() == key) {
-                const auto value = value_of(large.ref());
-                if (!value) return value.error();
-                found = KvFound{*value, large.ref().revision, large.ref().expires_at};
-            }
-            if (!use(key, *found)) return Done{};
+            if (!use(key, large.find(key).value_or(*found))) return Done{};
         }
         if (!at->status().ok()) return Error{kv::damaged(directory_, at->status().ToString())};
         return Done{};
@@ -350,14 +407,21 @@ private:
         return {attachment->second, static_cast<std::uint32_t>(value.earlier_bytes)};
     }
 
-    // Valid until the next call.
-    Result<std::string_view> value_of(const ValueRef& ref) {
-        value_.resize(ref.size);
-        ValueRead read{ref, value_.data()};
-        values_->read({&read, 1});
-        const std::string damage = damage_in([&] { verify_value(ref, {read.into, read.got}); });
-        if (!damage.empty()) return Error{damage};
-        return std::string_view(value_);
+    // Fills `bytes` with the values, in the order of `refs`. Returns the reads in the order of
+    // their places, and does not verify them.
+    std::vector<ValueRead> read_together(std::span<const ValueRef> refs, std::string& bytes) const {
+        std::size_t size = 0;
+        for (const ValueRef& ref : refs) size += ref.size;
+        bytes.resize(size);
+        std::vector<ValueRead> reads;
+        char* into = bytes.data();
+        for (const ValueRef& ref : refs) {
+            reads.push_back({ref, into});
+            into += ref.size;
+        }
+        std::ranges::sort(reads, {}, [](const ValueRead& read) { return read.ref.place; });
+        values_->read(reads);
+        return reads;
     }
 
     const std::string directory_;
@@ -371,7 +435,6 @@ private:
     std::map<std::uint64_t, FileNumber>
         attachments_;  // In an older backup, the attachment of each.
     std::unique_ptr<ValueDisk> values_;
-    std::string value_;
 };
 
 }  // namespace

@@ -31,6 +31,9 @@ struct ArchiveCounts {
     auth::Keyring keyring = {};
 };
 
+// Whether a visit of the keys reads their large values, or reports their sizes as `unread`.
+enum class LargeValueAccess : std::uint8_t { read, size_only };
+
 class KvArchive : public SegmentSource {
 public:
     // The error names the directory and the cause.
@@ -57,7 +60,7 @@ public:
     // Visits the keys with that prefix, in order, until `use` returns false. The views are valid
     // until it returns.
     using Use = std::function<bool(std::string_view key, const KvFound& found)>;
-    virtual Status each(std::string_view prefix, const Use& use) = 0;
+    virtual Status each(std::string_view prefix, LargeValueAccess access, const Use& use) = 0;
 };
 
 }  // namespace raftbus
