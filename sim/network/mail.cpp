@@ -72,16 +72,21 @@ Opened Mail::open(const Letter& letter) {
 }
 
 std::optional<Opened> Mail::take(PipeNumber number, Moment now) {
-    std::list<Letter>& letters = pipes_[number].letters;
-    if (letters.empty() || letters.front().due > now) return std::nullopt;
-    Opened opened = open(letters.front());
-    letters.pop_front();
+    Pipe& pipe = pipes_[number];
+    if (pipe.letters.empty() || pipe.letters[pipe.first].due > now) return std::nullopt;
+    Opened opened = open(pipe.letters[pipe.first]);
+    pipe.letters[pipe.first] = {};
+    if (++pipe.first == pipe.letters.size()) {
+        pipe.letters.clear();
+        pipe.first = 0;
+    }
     return opened;
 }
 
 Opened Mail::peek(PipeNumber number) const {
-    CHECK(!empty(number));
-    return open(pipes_[number].letters.front());
+    const Pipe& pipe = pipes_[number];
+    CHECK(!pipe.letters.empty());
+    return open(pipe.letters[pipe.first]);
 }
 
 std::optional<Opened> Mail::take_stray(std::uint64_t number) {
@@ -93,7 +98,9 @@ void Mail::drop(NodeId from, NodeId to) {
     for (std::size_t a = 0; a < kActorCount; ++a)
         for (std::size_t b = 0; b < kActorCount; ++b) {
             const Address sender{from, static_cast<ActorName>(a)};
-            pipes_[pipe(sender, {to, static_cast<ActorName>(b)})].letters.clear();
+            Pipe& pipe = pipes_[this->pipe(sender, {to, static_cast<ActorName>(b)})];
+            pipe.letters.clear();
+            pipe.first = 0;
         }
 }
 

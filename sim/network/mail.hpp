@@ -7,7 +7,6 @@
 // loses a letter.
 #pragma once
 
-#include <list>
 #include <optional>
 #include <unordered_map>
 #include <vector>
@@ -64,7 +63,8 @@ public:
 
 private:
     struct Pipe {
-        std::list<Letter> letters;
+        std::vector<Letter> letters;
+        std::size_t first = 0;  // of those that are left
         Moment last_due;
     };
     std::uint64_t place(Address address) const {
