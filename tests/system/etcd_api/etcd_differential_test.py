@@ -3,10 +3,12 @@
 
 import bisect
 import itertools
+import contextlib
 import os
 import random
 import shutil
 import subprocess
+import tempfile
 import unittest
 
 from harness.cluster import ROOT, eventually, free_ports
@@ -24,10 +26,14 @@ def etcd_program():
     folder = ROOT / "build/etcd-server"
     if found := shutil.which("etcd", path=f"{os.environ['PATH']}:{folder}/usr/bin"):
         return found
-    folder.mkdir(parents=True, exist_ok=True)
-    code, said = run("sh", "-ec", "apt-get download etcd-server; dpkg -x *.deb .; rm *.deb", cwd=folder)
-    if code:
-        raise unittest.SkipTest(f"Debian's etcd-server cannot be fetched: {said}")
+    folder.parent.mkdir(exist_ok=True)
+    # Other tests run at the same time, and must not see a program that is partly written.
+    with tempfile.TemporaryDirectory(dir=folder.parent) as scratch:
+        code, said = run("sh", "-ec", "apt-get download etcd-server; dpkg -x *.deb unpacked", cwd=scratch)
+        if code:
+            raise unittest.SkipTest(f"Debian's etcd-server cannot be fetched: {said}")
+        with contextlib.suppress(OSError):  # Another test was faster.
+            os.rename(f"{scratch}/unpacked", folder)
     return folder / "usr/bin/etcd"
 
 
