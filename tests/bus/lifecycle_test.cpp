@@ -186,7 +186,8 @@ TEST_F(Lifecycle, AFailedDiskEndsTheNodeAndSoDoesAFailedJob) {
 
 TEST_F(Lifecycle, AfterAFailureNoMessageLeavesTheNode) {
     // Storage fails while node 1's election is in the middle of a handler; what it then sends to
-    // its peer must not arrive.
+    // its peer must not arrive. Within one pool, storage would run only after that handler.
+    one.config.layout.back().keeps_thread = true;
     auto failed = std::make_shared<std::atomic<bool>>(false);
     one.config.on_fatal = [=](const std::string&) { *failed = true; };
     one.scripts[A].receive = [=](Context& me, const Envelope&, const AnyMessage& m) {

@@ -48,6 +48,7 @@ bool follow(const std::string& advice, Flags& flags) {
         return change(found[1], "");
     if (std::regex_search(advice, found, std::regex("longer lease, such as (\\w+)")))
         return change("lease-duration", found[1]);
+    if (advice.ends_with("a longer --election-timeout")) return change("election-timeout", "6s-9s");
     if (std::regex_search(advice, found, std::regex("range such as (\\S+)")))
         return change("election-timeout", found[1]);
     return false;
