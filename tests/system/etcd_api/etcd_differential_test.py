@@ -2,8 +2,8 @@
 """Random requests get the same responses from raftbus and from Debian's etcd, apart from the revision numbers."""
 
 import bisect
-import itertools
 import contextlib
+import itertools
 import os
 import random
 import shutil
