@@ -30,6 +30,7 @@
 #include "storage/kv/rocksdb/snapshot_files.hpp"
 #include "storage/kv/rocksdb/state_directory.hpp"
 #include "storage/kv/rocksdb/state_files.hpp"
+#include "storage/kv/rocksdb/table_file.hpp"
 
 namespace raftbus {
 namespace {
@@ -153,6 +154,8 @@ public:
 
     // RocksDB reports a file that is not open as success with an empty value. No record is empty.
     bool find_cached(std::string_view key, std::optional<KvFound>& found) override {
+        // RocksDB 7.8 ignores the tier when it reads a partition of a table's index.
+        const WithoutDiskWaits without_waits;
         const rocksdb::Status status = get(key, rocksdb::kBlockCacheTier);
         if (!status.IsNotFound() && (!status.ok() || value_.empty())) return false;
         found = decoded(status, value_);
