@@ -62,7 +62,6 @@ Bus::Bus(NodeShared& shared, Worker& worker, Context& context, std::function<voi
       zap_(shared.zmq, shared.config.keys.has_value()),
       scheduling_(shared.config.threads.scheduling),
       trace_port_(shared),
-      trace_inbox_(shared.zmq, trace_port_),
       resolver_([this] { context_.set_timer(kLookAtNames, Duration(0)); }),
       links_(shared, keys_, complaints_, resolver_, *this),
       peer_inbox_(shared.zmq, [this](NodeId peer, Frames& message) { links_.send(peer, message); }),
@@ -98,7 +97,7 @@ Status Bus::open() {
         worker_.set_trace(trace_port_);
         worker_.add(trace_port_, Rank::rest);
         worker_.add(trace_limit_.source(), Rank::control);
-        worker_.add(trace_inbox_, Rank::rest);
+        worker_.add(trace_port_.inbox(), Rank::rest);
     }
     for (const Listener* listener : {&peers_at_, &clients_at_, &traces_at_})
         for (const std::string& warning : listener->warnings())

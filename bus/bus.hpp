@@ -101,7 +101,6 @@ private:
     Zap zap_;
     ThreadScheduling scheduling_;
     TracePort trace_port_;
-    TraceInbox trace_inbox_;
     Resolver resolver_;
     PeerLinks links_;
     RoundTrips round_trips_{links_};

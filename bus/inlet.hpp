@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
-// inlet: a socket on which libzmq's own thread talks to the node, and whose messages go to a
-// function. Must not know: what they say.
+// inlet: a socket on which another thread, such as libzmq's own, talks to a worker, and whose
+// messages go to a function. Must not know: what they say.
 #pragma once
 
 #include <functional>
@@ -12,9 +12,9 @@
 
 namespace raftbus {
 
-class Inlet final : public EventSource {
+class Inlet : public EventSource {
 public:
-    using Take = std::function<void(const Frames&)>;
+    using Take = std::function<void(Frames&)>;  // It may take the frames.
 
     Inlet(zmq::context_t& context, zmq::socket_type type, Take take)
         : socket_(context, type), take_(std::move(take)) {

@@ -41,11 +41,16 @@ void each_topic(const TraceQuery& query, Use use) {
 }  // namespace
 
 TracePort::TracePort(NodeShared& shared)
-    : shared_(shared), tracing_(shared.tracing), socket_(shared.zmq, zmq::socket_type::xpub) {
+    : shared_(shared),
+      tracing_(shared.tracing),
+      socket_(shared.zmq, zmq::socket_type::xpub),
+      inbox_(shared.zmq, zmq::socket_type::pull, [this](Frames& event) { publish(event); }) {
     socket_.set(zmq::sockopt::linger, 0);
     socket_.set(zmq::sockopt::sndhwm, kEventsWaitingMax);
     socket_.set(zmq::sockopt::maxmsgsize, kTopicBytesMax);
     socket_.set(zmq::sockopt::handshake_ivl, kTracerHandshakeMs);
+    inbox_.socket().set(zmq::sockopt::rcvhwm, kEventsWaitingMax);
+    inbox_.socket().bind(kInbox);
 }
 
 void TracePort::publish(std::uint64_t query, const TraceEvent& event) {
@@ -180,21 +185,6 @@ TraceEvent TracePort::progress(std::uint64_t sequence, std::string text) const {
             .steady_us = steady_now().time_since_epoch().count(),
             .type = std::string(kTraceProgress),
             .text = std::move(text)};
-}
-
-TraceInbox::TraceInbox(zmq::context_t& context, TracePort& port)
-    : port_(port), socket_(context, zmq::socket_type::pull) {
-    socket_.set(zmq::sockopt::linger, 0);
-    socket_.set(zmq::sockopt::rcvhwm, kEventsWaitingMax);
-    socket_.bind(kInbox);
-}
-
-bool TraceInbox::take(std::size_t bound) {
-    for (std::size_t i = 0; i < bound; ++i) {
-        if (!receive_frames(socket_, frames_)) return false;
-        port_.publish(frames_);
-    }
-    return true;
 }
 
 TracePush::TracePush(zmq::context_t& context) : socket_(context, zmq::socket_type::push) {

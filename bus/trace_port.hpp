@@ -8,7 +8,7 @@
 #include <zmq.hpp>
 
 #include "base/os/event_source.hpp"
-#include "bus/frames.hpp"
+#include "bus/inlet.hpp"
 #include "bus/shared.hpp"
 
 namespace raftbus {
@@ -19,8 +19,8 @@ public:
     explicit TracePort(NodeShared& shared);
 
     zmq::socket_t& socket() { return socket_; }
+    EventSource& inbox() { return inbox_; }
     void publish(std::uint64_t query, const TraceEvent& event) override;
-    void publish(Frames& frames);
     // To be called regularly.
     void look(Moment now);
 
@@ -38,6 +38,7 @@ private:
         std::string shortfall = {};          // for kTraceProgress
     };
 
+    void publish(Frames& frames);
     void count_prefix(std::string_view prefix, int change);
     void begin(const TraceQuery& query);
     void end(const TraceQuery& query);
@@ -48,21 +49,9 @@ private:
     NodeShared& shared_;
     TraceSwitch& tracing_;
     zmq::socket_t socket_;
+    Inlet inbox_;                             // It receives the events of the other workers.
     std::map<std::size_t, Served> served_;    // by tap
     std::map<std::string, int> prefixes_of_;  // how many plain subscriptions cover each topic
-    Frames frames_;
-};
-
-// Receives the events of the other workers.
-class TraceInbox final : public EventSource {
-public:
-    TraceInbox(zmq::context_t& context, TracePort& port);
-    int fd() const override { return socket_.get(zmq::sockopt::fd); }
-    bool take(std::size_t bound) override;
-
-private:
-    TracePort& port_;
-    zmq::socket_t socket_;
     Frames frames_;
 };
 

@@ -78,20 +78,12 @@ void JobOutbox::send(JobRunner::Job job) {
 }
 
 JobInbox::JobInbox(zmq::context_t& context, std::size_t worker, Done done)
-    : done_(std::move(done)), socket_(context, zmq::socket_type::pull) {
-    socket_.set(zmq::sockopt::linger, 0);
-    socket_.set(zmq::sockopt::rcvhwm, 0);
-    socket_.bind(inbox_of(worker));
-}
-
-bool JobInbox::take(std::size_t bound) {
-    Frames frames;
-    for (std::size_t i = 0; i < bound; ++i) {
-        if (!receive_frames(socket_, frames)) return false;
-        const auto& job = *static_cast<const JobRunner::Job*>(frames[0].data());
-        done_(job.actor, job.id);
-    }
-    return true;
+    : Inlet(context, zmq::socket_type::pull, [done = std::move(done)](Frames& frames) {
+          const auto& job = *static_cast<const JobRunner::Job*>(frames[0].data());
+          done(job.actor, job.id);
+          frames.clear();
+      }) {
+    socket().bind(inbox_of(worker));
 }
 
 }  // namespace raftbus

@@ -17,7 +17,7 @@
 #include <zmq.hpp>
 
 #include "actors/context.hpp"
-#include "base/os/event_source.hpp"
+#include "bus/inlet.hpp"
 
 namespace raftbus {
 
@@ -69,16 +69,10 @@ private:
 };
 
 // A worker's control mailbox: receives the finished jobs of its actors.
-class JobInbox final : public EventSource {
+class JobInbox final : public Inlet {
 public:
     using Done = std::function<void(ActorName, JobId)>;
     JobInbox(zmq::context_t& context, std::size_t worker, Done done);
-    int fd() const override { return socket_.get(zmq::sockopt::fd); }
-    bool take(std::size_t bound) override;
-
-private:
-    Done done_;
-    zmq::socket_t socket_;
 };
 
 }  // namespace raftbus

@@ -52,21 +52,13 @@ void PeerPush::send(NodeId peer, const EncodedMessage& message) {
 }
 
 PeerInbox::PeerInbox(zmq::context_t& context, Forward forward)
-    : forward_(std::move(forward)), socket_(context, zmq::socket_type::pull) {
-    socket_.set(zmq::sockopt::linger, 0);
-    socket_.set(zmq::sockopt::rcvhwm, 0);
-    socket_.bind(kPeerInbox);
-}
-
-bool PeerInbox::take(std::size_t bound) {
-    for (std::size_t i = 0; i < bound; ++i) {
-        if (!receive_frames(socket_, frames_)) return false;
-        NodeId peer;
-        CHECK(frames_[0].size() == sizeof peer.value);
-        std::memcpy(&peer.value, frames_[0].data(), sizeof peer.value);
-        forward_(peer, frames_);
-    }
-    return true;
+    : Inlet(context, zmq::socket_type::pull, [forward = std::move(forward)](Frames& frames) {
+          NodeId peer;
+          CHECK(frames[0].size() == sizeof peer.value);
+          std::memcpy(&peer.value, frames[0].data(), sizeof peer.value);
+          forward(peer, frames);
+      }) {
+    socket().bind(kPeerInbox);
 }
 
 }  // namespace raftbus

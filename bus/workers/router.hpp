@@ -7,6 +7,7 @@
 // They can overtake other messages between these two.
 #pragma once
 
+#include "bus/inlet.hpp"
 #include "bus/shared.hpp"
 #include "bus/workers/mailbox.hpp"
 
@@ -65,18 +66,11 @@ private:
 };
 
 // Receives those messages, on the worker with the network sockets.
-class PeerInbox final : public EventSource {
+class PeerInbox final : public Inlet {
 public:
     // In `message`, frame 0 is reserved for the preamble.
     using Forward = std::function<void(NodeId, Frames& message)>;
     PeerInbox(zmq::context_t& context, Forward forward);
-    int fd() const override { return socket_.get(zmq::sockopt::fd); }
-    bool take(std::size_t bound) override;
-
-private:
-    Forward forward_;
-    zmq::socket_t socket_;
-    Frames frames_;
 };
 
 }  // namespace raftbus
