@@ -3,7 +3,6 @@
 
 #include <string>
 
-#include "base/os/thread.hpp"
 #include "bus/frames.hpp"
 
 namespace raftbus {
@@ -14,8 +13,8 @@ std::string inbox_of(std::size_t worker) {
 }
 
 // The job itself is sent back, so that what it holds is released in its actor's thread.
-zmq::message_t frame_of(JobRunner::Job job) {
-    auto* owner = new JobRunner::Job(std::move(job));
+zmq::message_t frame_of(std::unique_ptr<JobRunner::Job> job) {
+    JobRunner::Job* const owner = job.release();
     const auto release = [](void*, void* hint) { delete static_cast<JobRunner::Job*>(hint); };
     return {owner, sizeof *owner, release, owner};
 }
@@ -26,51 +25,34 @@ JobRunner::JobRunner(JobOutbox& outbox, const char* name, Failed failed)
     : outbox_(outbox), name_(name), failed_(std::move(failed)) {}
 
 void JobRunner::submit(Job job) {
-    const std::lock_guard lock(mutex_);
-    if (stopping_) return;
-    waiting_.push_back(std::move(job));
-    if (!thread_.joinable()) thread_ = std::thread([this] { run(); });
-    changed_.notify_one();
+    thread_.post(
+        [this, owner = std::make_unique<Job>(std::move(job))]() mutable { run(std::move(owner)); });
+    std::call_once(started_, [this] { thread_.start(name_); });
 }
 
+// A waiting job must release what it holds before its actor is destroyed.
 void JobRunner::stop() {
-    {
-        const std::lock_guard lock(mutex_);
-        stopping_ = true;
-        waiting_.clear();
-        changed_.notify_one();
+    thread_.cancel(/*tag=*/0);
+    thread_.stop();
+}
+
+void JobRunner::run(std::unique_ptr<Job> job) {
+    try {
+        job->work();
+    } catch (const std::exception& error) {
+        thread_.set_paused(true);  // No job may follow one that has failed.
+        return failed_(job->actor, error);
     }
-    if (thread_.joinable()) thread_.join();
+    outbox_.send(std::move(job));
 }
 
-std::optional<JobRunner::Job> JobRunner::next() {
-    std::unique_lock lock(mutex_);
-    changed_.wait(lock, [this] { return stopping_ || !waiting_.empty(); });
-    if (stopping_) return std::nullopt;
-    Job job = std::move(waiting_.front());
-    waiting_.pop_front();
-    return job;
-}
-
-void JobRunner::run() {
-    enter_thread(name_);
-    while (std::optional<Job> job = next()) {
-        try {
-            job->work();
-        } catch (const std::exception& error) {
-            return failed_(job->actor, error);
-        }
-        outbox_.send(*std::move(job));
-    }
-}
-
-void JobOutbox::send(JobRunner::Job job) {
+void JobOutbox::send(std::unique_ptr<JobRunner::Job> job) {
     const std::lock_guard lock(mutex_);
-    auto [it, fresh] = workers_.try_emplace(job.worker, context_, zmq::socket_type::push);
+    auto [it, fresh] = workers_.try_emplace(job->worker, context_, zmq::socket_type::push);
     if (fresh) {
         it->second.set(zmq::sockopt::linger, 0);
         it->second.set(zmq::sockopt::sndhwm, 0);
-        it->second.connect(inbox_of(job.worker));
+        it->second.connect(inbox_of(job->worker));
     }
     Frames frames;
     frames.push_back(frame_of(std::move(job)));

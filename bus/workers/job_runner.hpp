@@ -5,18 +5,15 @@
 // mailbox.
 #pragma once
 
-#include <condition_variable>
-#include <deque>
 #include <exception>
 #include <functional>
 #include <map>
+#include <memory>
 #include <mutex>
-#include <optional>
-#include <thread>
-#include <vector>
 #include <zmq.hpp>
 
 #include "actors/context.hpp"
+#include "base/os/task_threads.hpp"
 #include "bus/inlet.hpp"
 
 namespace raftbus {
@@ -34,7 +31,6 @@ public:
     // `failed` is called, in the job's thread, with an exception that escapes from a job.
     using Failed = std::function<void(ActorName, const std::exception&)>;
     JobRunner(JobOutbox& outbox, const char* name, Failed failed);
-    ~JobRunner() { stop(); }
 
     // From any thread. Jobs run one after the other, in this order.
     void submit(Job job);
@@ -42,17 +38,13 @@ public:
     void stop();
 
 private:
-    void run();
-    std::optional<Job> next();
+    void run(std::unique_ptr<Job> job);
 
     JobOutbox& outbox_;
     const char* const name_;  // of the thread
     Failed failed_;
-    std::mutex mutex_;
-    std::condition_variable changed_;
-    std::deque<Job> waiting_;
-    bool stopping_ = false;
-    std::thread thread_;
+    std::once_flag started_;
+    TaskThreads thread_;  // It uses the other members, so it comes last.
 };
 
 // Sends finished jobs to their workers. All runners share it, because each socket is an open file.
@@ -60,7 +52,7 @@ class JobOutbox {
 public:
     explicit JobOutbox(zmq::context_t& context) : context_(context) {}
     // Any thread may call this method.
-    void send(JobRunner::Job job);
+    void send(std::unique_ptr<JobRunner::Job> job);
 
 private:
     zmq::context_t& context_;

@@ -143,7 +143,7 @@ includes() {
 
 @test "only these places start threads or lock" {
     grep -rlE 'std::(jthread|thread\b[^:]|async|mutex|shared_mutex|condition_variable|counting_semaphore)' "${layers[@]}" --exclude-dir=cpp |
-        only bus/workers/{job_runner.cpp,job_runner.hpp} base/os/{inbox.hpp,resolver.cpp,strand.hpp,task_threads.hpp} bus/client_port/receive_hook.cpp \
+        only bus/workers/job_runner.hpp base/os/{inbox.hpp,resolver.cpp,strand.hpp,task_threads.hpp} bus/client_port/receive_hook.cpp \
             bus/client_port/local_clients.hpp etcd/member/{relay.hpp,tls_tunnels.hpp,peer_survey.?pp} \
             storage/values/{files.hpp,posix_value_disk.cpp} bus/recent_marks.hpp bus/metrics/{client_sockets,journal,vitals}.hpp node/http/metrics.cpp observe/page/{login,sampler}.?pp node/backup/scheduler.?pp \
             storage/disk/posix_{disk.cpp,reserve.hpp} cli/sim/seeds.cpp node/{black_box.hpp,host/{data_watch,log_writer}.?pp,inspector.?pp,instance.cpp,logger.cpp,value_recording.?pp} \
