@@ -10,6 +10,7 @@
 
 #include "base/check.hpp"
 #include "base/os/clock.hpp"
+#include "base/os/monitor.hpp"
 #include "bus/open_files.hpp"
 
 namespace raftbus {
@@ -29,9 +30,7 @@ void PortLimit::guard(zmq::socket_t& socket, int events, OnEvent on_event) {
     wanted_ = events;
     on_event_ = std::move(on_event);
     events |= Visitors::kEvents | ZMQ_EVENT_ACCEPT_FAILED | ZMQ_EVENT_CLOSED;
-    const std::string address = "inproc://monitor." + whose_;
-    if (zmq_socket_monitor(socket.handle(), address.c_str(), events) != 0) throw zmq::error_t();
-    monitor_.socket().connect(address);
+    monitor_socket(socket, events, monitor_.socket());
 }
 
 void PortLimit::close() {

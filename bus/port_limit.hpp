@@ -25,7 +25,7 @@ public:
     // A ZMQ_EVENT_… with its value.
     using OnEvent = std::function<void(int kind, int value)>;
 
-    // `whom`: "client", for the log; each port has another one.
+    // `whom`: "client", for the log.
     PortLimit(zmq::context_t& context, const std::string& whom, Marks marks, Visitors::Limits each,
               KnownKeys& keys, Complaints& complaints);
     Visitors& visitors() { return visitors_; }

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "bus/peers/link.hpp"
 
-#include <fmt/format.h>
-
 #include <cstring>
 
 #include "base/os/clock.hpp"
+#include "base/os/monitor.hpp"
 #include "bus/peers/endpoint.hpp"
 #include "messages/auth/curve.hpp"
 
@@ -23,7 +22,7 @@ constexpr std::size_t kAnswersPerCheck = 10'000;
 
 PeerLink::PeerLink(zmq::context_t& context, RelayLanes* relay, const Member& peer, Target target,
                    auth::ClientKey key, const LinkOptions& options, std::string preamble,
-                   LinkEvents& events, std::uint64_t number)
+                   LinkEvents& events)
     : context_(context),
       relay_(relay),
       peer_(peer),
@@ -31,21 +30,15 @@ PeerLink::PeerLink(zmq::context_t& context, RelayLanes* relay, const Member& pee
       key_(std::move(key)),
       options_(options),
       preamble_(std::move(preamble)),
-      events_(events),
-      number_(number) {
-    try {
-        open();
-    } catch (const zmq::error_t&) {
-        close();
-        throw;
-    }
+      events_(events) {
+    open();
 }
 
 PeerLink::~PeerLink() {
     close();
 }
 
-void PeerLink::open() {
+void PeerLink::open() try {
     relayed_ = target_.tunnel ? target_.tunnel->relayed_link() : 0;
     CHECK(relayed_ == 0 || relay_ != nullptr);
     if (relayed_)
@@ -55,6 +48,9 @@ void PeerLink::open() {
     failed_ = false;
     in_vain_ = rejected_ = false;
     stirred_ = true;
+} catch (const zmq::error_t&) {
+    close();
+    throw;
 }
 
 void PeerLink::open_socket() {
@@ -76,12 +72,8 @@ void PeerLink::open_socket() {
     socket_.set(zmq::sockopt::reconnect_ivl_max, milliseconds_of(options_.reconnect_max));
     socket_.set(zmq::sockopt::handshake_ivl, milliseconds_of(options_.handshake_timeout));
 
-    const std::string monitor = fmt::format("inproc://monitor.{}.{}", number_, ++built_);
-    if (zmq_socket_monitor(socket_.handle(), monitor.c_str(), kLinkEvents) != 0)
-        throw zmq::error_t();
     monitor_ = zmq::socket_t(context_, zmq::socket_type::pair);
-    monitor_.set(zmq::sockopt::linger, 0);
-    monitor_.connect(monitor);
+    monitor_socket(socket_, kLinkEvents, monitor_);
     connect_with(socket_, key_);
     socket_.connect(target_.tunnel ? target_.tunnel->endpoint() : address());
 }
@@ -97,12 +89,7 @@ void PeerLink::rebuild(Moment now) {
     close();
     lose();
     last_sign_ = now;
-    try {
-        open();
-    } catch (const zmq::error_t&) {
-        close();
-        throw;
-    }
+    open();
 }
 
 std::string PeerLink::trouble() const {

@@ -42,11 +42,10 @@ public:
         PeerTransport transport = {};
     };
 
-    // `number`: names the monitor; unique among the links of this node. `relay` may be null unless
-    // a tunnel needs it. Throws zmq::error_t.
+    // `relay` may be null unless a tunnel needs it. Throws zmq::error_t.
     PeerLink(zmq::context_t& context, RelayLanes* relay, const Member& peer, Target target,
              auth::ClientKey key, const LinkOptions& options, std::string preamble,
-             LinkEvents& events, std::uint64_t number);
+             LinkEvents& events);
     ~PeerLink() override;
 
     const Member& peer() const { return peer_; }
@@ -108,10 +107,8 @@ private:
     zmq::socket_t socket_;
     zmq::socket_t monitor_;
     std::uint64_t relayed_ = 0;  // If it is not 0, neither socket exists.
-    const std::uint64_t number_;
-    std::uint64_t built_ = 0;  // how often; part of the monitor's name
-    bool up_ = false;          // the handshake has succeeded and nothing broke since
-    bool failed_ = false;      // libzmq will not try again
+    bool up_ = false;            // the handshake has succeeded and nothing broke since
+    bool failed_ = false;        // libzmq will not try again
     bool in_vain_ = false;
     bool rejected_ = false;
     bool stirred_ = true;               // the monitor has reported something since the last check

@@ -222,7 +222,7 @@ std::unique_ptr<PeerLink> PeerLinks::made(const Wanted& wanted, Moment now) {
     try {
         return std::make_unique<PeerLink>(shared_.zmq, shared_.config.relay(), member,
                                           std::move(*target), key, shared_.config.link,
-                                          preamble_for(member.node), events_, ++links_made_);
+                                          preamble_for(member.node), events_);
     } catch (const zmq::error_t& error) {
         complain(member, error.what(), now);
         return nullptr;

@@ -116,8 +116,7 @@ private:
     bool awaits_urls_ = dialer_ != nullptr;
     LogIndex configured_;
     std::uint64_t formed_ = 0;  // the id of this node's cluster; 0: not formed
-    std::uint64_t links_made_ = 0;
-    std::string endpoint_;  // where this node tells its peers to connect
+    std::string endpoint_;      // where this node tells its peers to connect
     std::map<NodeId, Wanted> wanted_;
     Frames frames_;
 };
