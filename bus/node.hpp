@@ -58,7 +58,7 @@ public:
     // A port that passes requests to the node should be a strand of this pool.
     const std::shared_ptr<StrandPool>& pool() const { return shared_.config.pool; }
 
-    BusCounts counts() const { return shared_.counters.read(); }
+    const BusCounts& counts() const { return shared_.counters; }
     const NodeMeters& meters() const { return shared_.meters; }
     LoadMeter& load() { return shared_.load; }
     Journal& journal() { return shared_.journal; }

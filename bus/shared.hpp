@@ -26,41 +26,16 @@
 
 namespace raftbus {
 
-// What the bus has sent, received and dropped since the node started.
+// What the bus has sent, received and dropped since the node started. Only the first worker adds.
 struct BusCounts {
-    std::uint64_t peer_sent = 0;         // messages to peers
-    std::uint64_t peer_unsent = 0;       // no connection, or its queue was full
-    std::uint64_t peer_received = 0;     // messages taken from peers
-    std::uint64_t peer_refused = 0;      // from senders that are refused
-    std::uint64_t peer_malformed = 0;    // that no raftbus node would send
-    std::uint64_t client_received = 0;   // messages of clients
-    std::uint64_t client_malformed = 0;  // among them those without one body after an empty frame
-    std::uint64_t client_unsent = 0;     // replies to clients that are gone or do not read
-};
-
-// Thread-safe.
-class Counter {
-public:
-    void add(std::uint64_t count = 1) { value_.fetch_add(count, std::memory_order_relaxed); }
-    std::uint64_t value() const { return value_.load(std::memory_order_relaxed); }
-
-private:
-    std::atomic<std::uint64_t> value_{0};
-};
-struct BusCounters {
-    Counter peer_sent, peer_unsent, peer_received, peer_refused, peer_malformed;
-    Counter client_received, client_malformed, client_unsent;
-
-    BusCounts read() const {
-        return {.peer_sent = peer_sent.value(),
-                .peer_unsent = peer_unsent.value(),
-                .peer_received = peer_received.value(),
-                .peer_refused = peer_refused.value(),
-                .peer_malformed = peer_malformed.value(),
-                .client_received = client_received.value(),
-                .client_malformed = client_malformed.value(),
-                .client_unsent = client_unsent.value()};
-    }
+    CountMeter peer_sent;         // messages to peers
+    CountMeter peer_unsent;       // no connection, or its queue was full
+    CountMeter peer_received;     // messages taken from peers
+    CountMeter peer_refused;      // from senders that are refused
+    CountMeter peer_malformed;    // that no raftbus node would send
+    CountMeter client_received;   // messages of clients
+    CountMeter client_malformed;  // among them those without one body after an empty frame
+    CountMeter client_unsent;     // replies to clients that are gone or do not read
 };
 
 // An exception that escaped from an actor, or from the bus itself.
@@ -113,7 +88,7 @@ struct NodeShared {
     TraceSwitch tracing;
     // Each kind of mark has its own budget, so that a flood of one kind displaces no other.
     RecentMarks marks, failures, expiries;
-    BusCounters counters;
+    BusCounts counters;
     NodeMeters meters;
     Journal journal;
     LoadMeter load{steady_now()};

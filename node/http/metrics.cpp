@@ -209,12 +209,12 @@ void add_peers(Exposition& out, const Vitals& vitals) {
 
 void add_bus(Exposition& out, const BusCounts& counts) {
     out.family("peer_received_messages_total", "Messages received from all peers, by outcome.");
-    out.sample(counts.peer_received, R"(outcome="taken")");
-    out.sample(counts.peer_refused, R"(outcome="refused")");
-    out.sample(counts.peer_malformed, R"(outcome="malformed")");
+    out.sample(counts.peer_received.value(), R"(outcome="taken")");
+    out.sample(counts.peer_refused.value(), R"(outcome="refused")");
+    out.sample(counts.peer_malformed.value(), R"(outcome="malformed")");
     out.family("replies_dropped_total",
                "Replies dropped because the client had disconnected or was not reading.")
-        .sample(counts.client_unsent);
+        .sample(counts.client_unsent.value());
 }
 
 void add_actors(Exposition& out, const NodeMeters& meters) {

@@ -75,7 +75,7 @@ TEST_F(ClientPortTest, WhatIsNoRequestIsAnsweredAllTheSame) {
     EXPECT_EQ(answer_to(zmq::socket_type::dealer, {""}), (Message{"", "no body"}));
     EXPECT_EQ(answer_to(zmq::socket_type::dealer, {"a", ""}), (Message{"a", "", "no body"}));
     EXPECT_EQ(answer_to(zmq::socket_type::dealer, {"", "one", "two"}), (Message{"", "no body"}));
-    EXPECT_EQ(node.node().counts().client_malformed, 5u);
+    EXPECT_EQ(node.node().counts().client_malformed.value(), 5u);
 }
 
 TEST_F(ClientPortTest, LimitsOfFramesAndOfTheRouteAreToldAlongTheRoute) {
@@ -174,7 +174,7 @@ TEST_F(ClientPortTest, AClientThatReadsNothingHoldsUpNobody) {
     for (int i = 0; i < 200; ++i) deaf.send({"", "big"});
     node.logged("disconnected a client that is not reading its replies");
     EXPECT_EQ(answer_to(zmq::socket_type::req, {"hello"}), (Message{"small"}));
-    EXPECT_GT(node.node().counts().client_unsent, 0u);
+    EXPECT_GT(node.node().counts().client_unsent.value(), 0u);
 }
 
 // One request reaches a limit of one, in number or in bytes.
@@ -243,7 +243,7 @@ TEST_F(ClientPortTest, AConnectionIsClosedAtTheFirstReplyThatCannotBeQueued) {
     monitor.init(late.socket(), "inproc://late-client", ZMQ_EVENT_DISCONNECTED);
     late.send({"", "begin"});
     node.received<StreamsTaken>(ActorName::gateway);
-    EXPECT_GT(node.node().counts().client_unsent, 0u);
+    EXPECT_GT(node.node().counts().client_unsent.value(), 0u);
     // libzmq sees the end of the connection only after the replies that were queued.
     bool closed = false;
     zmq::message_t frame;

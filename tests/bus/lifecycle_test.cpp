@@ -203,7 +203,7 @@ TEST_F(Lifecycle, AfterAFailureNoMessageLeavesTheNode) {
     two.start();
     one.start();
     EXPECT_FALSE(one.node().wait());
-    EXPECT_EQ(one.node().counts().peer_sent, 1u);
+    EXPECT_EQ(one.node().counts().peer_sent.value(), 1u);
 }
 
 TEST_F(Lifecycle, AFailureShowsWhatHappenedJustBefore) {

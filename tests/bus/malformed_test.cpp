@@ -68,7 +68,8 @@ TEST_F(Malformed, BareTcpRubbish) {
         write_tcp(i % 2 == 0 ? ports[0] : client_port, bytes);
     }
     expect_alive();
-    EXPECT_EQ(node.node().counts().peer_received, 1u) << "nothing but the heartbeat of a live peer";
+    EXPECT_EQ(node.node().counts().peer_received.value(), 1u)
+        << "nothing but the heartbeat of a live peer";
 }
 
 TEST_F(Malformed, AClientAtThePeersPortIsToldWhereClientsConnect) {
@@ -86,7 +87,7 @@ TEST_F(Malformed, AClientAtThePeersPortIsToldWhereClientsConnect) {
     ASSERT_EQ(routed->size(), 4u);
     EXPECT_EQ(routed->at(1), "of a proxy");
     expect_alive();
-    EXPECT_EQ(node.node().counts().peer_malformed, 2u);
+    EXPECT_EQ(node.node().counts().peer_malformed.value(), 2u);
 }
 
 // One to six frames of up to 59 random bytes; the first may be a preamble.
@@ -106,7 +107,7 @@ TEST_F(Malformed, FramesOfRubbishFromAPeer) {
     Wire peer(zmq::socket_type::dealer, node.config.peer_bind);
     for (int i = 0; i < 500; ++i) peer.send(rubbish(random, i % 2 == 0, preamble()));
     expect_served(peer);
-    EXPECT_EQ(node.node().counts().peer_malformed, 500u);
+    EXPECT_EQ(node.node().counts().peer_malformed.value(), 500u);
     expect_alive();
 }
 
@@ -122,7 +123,7 @@ TEST_F(Malformed, FramesOfRubbishFromAClientAreAllAnswered) {
         ASSERT_TRUE(client.receive());
     }
     EXPECT_GT(malformed, 400u);
-    EXPECT_EQ(node.node().counts().client_malformed, malformed);
+    EXPECT_EQ(node.node().counts().client_malformed.value(), malformed);
     expect_alive();
 }
 
@@ -132,11 +133,11 @@ TEST_F(Malformed, AHugeNumberOfFrames) {
     Wire peer(zmq::socket_type::dealer, node.config.peer_bind);
     peer.send(frames);
     expect_served(peer);
-    EXPECT_EQ(node.node().counts().peer_malformed, 1u);
+    EXPECT_EQ(node.node().counts().peer_malformed.value(), 1u);
     Wire client(zmq::socket_type::dealer, node.config.client_bind);
     client.send(frames);
     EXPECT_EQ(client.receive(), (std::vector<std::string>{"", "BAD_REQUEST"}));
-    EXPECT_EQ(node.node().counts().client_malformed, 1u);
+    EXPECT_EQ(node.node().counts().client_malformed.value(), 1u);
     expect_alive();
 }
 
@@ -154,7 +155,7 @@ TEST_F(Malformed, EveryTruncationOfAMessage) {
         peer.send({preamble().substr(0, size), whole.head});
     expect_served(peer);
     EXPECT_EQ(node.count<AppendEntries>(ActorName::replicator), 0u);
-    EXPECT_EQ(node.node().counts().peer_malformed, whole.head.size() + preamble().size());
+    EXPECT_EQ(node.node().counts().peer_malformed.value(), whole.head.size() + preamble().size());
 }
 
 TEST_F(Malformed, NestingAndLengthsThatPromiseGigabytes) {
@@ -167,7 +168,7 @@ TEST_F(Malformed, NestingAndLengthsThatPromiseGigabytes) {
         peer.send({preamble(), bytes});
     }
     expect_served(peer);
-    EXPECT_EQ(node.node().counts().peer_malformed, 10u);
+    EXPECT_EQ(node.node().counts().peer_malformed.value(), 10u);
 }
 
 TEST_F(Malformed, AFrameOverTheLimitEndsThatConnectionOnly) {
@@ -176,7 +177,7 @@ TEST_F(Malformed, AFrameOverTheLimitEndsThatConnectionOnly) {
         client.send({"", std::string((16u << 20) + 1, 'x')});
     }
     expect_alive();
-    EXPECT_LE(node.node().counts().client_received, 1u);
+    EXPECT_LE(node.node().counts().client_received.value(), 1u);
 }
 
 TEST_F(Malformed, MessagesThatAPeerMayNotSendAreDroppedBeforeAnyActor) {
@@ -189,8 +190,8 @@ TEST_F(Malformed, MessagesThatAPeerMayNotSendAreDroppedBeforeAnyActor) {
     peer.send({preamble(), heartbeat(it, {NodeId(3), ActorName::election}).head});
     peer.send({preamble(), heartbeat(it, node.at(ActorName::bus)).head});
     expect_served(peer);
-    EXPECT_EQ(node.node().counts().peer_malformed, 5u);
-    EXPECT_EQ(node.node().counts().peer_received, 1u);
+    EXPECT_EQ(node.node().counts().peer_malformed.value(), 5u);
+    EXPECT_EQ(node.node().counts().peer_received.value(), 1u);
     EXPECT_EQ(node.count<Stop>(ActorName::election), 0u);
 }
 

@@ -159,7 +159,7 @@ TEST_F(ThreeNodes, AMessageToANodeThatIsNoMemberAnyMoreIsLost) {
     };
     one.start();
     one.received<TermSaved>(A);
-    EXPECT_EQ(one.node().counts().peer_unsent, 1u);
+    EXPECT_EQ(one.node().counts().peer_unsent.value(), 1u);
 }
 
 // M4: a removed node is told which configuration removed it.

@@ -104,8 +104,8 @@ TEST_F(TwoNodes, NothingIsQueuedForAPeerThatIsNotThere) {
     };
     one.start();
     one.received<TermSaved>(A);
-    EXPECT_EQ(one.node().counts().peer_unsent, 100u);
-    EXPECT_EQ(one.node().counts().peer_sent, 0u);
+    EXPECT_EQ(one.node().counts().peer_unsent.value(), 100u);
+    EXPECT_EQ(one.node().counts().peer_sent.value(), 0u);
 }
 
 // Node 2 hangs: it is connected, and reads nothing.
@@ -124,9 +124,9 @@ TEST_F(TwoNodes, WhatAPeerDoesNotReadIsDroppedBeyondALimit) {
     };
     one.start();
     one.received<TermSaved>(A);
-    const BusCounts counts = one.node().counts();
-    EXPECT_GE(counts.peer_sent, 10u);
-    EXPECT_GT(counts.peer_unsent, 0u);
+    const BusCounts& counts = one.node().counts();
+    EXPECT_GE(counts.peer_sent.value(), 10u);
+    EXPECT_GT(counts.peer_unsent.value(), 0u);
 }
 
 TEST_F(TwoNodes, WhatTheReceiverDoesNotTakeIsDropped) {
@@ -134,7 +134,7 @@ TEST_F(TwoNodes, WhatTheReceiverDoesNotTakeIsDropped) {
     send_when_up(B, Heartbeat{});
     start_both();
     two.logged("replicator does not accept Heartbeat");
-    EXPECT_EQ(two.node().counts().peer_malformed, 1u);
+    EXPECT_EQ(two.node().counts().peer_malformed.value(), 1u);
     one.kill();
     two.received<PeerLost>(B);
     EXPECT_EQ(two.count<PeerUp>(B), 0u) << "actors may ignore the bus's news";
