@@ -45,11 +45,7 @@ public:
     static constexpr std::size_t kEvents = 65'536;
     static_assert((kEvents & (kEvents - 1)) == 0);
 
-    explicit FlightRecorder(NodeId node)
-        : node_(node), slots_(std::make_unique<std::array<Slot, kEvents>>()) {}
-
     void record(const FlightEvent& event);
-    NodeId node() const { return node_; }
     // The time before which events were overwritten; 0: none were.
     Moment covered() const;
     using Keep = std::function<bool(const FlightEvent&)>;
@@ -65,8 +61,8 @@ private:
     static_assert(sizeof(Slot) == 64);
     std::optional<FlightEvent> read(std::uint64_t event) const;
 
-    const NodeId node_;
-    std::unique_ptr<std::array<Slot, kEvents>> slots_;
+    std::unique_ptr<std::array<Slot, kEvents>> slots_ =
+        std::make_unique<std::array<Slot, kEvents>>();
     std::atomic<std::uint64_t> count_{0};
 };
 

@@ -2,7 +2,6 @@
 #include "bus/workers/poller.hpp"
 
 #include <sys/epoll.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <array>
@@ -14,11 +13,7 @@
 namespace raftbus {
 
 Poller::Poller() : epoll_(epoll_create1(EPOLL_CLOEXEC)) {
-    if (epoll_ < 0) throw std::system_error(errno, std::generic_category(), "epoll_create1");
-}
-
-Poller::~Poller() {
-    close(epoll_);
+    if (!epoll_) throw std::system_error(errno, std::generic_category(), "epoll_create1");
 }
 
 Poller::Entry& Poller::add(EventSource& source, int rank, std::optional<ActorName> actor) {
@@ -48,7 +43,7 @@ Poller::Entry& Poller::entry_of(EventSource& source) {
 void Poller::unwatch(EventSource& source) {
     Entry& entry = entry_of(source);
     if (entry.fd < 0) return;
-    CHECK(epoll_ctl(epoll_, EPOLL_CTL_DEL, entry.fd, nullptr) == 0);
+    CHECK(epoll_ctl(epoll_.get(), EPOLL_CTL_DEL, entry.fd, nullptr) == 0);
     entry.fd = -1;
 }
 
@@ -58,7 +53,7 @@ void Poller::watch(EventSource& source) {
     source.set_ready(true);
     if (entry.fd < 0) return;
     epoll_event event{.events = EPOLLIN, .data = {.ptr = &entry}};
-    CHECK(epoll_ctl(epoll_, EPOLL_CTL_ADD, entry.fd, &event) == 0);
+    CHECK(epoll_ctl(epoll_.get(), EPOLL_CTL_ADD, entry.fd, &event) == 0);
 }
 
 bool Poller::any_ready() const {
@@ -67,7 +62,7 @@ bool Poller::any_ready() const {
 
 void Poller::poll() {
     std::array<epoll_event, 32> events;
-    const int count = epoll_wait(epoll_, events.data(), static_cast<int>(events.size()), 0);
+    const int count = epoll_wait(epoll_.get(), events.data(), static_cast<int>(events.size()), 0);
     for (int i = 0; i < count; ++i)
         static_cast<Entry*>(events[i].data.ptr)->source->set_ready(true);
 }

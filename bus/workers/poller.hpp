@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/os/event_source.hpp"
+#include "base/os/posix_calls.hpp"
 #include "base/types.hpp"
 
 namespace raftbus {
@@ -25,9 +26,6 @@ public:
     };
 
     Poller();
-    ~Poller();
-    Poller(const Poller&) = delete;
-    Poller& operator=(const Poller&) = delete;
 
     // Sources of a lower rank are served first; of one rank in the order they were added.
     Entry& add(EventSource& source, int rank, std::optional<ActorName> actor = std::nullopt);
@@ -43,7 +41,7 @@ public:
 
     bool any_ready() const;
     // The descriptor is readable while poll() would find something.
-    int descriptor() const { return epoll_; }
+    int descriptor() const { return epoll_.get(); }
     // Makes the sources ready whose descriptors are readable. It does not wait.
     void poll();
 
@@ -51,7 +49,7 @@ private:
     Entry& entry_of(EventSource& source);
 
     std::vector<std::unique_ptr<Entry>> entries_;
-    int epoll_;
+    const posix::Fd epoll_;
 };
 
 }  // namespace raftbus

@@ -45,7 +45,6 @@ Worker::Worker(NodeShared& shared, std::size_t index, const WorkerSpec& spec)
       index_(index),
       name_(spec.name),
       strand_(strand_for(spec, index, shared.config)),
-      recorder_(shared.config.id),
       gauge_(shared.meters),
       wakeup_([this] {
           if (woken_) woken_();

@@ -415,7 +415,7 @@ TEST(Reachability, ARefusalCountsAsLongAsItIsRepeated) {
 }
 
 TEST(FlightRecorder, KeepsTheLastEventsWhole) {
-    FlightRecorder recorder(NodeId(4));
+    FlightRecorder recorder;
     const auto event = [](std::uint64_t n) {
         return FlightEvent{.when = at(Duration(n)),
                            .kind = FlightKind::sent,
