@@ -34,6 +34,8 @@ struct Journals {
     std::vector<Clue> clues;     // the oldest first
     Moment read_at;              // when the last of the journals came; 0 if none was asked for
     bool hides_keys = false;  // Findings must contain no key, no sender, and no client's message.
+    // The revisions of the overdue locks that StaleLockCheck has confirmed.
+    std::set<std::uint64_t> stale_locks = {};
 
     // Adds a node's answer to `journal`, which came at that moment.
     void add(NodeId node, const Value& journal, Moment came);

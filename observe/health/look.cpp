@@ -127,6 +127,7 @@ const Looks& Looker::recall(Duration patience) {
     } catch (const std::exception&) {  // The diagnosis lists the missing journals.
         throw_if_interrupted();
     }
+    looks_.journals.stale_locks = stale_lock_check_.confirm(like_, looks_.back(), patience);
     return looks_;
 }
 

@@ -11,6 +11,7 @@
 #include "observe/health/figures.hpp"
 #include "observe/health/journals.hpp"
 #include "observe/health/questions.hpp"
+#include "observe/health/stale_locks.hpp"
 
 namespace raftbus::observe {
 
@@ -76,8 +77,8 @@ public:
     const Looks& look(Duration patience = std::chrono::seconds(1));
     // Adds a look at members that the caller has just surveyed.
     const Looks& look_at(std::vector<blocking::NodeView> members, Duration patience);
-    // Reads the journals of the nodes that have answered the last look, unless the journals are
-    // still fresh. Throws Failure only when interrupted.
+    // Reads the journals of the nodes that have answered the last look, and checks its overdue
+    // locks, unless the journals are still fresh. Throws Failure only when interrupted.
     const Looks& recall(Duration patience = std::chrono::seconds(1));
 
 private:
@@ -90,6 +91,7 @@ private:
     std::map<std::uint64_t, blocking::NodeView>
         known_;  // each member as it last answered, or was described
     Looks looks_;
+    StaleLockCheck stale_lock_check_;
 };
 
 }  // namespace raftbus::observe

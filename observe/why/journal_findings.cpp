@@ -15,7 +15,8 @@
 #include "messages/text.hpp"
 #include "messages/trace.hpp"
 #include "node/trace_file.hpp"
-#include "observe/health/connections.hpp"
+#include "observe/health/look.hpp"
+#include "observe/health/stale_locks.hpp"
 #include "observe/why/chain.hpp"
 
 namespace raftbus::observe {
@@ -245,30 +246,14 @@ private:
         }
     }
 
-    // A holder can renew or release its lock at any node, so a write counts only if every member
-    // remembers all writes to locks since then.
     void locks() {
-        std::vector<const NodeLook*> nodes;
-        std::uint64_t remembered_ms = UINT64_MAX;
-        for (const NodeLook& node : evidence_.now.nodes) {
-            nodes.push_back(&node);
-            remembered_ms = std::min({remembered_ms, node[Field::uptime_ms].number(),
-                                      node.vitals.value["locks_complete_ms"].number()});
-        }
         const std::size_t findings_end = findings_.size() + kSeriesMax;
-        for (const Value* write : last_lock_writes(nodes))
-            if (!(*write)["released"].is_true() && (*write)["ago_ms"].number() < remembered_ms &&
-                findings_.size() < findings_end)
-                add_if_overdue(*write);
+        for (const OverdueLock& lock : overdue_locks(evidence_.now))
+            if (evidence_.stale_locks.contains(lock.revision) && findings_.size() < findings_end)
+                add_stale_lock(*lock.write, lock.ttl, lock.age);
     }
 
-    // A holder renews its lock after a third of the TTL (docs/clients/coordination.md).
-    void add_if_overdue(const Value& write) {
-        const auto time_of = [&](std::string_view field) -> Duration {
-            return std::chrono::milliseconds(std::min(write[field].number(), kIndexEnd >> 4));
-        };
-        const Duration ttl = time_of("ttl_ms"), age = time_of("ago_ms");
-        if (age < std::min(ttl, ttl / 3 + std::max(ttl / 20, kLongDelay))) return;
+    void add_stale_lock(const Value& write, Duration ttl, Duration age) {
         const bool has_expired = age >= ttl;
         const std::string fate = has_expired
                                      ? "did not renew it, so it expired"

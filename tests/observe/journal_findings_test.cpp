@@ -48,6 +48,7 @@ protected:
                                {"ago_ms", ago_ms},        {"client", "app:1"}};
         looks.back().nodes.at(node - 1).vitals.value =
             Value::Map{{"locks", Value::List{write}}, {"locks_complete_ms", complete_ms}};
+        looks.journals.stale_locks.insert(revision);
     }
 
     // Returns the kinds that persist, a bar, and the recent kinds.
@@ -144,6 +145,12 @@ TEST_F(JournalFindings, ALockIsStaleOnceItsRenewalIsOverdue) {
     EXPECT_TEXT("The last write came from app:1.");
     write_lock(1, 11'000, 5, 10'000);
     EXPECT_EQ(kinds(), "| stale-lock");
+}
+
+TEST_F(JournalFindings, ALockIsNotStaleUnlessTheStoreConfirmsIt) {
+    write_lock(1, 6'000, 5, 10'000);
+    looks.journals.stale_locks.clear();
+    EXPECT_EQ(kinds(), "|");
 }
 
 TEST_F(JournalFindings, ALockMayBeRenewedOrReleasedAtAnotherNode) {

@@ -107,6 +107,20 @@ class Names(WithClusters):
         waiter.communicate()
         eventually(lambda: not locks(), locks)
 
+    def test_only_a_lock_that_nobody_has_released_is_stale(self) -> None:
+        cluster = self.cluster()
+        releases = {"txn": ("TXN", {"then": [{"op": "DELETE", "key": "lock/txn"}]}),
+                    "previous": ("DELETE", {"key": "lock/previous", "prev": True}),
+                    "range": ("DELETE", {"prefix": "lock/r"})}
+        with cluster.client(1) as client:
+            for name, release in releases.items():
+                replies = client.ask_all([("SET", {"key": f"lock/{name}", "value": "me", "ttl_ms": 2000}), release])
+                self.assertTrue(all(reply["ok"] for reply in replies), replies)
+        self.done(cluster, "SET", key="lock/abandoned", value="me", ttl_ms=2000)
+        findings = eventually(lambda: "lock/abandoned did not renew" in (
+            text := self.cli(cluster, "trace", "why").stdout) and text, "the expiry is reported")
+        self.assertNotRegex(findings, "holder of lock/(txn|previous|range)")
+
 
 if __name__ == "__main__":
     unittest.main()
