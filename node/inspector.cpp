@@ -69,6 +69,20 @@ bool shows_keys(const Observed& observed) {
     return vitals && vitals->gateway.shows_keys;
 }
 
+// An incident has its sender only as the text of words_of(), which ends with "by NAME".
+std::string sender_without_name(const Incident& incident) {
+    if (incident.sender.starts_with("by ")) return {};
+    return incident.sender.substr(0, incident.sender.find(" by "));
+}
+
+// The text of a refusal follows the same rule as the explanation in a mark.
+std::string text_without_keys(const Incident& incident, std::string text) {
+    if (incident.kind != Incident::refused) return text;
+    MarkFacts facts{.error = incident.code, .explanation = text};
+    hide_keys(text, facts);
+    return facts.explanation.empty() ? incident.code : facts.explanation;
+}
+
 // Times are counted back from now, so that the asker needs no clock of this node.
 Value journal_answer(const Journal& journal, bool with_keys) {
     const std::vector<Journal::Entry> entries = journal.all();
@@ -77,18 +91,19 @@ Value journal_answer(const Journal& journal, bool with_keys) {
     for (const auto& [when, incident, text] : entries) {
         Value::List voters;
         for (const NodeId voter : incident.voters) voters.emplace_back(std::uint64_t{voter.value});
-        list.emplace_back(Value::Map{{"kind", kIncidentNames[incident.kind]},
-                                     {"ago_us", (now - when).count()},
-                                     {"term", incident.term.value},
-                                     {"other", std::uint64_t{incident.other.value}},
-                                     {"took_us", std::chrono::abs(incident.took).count()},
-                                     {"request", incident.request ? to_text(incident.request) : ""},
-                                     {"code", incident.code},
-                                     {"reason", to_string(incident.reason)},
-                                     {"voters", voters},
-                                     {"keys", with_keys ? incident.keys : ""},
-                                     {"sender", incident.sender},
-                                     {"text", text}});
+        list.emplace_back(
+            Value::Map{{"kind", kIncidentNames[incident.kind]},
+                       {"ago_us", (now - when).count()},
+                       {"term", incident.term.value},
+                       {"other", std::uint64_t{incident.other.value}},
+                       {"took_us", std::chrono::abs(incident.took).count()},
+                       {"request", incident.request ? to_text(incident.request) : ""},
+                       {"code", incident.code},
+                       {"reason", to_string(incident.reason)},
+                       {"voters", voters},
+                       {"keys", with_keys ? incident.keys : ""},
+                       {"sender", with_keys ? incident.sender : sender_without_name(incident)},
+                       {"text", with_keys ? text : text_without_keys(incident, text)}});
     }
     return list;
 }

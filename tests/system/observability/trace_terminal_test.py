@@ -11,6 +11,7 @@ from manual.help_pages import help_text
 from harness.secure import SecureCluster
 from harness.terminal import Terminal
 from command_line.terminal_test import CTRL_C, OnTerminal, widest
+from observability.diagnosis_test import ask_node
 
 LOCALES = ("C", "C.UTF-8")
 STEP = re.compile(r"^[\d:.]{12} (?P<request>\S*) +(?P<nodes>n\d(?:(?:→|->)n\d)?) +(?P<actor>\w+) +(?P<name>\w+)"
@@ -148,6 +149,20 @@ class Traces(OnTerminal):
             text = cluster.cli("trace", "last", "10m", "--type", "Set", "--node", "1")
             return None if "private" in text else text
         self.assertIn(" Set ", eventually(hidden, "n1 hides the key", seconds=90))
+
+    def test_a_secured_node_without_a_quorum_hides_the_names_in_its_journal(self) -> None:
+        cluster = self.enterContext(SecureCluster(2))
+        cluster.done(1, "GET", key="formed")
+
+        def journal() -> str:
+            return json.dumps(ask_node(cluster.node(1), cluster.key, ask="journal")["answer"])
+        with cluster.client(1) as client:
+            eventually(lambda: client.ask("GET", key="k", private=1, program="billing by night", pid=812) and
+                       all(word in journal() for word in ("private", "billing")), journal)
+        cluster.node(2).kill()
+        hidden = eventually(lambda: "billing" not in (text := journal()) and text, journal, seconds=90)
+        self.assertNotIn("private", hidden)
+        self.assertRegex(hidden, r'"sender": "from 127\.0\.0\.1:\d+ user=\w+"')
 
     def test_an_idle_secured_cluster_shows_only_the_reads_of_clients(self) -> None:
         cluster = self.enterContext(SecureCluster(1))
