@@ -54,6 +54,10 @@ std::vector<TopSection> top_sections(const TopReport& report, bool actors_first)
         {"Replication (lag: entries)", report.peers},
         client_section("Busiest connections (in_flight: requests)", report.connections.counts),
         {"Slowest requests of the last minute", report.slowest}};
+    // Waiters cause no load and no finding, so a small screen would not show them otherwise.
+    const auto waits = [](const auto& row) { return row[1].text() == "waits"; };
+    if (std::ranges::any_of(report.connections.locks.rows, waits))
+        std::rotate(sections.begin(), sections.begin() + 2, sections.begin() + 3);
     sections.insert(sections.begin() + (actors_first ? 0 : 3),
                     {"Actors (messages: per second, busy: %, queued: messages)", report.actors});
     sections.insert(sections.begin() + (actors_first ? 1 : 0),

@@ -97,7 +97,8 @@ class Names(WithClusters):
         waiter = self.start(cluster, "lock", "job", "--", "cat")
         eventually(lambda: locks() == [("lock/job", "holds", holder.pid), ("lock/job", "waits", waiter.pid)], locks)
         self.assertIn((holder.pid, 1), [(row["pid"], row["locks"]) for row in self.top(cluster)["clients"]])
-        self.assertRegex(self.cli(cluster, "top", "--every", "100ms").stdout, rf"lock/job +waits .* {waiter.pid}\n")
+        report = self.cli(cluster, "top", "--every", "100ms").stdout
+        self.assertRegex(report.split("\nBusiest")[0], rf"lock/job +waits .* {waiter.pid}\n")
         for node in cluster.nodes.values():
             self.assertNotRegex(json.dumps([value for name, value in ask_node(
                 node, ask="vitals", hide_keys=True)["answer"].items() if name not in ("metrics", "status")]),
