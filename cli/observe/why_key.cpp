@@ -8,8 +8,10 @@
 
 #include "base/os/clock.hpp"
 #include "base/program/display.hpp"
+#include "base/program/interrupt.hpp"
 #include "base/suggest.hpp"
 #include "messages/protocol/field.hpp"
+#include "messages/protocol/lock_keys.hpp"
 #include "observe/health/questions.hpp"
 #include "observe/why/key_chain.hpp"
 
@@ -119,6 +121,14 @@ void add_remembered_marks(const Session& session, observe::KeyEvidence& evidence
     std::ranges::stable_sort(evidence.marks, {}, &observe::KeyEvidence::Mark::at);
 }
 
+// Only a hint depends on the answer, so a refusal, such as that of a too long key, is no error.
+bool is_held(const Session& session, std::string_view lock) try {
+    return session.client->ask(client::Get{.key = lock})[Field::found].is_true();
+} catch (const Failure&) {
+    throw_if_interrupted();
+    return false;
+}
+
 }  // namespace
 
 observe::Chain chain_of_key(const Session& session, const std::vector<std::string>& questions) {
@@ -136,12 +146,16 @@ observe::Chain chain_of_key(const Session& session, const std::vector<std::strin
     observe::Chain chain = observe::why_key(evidence);
     chain.order_times();
     if (!chain.links.empty()) return chain;
+    std::string hint = words.size() > 2 ? "" : did_you_mean(evidence.key, questions, list);
+    if (const std::string lock = std::string(client::kLockPrefix) + evidence.key;
+        is_held(session, lock))
+        hint = fmt::format("the lock of that name is the key {}", in_quotes(lock));
     const std::string since =
         evidence.searched_from > 1 ? fmt::format(" since revision {}", evidence.searched_from) : "";
     throw Failure(Exit::answered_no,
                   fmt::format("the key {} does not exist, and the log has no change of it{}",
                               in_quotes(evidence.key), since),
-                  words.size() > 2 ? "" : did_you_mean(evidence.key, questions, list));
+                  hint);
 }
 
 }  // namespace raftbus::cli

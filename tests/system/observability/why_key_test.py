@@ -89,6 +89,11 @@ class WhyKey(WithClusters):
         self.assertRegex(self.cli(cluster, "trace", "why", "leadr", exits=1).stderr,
                          r"(?s)does not exist.*did you mean .?leader")
 
+    def test_the_name_of_a_lock_leads_to_its_key(self) -> None:
+        cluster = self.cluster()
+        self.done(cluster, "SET", key="lock/nightly", value="me", ttl_ms=HOUR_MS)
+        self.assertIn('is the key "lock/nightly"', self.cli(cluster, "trace", "why", "nightly", exits=1).stderr)
+
 
 if __name__ == "__main__":
     unittest.main()
