@@ -101,7 +101,8 @@ refuse_equal_directories() {
         [[ -n ${node_paths[$1 $option]:-} ]] || continue
         directory=$(realpath -m -- "${node_paths[$1 $option]}")
         if [[ -n ${users[$directory]:-} ]]; then
-            refuse_options "node $1 cannot use $directory for both ${users[$directory]} and $option"
+            refuse_options "node $1 cannot use $directory for both ${users[$directory]} and $option" \
+                "give them different directories"
         fi
         users[$directory]=$option
     done
@@ -117,7 +118,7 @@ refuse_foreign_directories() {
             directory=${node_paths[$i $option]:-}
             [[ -n $directory && -s $directory/owner ]] || continue
             flock -n "$directory" true ||
-                refuse_options "$directory is in use by a running node: set $option to another directory"
+                refuse_options "$directory is in use by a running node" "set $option to another directory"
             ! owns_directory "$i" "$directory" || continue
             first=${first:-"$directory contains the $option files of another cluster"}
             moves+="mv $(quoted "$directory" "$(unused_name "$directory")") && "
@@ -162,7 +163,7 @@ prepare_paths() {
 prepare_directory() {
     local parent
     parent=$(dirname -- "$2")
-    make_directory "$parent" || refuse_options "cannot create $parent for the option $1"
+    make_directory "$parent" || refuse_options "cannot create $parent for the option $1" "set $1 to another directory"
     will_create "$2"
     ! is_empty "$2" || will_fill "$2"
 }
