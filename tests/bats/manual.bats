@@ -24,7 +24,7 @@ words() { grep -oE '[[:alnum:]-]+' | sort -u; }
         run -0 --separate-stderr groff -k -ww -man -Tutf8 -P-cbou "$BATS_TEST_TMPDIR/raftbus-$verb.1"
         [ -z "$stderr" ]
         page=$output
-        run -0 comm -23 <(raftbus help "$verb" | sed -E 's/^(Usage|Options.*|Examples)://' | words) \
+        run -0 comm -23 <(raftbus help "$verb" | sed -E 's/^(Usage|Subcommands|Options.*|Examples)://' | words) \
             <(words <<<"$page")
         [ -z "$output" ]
         grep -qF "raftbus\\-${verb//-/\\-}(1)" "$BATS_TEST_TMPDIR/raftbus.1"
