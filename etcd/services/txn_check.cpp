@@ -58,10 +58,10 @@ public:
 
 private:
     Writes check(const std::vector<RequestOp>& branch, std::size_t depth) {
+        if (branch.size() == 1 && !fault_) return check(branch.front(), depth);
         std::vector<Writes> operations;
         for (auto op = branch.begin(); op != branch.end() && !fault_; ++op)
             operations.push_back(check(*op, depth));
-        if (operations.size() == 1) return std::move(operations.front());
         Writes all = merge(operations);
         // A deletion also conflicts with a put that follows it.
         if (!all.deletions.empty()) merge(std::views::reverse(operations));
