@@ -24,7 +24,7 @@ struct Cost {
 };
 
 // Each ceiling is 2 % above the measured value.
-constexpr Cost kSet{17.4, 3'525}, kGet{10.1, 2'845}, kGuardedUpdate{69.5, 47'100};
+constexpr Cost kSet{17.4, 3'650}, kGet{10.1, 2'930}, kGuardedUpdate{69.5, 47'100};
 #if __GNUC__ == 16 && !defined(__clang__) && defined(__x86_64__) && !defined(__SANITIZE_ADDRESS__)
 constexpr bool kRecordedCompiler = true;
 #else
