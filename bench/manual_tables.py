@@ -173,5 +173,5 @@ def readme_regions(page: str) -> dict[str, str]:
             f"It needs more than etcd in {behind} of those {count} measurements, "
             f"and over a third more in {far_behind}.\n"
             f"- With its own protocol, raftbus serves {writes:,.0f} durable writes or {reads:,.0f} linearizable reads "
-            "a second. That load has 256 requests in flight, random values of 64 bytes, no encryption, "
+            "a second. That load has 256 requests in flight, compressible values of 64 bytes, no encryption, "
             "and no history."}
