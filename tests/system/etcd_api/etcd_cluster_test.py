@@ -312,6 +312,15 @@ class PeerTls(WithMembers):
         for member in members:
             member.wait()
 
+    def test_the_link_to_a_frozen_peer_ends_and_returns_with_the_peer(self):
+        first, second = self.start(self.tls_peer(), self.tls_peer())
+        before = first.log.read_text().count("lost the connection to peer")
+        second.pause()
+        eventually(lambda: first.log.read_text().count("lost the connection to peer") > before, "the link ends")
+        second.resume()
+        first.wait().ctl("put", "k", "v")
+        self.assertEqual(second.wait().value("k"), "v")
+
     def test_large_values_cross_the_relay_also_while_a_peer_is_paused(self):
         members = self.start(*(self.tls_peer() for _ in range(3)))
         members[0].tool("elect", "1")

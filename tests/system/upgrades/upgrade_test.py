@@ -9,6 +9,7 @@ RAFTBUS_MIXED_SECONDS: how long the mixed cluster lasts (default: each fault onc
 """
 
 import itertools
+import json
 import os
 import random
 import re
@@ -17,6 +18,7 @@ import threading
 import time
 import unittest
 
+from etcd_api.etcd_members import WithMembers, cluster_of
 from harness.client import NoAnswer
 from harness.cluster import NEWEST, OLDEST, PATIENCE, PROGRAM, Cluster, eventually
 from harness.timing import FREQUENT_ELECTIONS
@@ -209,6 +211,32 @@ class Upgrade(unittest.TestCase):
             self.cluster.start(3)
         self.until_writes_go_on()
         self.all_is_there()
+
+
+class PeerTls(WithMembers):
+    def test_members_with_peer_tls_are_upgraded_one_by_one(self):
+        """The old release has libzmq behind its relay, and this one speaks ZMTP itself."""
+        members = [self.tls_peer() for _ in range(3)]
+        for member in members:
+            member.program = OLD or PROGRAM
+        self.start(*members)
+        for upgraded in members:
+            upgraded.stop()
+            upgraded.program = PROGRAM
+            upgraded.start(cluster_of(*members))
+            upgraded.wait()
+            for leader in members[0], members[-1]:
+                eventually(lambda: self.lead(leader, members), f"{leader.name} leads")
+                value = os.urandom(100_000).hex()
+                members[1].ctl("put", "k", typed=value)
+                self.assertTrue(all(member.value("k") == value for member in members))
+
+    def lead(self, leader, members):
+        endpoints = ",".join(member.url for member in members)
+        subprocess.run(["etcdctl", "--endpoints", endpoints, "move-leader", leader.id_of(leader)],
+                       capture_output=True, timeout=PATIENCE, check=False)
+        status = json.loads(leader.ctl("endpoint", "status", "-w", "json"))[0]["Status"]
+        return status.get("leader") == status["header"]["member_id"]
 
 
 if __name__ == "__main__":
