@@ -339,7 +339,7 @@ class PeerTls(WithMembers):
         self.assertEqual(subprocess.check_output(through_first, text=True, timeout=PATIENCE).strip(), "relayed")
         self.assertRegex(first.tool("status"), r"(?s)leader.*follower|follower.*leader")
         self.assertRegex(first.tool("log-level"), r"(?m)^1 +info\n2 +info$")
-        self.assertNotIn("unavailable", first.tool("top"))
+        eventually(lambda: "unavailable" not in first.tool("top"), "both trace ports answer in time")
         with subprocess.Popen([PROGRAM, "trace", "--heartbeats", "-e", first.data], **QUIET) as trace:
             try:
                 self.assertTrue(any("n2." in line for line in trace.stdout))
