@@ -211,7 +211,8 @@ class Faults(unittest.TestCase):
             self.repairs.callback((self.tools / name).unlink, missing_ok=True)
         self.assertTrue(self.ask("SET", key="cold/1050", value="changed", if_value=bytes(200))["ok"])
 
-    def full_disk(self) -> None:
+    def full_disk(self) -> Step:
+        """The nodes share one disk and release their reserves, so the disk must be filled again."""
         if not may_mount():
             self.skipTest("this user may not mount")
         filler = self.home / "filler"
@@ -221,7 +222,7 @@ class Faults(unittest.TestCase):
             with filler.open("ab") as file:
                 subprocess.run(["cat", "/dev/zero"], stdout=file, stderr=subprocess.DEVNULL, check=False)
             return self.ask("SET", key=os.urandom(4).hex(), value=os.urandom(60_000)).get("error") == "NO_SPACE"
-        eventually(is_refused, "the disk is full")
+        return lambda: eventually(is_refused, "the disk is full")
 
     def screen(self, command: str) -> str:
         """Returns the last 80x24 screen of a command as one line."""
@@ -272,7 +273,8 @@ class Faults(unittest.TestCase):
                 step = getattr(self, fault)()
                 self.wait_for(cause, lambda: self.screen("trace why"), step)
                 if overview:
-                    self.wait_for(cause, lambda: overview.findings(link, kind), step if kind == "slow-disk" else None)
+                    needs_step = kind in ("slow-disk", "full-disk")
+                    self.wait_for(cause, lambda: overview.findings(link, kind), step if needs_step else None)
                 if fault in DETAILS:
                     command, details = DETAILS[fault]
                     self.assertRegex(manual, f"raftbus {command}[`\n]")
