@@ -7,20 +7,20 @@
 # `tests/run.sh` runs these files, which cover each main use.
 set(main_uses
     cli.bats tidy.bats
-    main_path_test launcher_test protocol_ops_test trace_test trace_faults_test failover_test restart_test power_cut_test
+    main_path_test launcher_test protocol_ops_test trace_test failover_test restart_test power_cut_test
     etcd_test machine_test)
 # `tests/run.sh quick` runs these beside the unit tests.
 set(quick tidy.bats main_path_test short)
 # These need other languages, a browser or other large packages (cmake/packages-test-extra.txt).
 set(interop clients_test etcd_access_test etcd_chaos_test etcd_differential_test etcd_fields_test etcd_rehearsal_test
-    etcd_advice_test etcd_takeover_test library_test recipes_test robustness_test site_test trace_views_test
-    wire_secrecy_test)
+    etcd_advice_test etcd_takeover_test library_test recipes_test robustness_test site_test trace_faults_test
+    trace_views_test wire_secrecy_test)
 # These also run on the program with ASan and UBSan; page_test runs only there.
 set(sanitized etcd_cluster_test etcd_command_test etcd_memory_test etcd_node_test etcd_test etcd_tls_test
     etcd_users_test http_ports_test malformed_test page_history_test page_test restart_test whole_node_test)
 # These take longest, so they begin first.
 set(long library_test clients_test page_test etcd_takeover_test etcd_cluster_test failover_test recipes_test
-    docs_test runbooks_test etcd_advice_test cluster.bats)
+    docs_test runbooks_test etcd_advice_test trace_faults_test cluster.bats)
 
 # raftbus_check(name suite command...): registers a test, which gets its own range of ports.
 function(raftbus_check name suite)
