@@ -47,9 +47,9 @@ if(short_sanitizer_run)
     set(large actors_test base_test cli_test clients_test fuzz_test node_test observe_test storage_test)
     set(core $<TARGET_FILE:raftbus_actors> $<TARGET_FILE:raftbus_storage> $<TARGET_FILE:raftbus_messages>
         $<TARGET_FILE:raftbus_base>)
-    # The macro keeps Abseil's types equal in instrumented and other sources.
+    # The macros keep Abseil's types, and its poisoning of free slots, equal in instrumented and other sources.
     set_property(TARGET ${large} raftbus_sim raftbus_testing APPEND PROPERTY COMPILE_OPTIONS
-        -fno-sanitize=all -D__SANITIZE_ADDRESS__=1)
+        -fno-sanitize=all -D__SANITIZE_ADDRESS__=1 -DASAN_DEFINE_REGION_MACROS)
     set_property(TARGET ${large} APPEND PROPERTY LINK_OPTIONS -Wl,--whole-archive ${core} -Wl,--no-whole-archive)
     set_property(TARGET base_test clients_test APPEND PROPERTY LINK_LIBRARIES raftbus_actors)
 endif()
