@@ -70,9 +70,10 @@ bool KnownKeys::own_key_changed(Moment now) {
     const auto file = read_node_keys(options_->path);
     if (!file || file->own.public_key != wanted->current) {
         complaints_.say(LogLevel::error, "rotated",
-                        "the cluster has a new credential for this node, but " +
-                            (file ? options_->path + " does not contain it: install the key file "
-                                                     "from raftbus keys rotate at that path"
+                        "the cluster has another credential for this node, but " +
+                            (file ? options_->path + " does not contain it: install the node's key "
+                                                     "file of this cluster, or the one from "
+                                                     "raftbus keys rotate, at that path"
                                   : file.error().message),
                         now);
         return false;

@@ -158,7 +158,7 @@ void trace_live(Session& session) {
     clear_interrupt();
     add_recordings(session, sink);
     if (signal != 0) std::raise(signal);
-    throw_if_interrupted();
+    throw_if_interrupted(sink.file() ? "interrupted; the trace is saved" : "interrupted");
 }
 
 using EventsByNode = std::map<NodeId, std::vector<TraceEvent>>;

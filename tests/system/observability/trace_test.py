@@ -156,7 +156,8 @@ class Trace(unittest.TestCase):
 
     def test_a_file_is_read_again_also_by_others_and_when_it_breaks_off(self):
         file = self.cluster.directory / "run.rbt"
-        recorder = self.enterContext(subprocess.Popen([*self.command, "record", "-w", file, "--rate", "0"]))
+        recorder = self.enterContext(subprocess.Popen([*self.command, "record", "-w", file, "--rate", "0"],
+                                                      stderr=subprocess.PIPE, text=True))
         self.addCleanup(recorder.kill)
 
         def wait_for(at, key):
@@ -167,6 +168,7 @@ class Trace(unittest.TestCase):
         request = self.client.done("SET", key="colour", value="private", trace=True)["request"]
         wait_for(self.leader, b"the end")
         recorder.send_signal(signal.SIGINT)
+        self.assertIn("the trace is saved", recorder.stderr.read())
         self.assertEqual(recorder.wait(), 130)
         self.cluster.kill_all()
 
