@@ -14,6 +14,7 @@
 #include "messages/incident.hpp"
 #include "messages/peers/member_advice.hpp"
 #include "messages/protocol/field.hpp"
+#include "messages/raft/alarms.hpp"
 #include "messages/raft/versions.hpp"
 #include "messages/trace.hpp"
 #include "observe/health/busiest.hpp"
@@ -87,6 +88,7 @@ public:
             for (const NodeLook& node : now_.nodes) (this->*rule)(node);
         majority();
         elections();
+        alarms();
         journals();
         for (const auto rule :
              {&E::overload, &E::lag, &E::clock, &E::clients, &E::garbage, &E::version})
@@ -399,6 +401,23 @@ private:
                              now_.term() - first->term()),
                  "`raftbus trace last 10s --actor election` shows what triggers the elections. "
                  "Slow machines need a longer `--election-timeout`."});
+    }
+
+    // The alarms of a node's disk and state have rules of their own.
+    void alarms() {
+        if (!leader_) return;
+        for (const Value& alarm : (*leader_)[Field::alarms].list()) {
+            const std::string_view cause = alarm[Field::cause].text();
+            if (cause == name_of_cause(AlarmCause::quota))
+                made_.findings.push_back(
+                    {"alarm", 0, "the quota has refused a write, and raised the alarm NOSPACE.",
+                     "Delete keys, or raise `--quota-backend-bytes`. If the store has room: "
+                     "`etcdctl alarm disarm`."});
+            else if (cause == name_of_cause(AlarmCause::manual))
+                made_.findings.push_back(
+                    {"alarm", 0, "a client has raised the alarm NOSPACE, so the store cannot grow.",
+                     "End the alarm with `etcdctl alarm disarm`."});
+        }
     }
 
     // True if the node has not yet applied what the leader had committed at start().

@@ -136,6 +136,11 @@ private:
         return evidence_.hides_keys || clue.sender.empty() ? "from a client" : clue.sender;
     }
 
+    // Until a node knows its first leader, its requests wait or fail as a matter of course.
+    bool has_started(NodeId node, Moment at) const {
+        return evidence_.last(node, {Incident::elected, Incident::follows}, at) != nullptr;
+    }
+
     // ---- nodes
 
     void full_disks() {
@@ -284,8 +289,9 @@ private:
 
     void slow_requests() {
         const Subject all_alike = [](const Clue&) { return std::string(); };
-        const auto is_long = [](const Clue& clue) {
-            return clue.took >= kLongDelay && is_data_operation(clue.code);
+        const auto is_long = [&](const Clue& clue) {
+            return clue.took >= kLongDelay && is_data_operation(clue.code) &&
+                   has_started(clue.node, clue.began());
         };
         for (const IncidentSeries& series : series_of(Incident::slow_request, all_alike, is_long)) {
             const Clue& slow = *series[0];
@@ -306,8 +312,7 @@ private:
         };
         const auto is_unusual = [&](const Clue& clue) {
             return clue.reason != Incident::Reason::stopping &&
-                   clue.reason != Incident::Reason::fell_behind &&
-                   evidence_.last(clue.node, {Incident::elected, Incident::follows}, clue.at);
+                   clue.reason != Incident::Reason::fell_behind && has_started(clue.node, clue.at);
         };
         for (const IncidentSeries& series :
              newest_series_of(Incident::refused, by_error, is_unusual)) {

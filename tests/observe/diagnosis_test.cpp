@@ -85,6 +85,19 @@ TEST(Diagnosis, EachFailedCheckOfReadinessIsAFinding) {
     }
 }
 
+TEST(Diagnosis, TheAlarmsOfTheStoreAreFindings) {
+    const auto with_alarm = [](std::string_view cause) {
+        Look look = three(0s, 1);
+        const Value::Map alarm{{"node", 2}, {"cause", cause}};
+        look.nodes[0].status = Value::Map{
+            {"role", "leader"}, {"leader", 1}, {"term", 2}, {"alarms", Value::List{alarm}}};
+        return look;
+    };
+    EXPECT_EQ(kinds({with_alarm("quota")}), "alarm0 ");
+    EXPECT_EQ(kinds({with_alarm("manual")}), "alarm0 ");
+    EXPECT_EQ(kinds({with_alarm("disk")}), "") << "the node itself reports its full disk";
+}
+
 TEST(Diagnosis, AnOpenPortIsListedButDoesNotImpairTheCluster) {
     const Look look = three(0s, 1, {{"security", "insecure"}});
     EXPECT_EQ(kinds({look}), "insecure3 ");

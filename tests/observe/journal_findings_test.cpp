@@ -99,6 +99,16 @@ TEST_F(JournalFindings, AFrozenLeaderIsTheCauseOfASlowRequest) {
     EXPECT_TEXT("n2 took 2 s for a SET of k from app:1, because n1 did not run");
 }
 
+TEST_F(JournalFindings, ARequestThatHasWaitedForTheFirstLeaderIsNoFinding) {
+    looks.journals.clues.clear();
+    note(9s, 1, {Incident::started});
+    note(6s, 1, {Incident::elected, Term(1)});
+    note(5s, 1, {.kind = Incident::slow_request, .took = 3s, .code = "SCAN"});
+    EXPECT_EQ(kinds(), "|");
+    note(1s, 1, {.kind = Incident::slow_request, .took = 3s, .code = "SCAN"});
+    EXPECT_EQ(kinds(), "| slow-request");
+}
+
 TEST_F(JournalFindings, OnlyAnElectionThatNobodyWantedIsAFinding) {
     note(61s, 2, {Incident::asked_to_lead, Term(1)});
     note(60s, 2, {Incident::campaigns_at_once, Term(2)});

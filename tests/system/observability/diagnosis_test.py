@@ -207,6 +207,14 @@ class Diagnosis(unittest.TestCase):
         self.assertTrue(cluster.ask(leader, "REMOVE", node=other)["ok"])
         Tab(cluster.node(other).http).names("removed", other)
 
+    def test_an_alarm_of_etcd(self):
+        tab, leader = self.start(cluster := Cluster(1))
+        with cluster.client(leader) as client:
+            client.done("SET_QUOTA", action="raise-alarm", node=leader)
+            self.assertIn("NOSPACE", tab.names("alarm"))
+            client.done("SET_QUOTA", action="disarm")
+        tab.drops("alarm")
+
     def test_an_overload(self):
         def overload():
             for _ in range(4000):
