@@ -210,9 +210,9 @@ class Diagnosis(unittest.TestCase):
     def test_an_alarm_of_etcd(self):
         tab, leader = self.start(cluster := Cluster(1))
         with cluster.client(leader) as client:
-            client.done("SET_QUOTA", action="raise-alarm", node=leader)
+            client.done("QUOTA", action="raise-alarm", node=leader)
             self.assertIn("NOSPACE", tab.names("alarm"))
-            client.done("SET_QUOTA", action="disarm")
+            client.done("QUOTA", action="disarm")
         tab.drops("alarm")
 
     def test_an_overload(self):
