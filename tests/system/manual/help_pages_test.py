@@ -29,14 +29,14 @@ class HelpPages(unittest.TestCase):
             if os.environ.get("RAFTBUS_REWRITE"):
                 path.write_text(current, "utf-8")
             self.assertEqual(path.read_text("utf-8"), current,
-                             "run RAFTBUS_REWRITE=1 python3 tests/system/run.py help_pages_test")
+                             "run RAFTBUS_REWRITE=1 /usr/bin/python3 tests/system/run.py help_pages_test")
 
     def test_the_example_configuration_is_current(self) -> None:
         current = output_of("node", "--print-example")
         if os.environ.get("RAFTBUS_REWRITE"):
             EXAMPLE.write_text(current, "utf-8")
         self.assertEqual(EXAMPLE.read_text("utf-8"), current,
-                         "run RAFTBUS_REWRITE=1 python3 tests/system/run.py help_pages_test")
+                         "run RAFTBUS_REWRITE=1 /usr/bin/python3 tests/system/run.py help_pages_test")
 
     def test_each_command_that_has_a_manual_page_is_listed_with_its_options(self) -> None:
         """The manual pages are a second source, so a change of the help's layout cannot drop rows."""
