@@ -83,6 +83,7 @@ class Quota(WithMembers):
         member = self.one("--quota-backend-bytes=35000")
         self.fill(member)
         member.wait_for_line("alarm NOSPACE: the keys and values have 30000 bytes")
+        self.assertIn("Delete keys, or raise `--quota-backend-bytes`", " ".join(member.tool("trace", "why").split()))
         self.assertIn("alarm:NOSPACE", member.ctl("alarm", "disarm"))
         member.wait_for_line("the alarm NOSPACE has ended")
         self.assertEqual(alarms_of(member), [])
