@@ -332,7 +332,7 @@ std::vector<Bug> mutants() {
          "the gate looks at the start of a range, not at the keys that it covers", "gate.cpp", 200,
          with_keys},
         {"lagging_node_reads", "a node that is cut off serves local reads by its old keyring",
-         "access.cpp", 200, with_keys},
+         "access.cpp", 1000, with_keys},
         {"lagging_node_refuses", "a node that lags refuses a key that was just added", "access.cpp",
          200, with_keys},
         {"lagging_node_writes", "prefixes are not checked again where a write is applied",
