@@ -49,9 +49,11 @@ class Library(Package):
         cls.environment["PKG_CONFIG_PATH"] = str(cls.libraries / "pkgconfig")
         # libzmq is not built with TSan, which therefore misses the order that its queues make.
         # libsodium decrypts replies on libzmq's thread, and a string stream prints the address there.
+        # libstdc++ is not built with TSan either, and its atomic count decides which thread frees an exception.
         (cls.app / "tsan.txt").write_text("called_from_lib:libzmq.so\n"
                                           "called_from_lib:libsodium.so\n"
-                                          "race:basic_streambuf*xsputn\n")
+                                          "race:basic_streambuf*xsputn\n"
+                                          "race:exception_ptr::_M_release\n")
         cls.environment["TSAN_OPTIONS"] = f"suppressions={cls.app / 'tsan.txt'}"
         cls.environment["ASAN_OPTIONS"] = "quarantine_size_mb=16"  # the torture watches memory
         cls.environment["LD_LIBRARY_PATH"] = str(cls.libraries)
