@@ -8,8 +8,6 @@
 #include <span>
 #include <utility>
 
-#include "base/random.hpp"
-
 namespace raftbus::sim {
 namespace {
 
@@ -62,12 +60,15 @@ HeapLayout::HeapLayout(Shape shape, std::uint64_t seed, unsigned char fill) {
         ::operator delete(std::exchange(blocks_[place], nullptr));
 }
 
-void HeapLayout::refill(unsigned char fill) {
+void HeapLayout::refill(unsigned char fill, Random* shuffle) {
     constexpr std::size_t kBytesMax = 264;
     for (std::size_t bytes = kSmallestBlockBytes; bytes <= kBytesMax; bytes += kBlockStepBytes) {
         std::array<void*, 4> blocks{};
         for (void*& block : blocks) block = filled_block(bytes, fill);
-        for (std::size_t i = blocks.size(); i > 0; --i) ::operator delete(blocks[i - 1]);
+        for (std::size_t left = blocks.size(); left > 0; --left) {
+            if (shuffle != nullptr) std::swap(blocks[shuffle->below(left)], blocks[left - 1]);
+            ::operator delete(blocks[left - 1]);
+        }
     }
 }
 

@@ -5,6 +5,8 @@
 #include <cstdint>
 #include <vector>
 
+#include "base/random.hpp"
+
 namespace raftbus::sim {
 
 // The constructor allocates blocks of each small size, fills them, and frees some of them in an
@@ -26,8 +28,9 @@ public:
     HeapLayout(HeapLayout&&) = delete;
     ~HeapLayout();
 
-    // Fills the small blocks that the allocator will return next, and keeps their order.
-    static void refill(unsigned char fill);
+    // Fills the small blocks that the allocator will return next. They keep their order if
+    // `shuffle` is null.
+    static void refill(unsigned char fill, Random* shuffle);
 
 private:
     std::vector<void*> blocks_;  // A freed block is null.

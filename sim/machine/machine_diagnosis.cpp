@@ -79,9 +79,13 @@ private:
     MachineOutcome replay(MachineConditions conditions, std::uint64_t layout_seed,
                           unsigned char fill = HeapLayout::kClean) const {
         const HeapLayout layout(kShape, layout_seed, fill);
+        // An allocator first returns the block that was freed last, whatever the layout is. Half of
+        // the layouts therefore also shuffle the free blocks before each command.
+        Random random(layout_seed);
+        Random* const shuffle = layout_seed % 2 == 1 ? &random : nullptr;
         MachineInstance instance(type_, conditions);
         const auto run = [&](const MachineStep& step) {
-            if (step.kind == MachineStep::Kind::apply) HeapLayout::refill(fill);
+            if (step.kind == MachineStep::Kind::apply) HeapLayout::refill(fill, shuffle);
             return instance.run(step);
         };
         for (const MachineStep& step : found_.history)

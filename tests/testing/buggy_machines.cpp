@@ -11,6 +11,7 @@
 #include <raftbus/machine.hpp>
 #include <sstream>
 #include <unordered_map>
+#include <utility>
 
 namespace {
 
@@ -139,6 +140,8 @@ private:
     Reply join(const std::string& name) {
         if (members_.contains(name)) return reject("already a member");
         Member& member = add(name);
+        const bool has_same_address = std::exchange(expelled_, nullptr) == &member;
+        if (kBug == "reused_address" && has_same_address) return {"welcome back"};
         if (kBug != "uninitialized") return {"welcome"};
         struct Bonus {
             std::int64_t reserved[3];
@@ -205,12 +208,14 @@ private:
         total_ -= member.balance;
         leases_ -= member.lease_end != 0 ? 1 : 0;
         names_.erase(&member);
+        expelled_ = &member;
         members_.erase(first);
         return {first};
     }
 
     std::unordered_map<std::string, std::unique_ptr<Member>> members_;
     std::map<const Member*, std::string> names_;
+    const Member* expelled_ = nullptr;
     std::int64_t total_ = 0, leases_ = 0, fees_ = 0;
     std::uint64_t tickets_ = 0;
     bool upgraded_ = false;

@@ -29,6 +29,7 @@ FAILURES = {
     "count_before_rejection": "the total is wrong.*a rejection undoes no change",
     "unordered_map": "depends on an unstable iteration order",
     "pointer_key": "pointers as keys has an unstable iteration order",
+    "reused_address": "depends on memory addresses",
     "query_changes_state": "a query changes the state",
     "kept_view": "keeps a view of a command",
     "old_branch_throws": "old branch.*has version 1, as during an upgrade",
