@@ -51,8 +51,10 @@ bool contradict(const StateReport& a, const StateReport& b) {
 }
 
 Failure refusal_of_pair(const StateReport& a, const StateReport& b, const std::string& reason) {
-    return {Exit::refused,
-            fmt::format("{} and {} cannot form one cluster: {}", owner_of(a), owner_of(b), reason),
+    const std::string message =
+        fmt::format("{} and {} cannot form one cluster: {}", owner_of(a), owner_of(b), reason);
+    if (a.restored && b.restored) return {Exit::refused, message, restored_member_advice()};
+    return {Exit::refused, message,
             "find the member that differs from the majority, and keep its files, which can be the "
             "intact ones if the others have logged data as not verified; " +
                 unusable_member_advice()};
@@ -155,8 +157,12 @@ private:
         return newest;
     }
 
-    static std::string reason_to_wait(const StateReport& newest,
-                                      const std::vector<const StateReport*>& voters) {
+    std::string reason_to_wait(const StateReport& newest,
+                               const std::vector<const StateReport*>& voters) const {
+        // A restore with another list of members changes their ids, so such members seem missing.
+        for (const StateReport* other : reports_)
+            if (own_.restored && contradict(own_, *other))
+                return refusal_of_pair(own_, *other, contradiction(own_, *other)).text("; ");
         for (const StateReport* voter : voters)
             for (const StateReport* other : voters)
                 if (const std::string reason = contradiction(*voter, *other); !reason.empty())

@@ -37,10 +37,11 @@ inline std::string unusable_member_advice() {
            "members, which loses all later writes (docs/etcd/switch.md)";
 }
 
-// Returns the steps for a member with older data than the cluster that has run with it.
+// Returns the steps for a member whose restored or older data differs from that of the others.
 inline std::string restored_member_advice() {
     return "to restore the cluster, which loses all later writes, stop all members and restore the "
-           "snapshot on each (docs/etcd/backups.md); to keep the cluster's data, " +
+           "same snapshot on each, with the same bump and list of members (docs/etcd/backups.md); "
+           "to keep the data of members that serve, " +
            replace_member_advice();
 }
 

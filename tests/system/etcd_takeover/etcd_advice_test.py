@@ -203,6 +203,40 @@ class AtTheSwitch(Scene):
         self.written = saved
         self.assert_one_cluster()
 
+    def restore_one(self, member, snapshot, *flags):
+        member.move_away()
+        etcdutl("snapshot", "restore", snapshot, *self.members.cluster_flags(member), *flags)
+
+    def test_members_that_were_restored_differently_are_restored_again(self):
+        older = self.members.directory / "older.db"
+        self.ctl("snapshot", "save", older)
+        self.write("later")
+        self.save()
+        self.stop()
+        self.restore_one(self.first, self.snapshot)
+        self.restore_one(self.others[0], older)
+        self.restore_one(self.last, self.snapshot, "--initial-cluster-token", "another")
+        self.members.launch(RAFTBUS)
+        for member in self.members.all:
+            member.logs("cannot form one cluster.*stop all members and restore the same snapshot")
+        self.stop()
+        self.members.restore_as_documented()
+        self.members.start(RAFTBUS)
+        self.assert_one_cluster()
+
+    def test_a_member_that_was_restored_differently_from_a_cluster_that_serves(self):
+        older = self.members.directory / "older.db"
+        self.ctl("snapshot", "save", older)
+        self.write("later")
+        self.save()
+        self.stop()
+        self.members.restore(self.snapshot)
+        self.restore_one(self.first, older)
+        self.members.start(RAFTBUS, *self.others)
+        self.write("after the restore")
+        self.follow(self.refusal("cannot form one cluster.*to keep the data of members that serve"))
+        self.assert_one_cluster()
+
     def test_the_alarm_corrupt(self):
         with JsonClient(self.last.client.removeprefix("http://")) as client:
             client.done("maintenance/alarm", action="ACTIVATE", alarm="CORRUPT",
