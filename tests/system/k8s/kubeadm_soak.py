@@ -39,9 +39,13 @@ kubernetesVersion: {version}
 """
 
 
-def blocks_under(heading):
+def section(heading):
     page = (ROOT / "docs/etcd/kubeadm.md").read_text()
-    return re.findall(r"```sh\n(.*?)```", page.partition(f"\n## {heading}\n")[2].partition("\n## ")[0], re.DOTALL)
+    return page.partition(f"\n## {heading}\n")[2].partition("\n## ")[0]
+
+
+def blocks_under(heading):
+    return re.findall(r"```sh\n(.*?)```", section(heading), re.DOTALL)
 
 
 class Kubelet(threading.Thread):
@@ -150,6 +154,16 @@ class Page(unittest.TestCase):
         with UNVERIFIED_TLS.wrap_socket(socket.create_connection(("127.0.0.1", 2379))) as connection:
             return connection.getpeercert(binary_form=True)
 
+    def start_etcd_after_a_refusal(self):
+        """The conversion finds a key that is too long for raftbus."""
+        key = "k" * 40_000
+        self.type_in(f"etcdctl put {key} kept\n", *blocks_under("Switch"))
+        eventually(self.kubelet.has_read_manifest, "the kubelet has started raftbus", 60)
+        self.assertEqual(self.kubelet.process.wait(60), 2)
+        self.type_in(re.search("`([^`]*)` starts etcd again", section("Verify"))[1])
+        self.await_member()
+        self.assertEqual(self.type_in(f"etcdctl del {key}"), "1\n")
+
     def switch(self):
         self.assertIn("this member is ready", self.type_in(*blocks_under("Check")))
         self.type_in(*blocks_under("Switch"))
@@ -193,6 +207,7 @@ class Page(unittest.TestCase):
         self.start_api_server()
         self.create("first")
 
+        self.start_etcd_after_a_refusal()
         self.switch()
         self.create("second")
         self.upgrade()
