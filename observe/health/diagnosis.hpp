@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 // diagnosis: what is wrong with a cluster, in sentences, and which command helps. Pure.
 //
-// Owns: the rules and their thresholds (docs/operations/web-ui.md). Must not know: where they are
-// shown.
+// Owns: the rules and their thresholds (findings.md). Must not know: where they are shown.
 #pragma once
 
 #include "observe/health/finding.hpp"

@@ -13,7 +13,7 @@ namespace raftbus::observe {
 inline constexpr std::chrono::minutes kRecent(5);
 
 struct Finding {
-    std::string_view kind;   // "slow-disk"; docs/operations/web-ui.md lists the kinds.
+    std::string_view kind;   // "slow-disk"; findings.md lists the kinds.
     std::uint64_t node = 0;  // 0: the whole cluster
     // These are sentences, with commands between backticks. `text` has the problem, its cause and
     // the client behind it, and `advice` has the next step.
