@@ -18,18 +18,19 @@ constexpr std::string_view kNoCommonVersion =
 
 // The side with a quorum may consist of members that were emptied.
 std::string advice_for_two_clusters() {
-    return "check which side has your keys. For each member whose data you do not need, " +
+    return "stop the clients, because both sides may accept writes, and check which side has your "
+           "keys with etcdctl get --consistency s. For each member whose data you do not need, " +
            replace_member_advice() +
            ". If the side with your keys has no quorum, stop all members, and start an intact "
            "member with --force-new-cluster, which loses the writes that it lacks "
-           "(docs/operations/recovery.md)";
+           "(docs/etcd/members.md)";
 }
 
 std::string different_copies(std::string_view peers_cluster, std::string_view own_cluster) {
     return fmt::format(
         "the members have not converted the same keys, users and members from etcd: the peer has "
-        "\"{}\", but this node has \"{}\". To end the split, {}",
-        peers_cluster, own_cluster, advice_for_two_clusters());
+        "\"{}\", but this node has \"{}\". To end the split, {}. Alternatively, {}",
+        peers_cluster, own_cluster, advice_for_two_clusters(), restore_cluster_advice());
 }
 
 // Returns the next step for the operator of `raftbus etcd`, which is the same on both sides.
@@ -157,8 +158,12 @@ std::string tell_refusing(RefusalCause cause, const Preamble& sender, NodeId sel
                 "refused node {}, which supports cluster version {}: this node supports {}; {}",
                 sender.from.value, to_text(sender.versions()), to_text(own), kNoCommonVersion);
         case RefusalCause::wrong_cluster:
-            return advise(fmt::format("refused node {} of another cluster", sender.from.value),
-                          ": its --peers contains this node's address, or its --cluster differs");
+            // Only the refused member learns both names, which show a restore or a switch.
+            return fmt::format(
+                "refused node {} of another cluster{}", sender.from.value,
+                terms == Terms::etcd
+                    ? "; the log of that member has the cause and the next step"
+                    : ": its --peers contains this node's address, or its --cluster differs");
         case RefusalCause::wrong_receiver:
             return advise(
                 fmt::format("refused node {}: it connected to this node, {}, but expected node {}",

@@ -37,11 +37,14 @@ inline std::string unusable_member_advice() {
            "members, which loses all later writes (docs/etcd/switch.md)";
 }
 
+inline std::string restore_cluster_advice() {
+    return "to restore the cluster, which loses all later writes, stop all members and restore the "
+           "same snapshot on each, with the same bump and list of members (docs/etcd/backups.md)";
+}
+
 // Returns the steps for a member whose restored or older data differs from that of the others.
 inline std::string restored_member_advice() {
-    return "to restore the cluster, which loses all later writes, stop all members and restore the "
-           "same snapshot on each, with the same bump and list of members (docs/etcd/backups.md); "
-           "to keep the data of members that serve, " +
+    return restore_cluster_advice() + "; to keep the data of members that serve, " +
            replace_member_advice();
 }
 

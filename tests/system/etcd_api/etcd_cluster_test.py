@@ -176,7 +176,7 @@ class Members(WithMembers):
         first, second = self.member(), self.member("--initial-cluster-token", "other")
         for member in first, second:
             member.start(cluster_of(first, second))
-        for text in "refuses this node: it belongs to cluster", "of another cluster; use the same --initial-cluster":
+        for text in "refuses this node: it belongs to cluster", "use the same --initial-cluster", "of another cluster":
             first.wait_for_line(text)
         self.assertNotRegex(first.log.read_text(), "--peers|--cluster|--join|raftbus keys")
 

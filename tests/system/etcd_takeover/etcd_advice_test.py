@@ -75,6 +75,10 @@ class Scene(unittest.TestCase):
         self.members.type_in(commands_under("Return to etcd")[0], self.last)
         return dict(self.written)
 
+    def restore_one(self, member, snapshot, *flags):
+        member.move_away()
+        etcdutl("snapshot", "restore", snapshot, *self.members.cluster_flags(member), *flags)
+
     def await_health(self, member):
         eventually(lambda: not member.runs() or self.members.healthy(member), lambda: member.said()[-2000:])
         self.assertTrue(member.runs(), member.said())
@@ -202,10 +206,6 @@ class AtTheSwitch(Scene):
         self.members.start(RAFTBUS)
         self.written = saved
         self.assert_one_cluster()
-
-    def restore_one(self, member, snapshot, *flags):
-        member.move_away()
-        etcdutl("snapshot", "restore", snapshot, *self.members.cluster_flags(member), *flags)
 
     def test_members_that_were_restored_differently_are_restored_again(self):
         older = self.members.directory / "older.db"
@@ -386,6 +386,21 @@ class AfterTheSwitch(Scene):
         self.stop()
         self.assertIn(FORCE, run_tool(PROGRAM, "recover", self.last.data, fails=True))
         self.force_and_add_the_others(self.last)
+        self.assert_one_cluster()
+
+    def test_a_restore_that_has_split_the_cluster_is_repeated(self):
+        self.save()
+        self.stop()
+        self.members.restore(self.snapshot)
+        self.restore_one(self.first, self.snapshot, "--initial-cluster", f"{self.first.name}={self.first.peer}")
+        self.members.start(RAFTBUS, *self.others)
+        self.members.start(RAFTBUS, self.first)
+        self.first.logs("of another cluster; the log of that member has the cause")
+        advice = "To end the split.*Alternatively, to restore the cluster.*restore the same snapshot"
+        eventually(lambda: any(re.search(advice, member.said()) for member in self.others), "a refused member advises")
+        self.stop()
+        self.members.restore_as_documented()
+        self.members.start(RAFTBUS)
         self.assert_one_cluster()
 
     def test_either_of_two_stores_in_one_directory(self):
