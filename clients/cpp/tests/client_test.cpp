@@ -399,4 +399,25 @@ TEST_F(Library, ACoroutineMayCloseItsClientButNotBlockIt) {
     }
 }
 
+// The coroutine holds `parameter` until its frame is destroyed, and ends when `reply` is called.
+Task await_reply(std::shared_ptr<int> parameter, Call<int>::Callback& reply) {
+    *parameter = (co_await Call<int>([&reply](auto given) { reply = std::move(given); })).value();
+}
+
+TEST(Task, FreesItsFrameAfterBothItsOwnEndAndThatOfTheCoroutine) {
+    const auto number = std::make_shared<int>(0);
+    Call<int>::Callback reply;
+    await_reply(number, reply);
+    EXPECT_EQ(number.use_count(), 2);
+    reply(1);
+    EXPECT_EQ(number.use_count(), 1);
+
+    Task task = await_reply(number, reply);
+    reply(2);
+    EXPECT_EQ(number.use_count(), 2);
+    task.wait();
+    EXPECT_EQ(number.use_count(), 1);
+    EXPECT_EQ(*number, 2);
+}
+
 }  // namespace

@@ -4,6 +4,7 @@
 // Owns: these ways, which all rest on one callback. Must not know: what is asked.
 #pragma once
 
+#include <atomic>
 #include <coroutine>
 #include <functional>
 #include <future>
@@ -72,24 +73,48 @@ private:
 
 // The type of a coroutine, for programs that have no such type yet. The coroutine begins at once,
 // and runs to its end whether the Task is kept or not.
+//
+// The coroutine and its Task share the frame, which has the parameters, until wait() is called or
+// the Task is destroyed. The frame must not end by itself on the client's thread: GCC 16 counts
+// its users without an atomic, and the calling thread is one of them until it has the Task.
 class Task {
 public:
     struct promise_type {
-        Task get_return_object() { return Task(ended.get_future()); }
+        struct End : std::suspend_always {
+            void await_suspend(std::coroutine_handle<promise_type> coroutine) const noexcept {
+                Release()(&coroutine.promise());
+            }
+        };
+
+        Task get_return_object() { return Task(*this); }
         std::suspend_never initial_suspend() const noexcept { return {}; }
-        std::suspend_never final_suspend() const noexcept { return {}; }
+        End final_suspend() const noexcept { return {}; }
         void return_void() { ended.set_value(); }
         void unhandled_exception() { ended.set_exception(std::current_exception()); }
+
         std::promise<void> ended;
+        std::atomic<int> owners = 2;
     };
 
     // Blocks until the coroutine has ended, and throws what it has thrown. Call it once, and not on
     // a client's thread.
-    void wait() { ended_.get(); }
+    void wait() {
+        frame_.reset();
+        ended_.get();
+    }
 
 private:
-    explicit Task(std::future<void> ended) : ended_(std::move(ended)) {}
+    struct Release {
+        void operator()(promise_type* promise) const noexcept {
+            if (--promise->owners == 0)
+                std::coroutine_handle<promise_type>::from_promise(*promise).destroy();
+        }
+    };
+
+    explicit Task(promise_type& promise) : ended_(promise.ended.get_future()), frame_(&promise) {}
+
     std::future<void> ended_;
+    std::unique_ptr<promise_type, Release> frame_;
 };
 
 }  // namespace v1
