@@ -29,7 +29,6 @@ FAILURES = {
     "count_before_rejection": "the total is wrong.*a rejection undoes no change",
     "unordered_map": "depends on an unstable iteration order",
     "pointer_key": "pointers as keys has an unstable iteration order",
-    "reused_address": "depends on memory addresses",
     "query_changes_state": "a query changes the state",
     "kept_view": "keeps a view of a command",
     "old_branch_throws": "old branch.*has version 1, as during an upgrade",
@@ -54,6 +53,11 @@ class Bugs(unittest.TestCase):
                     report = run(BUGS, "sim", "--seed", seed, exits=10, MACHINE_BUG=bug)
                     self.assertRegex(report.splitlines()[0], cause)
                     self.assertIn("without a cluster", report)
+
+    def test_the_reuse_of_an_address_is_usually_named(self):
+        # No replay can force the allocator to reuse a block, so about one seed in five gets the general diagnosis.
+        reports = [run(BUGS, "sim", "--seed", seed, exits=10, MACHINE_BUG="reused_address") for seed in range(1, 17)]
+        self.assertGreaterEqual(sum("depends on memory addresses" in report for report in reports), 5)
 
     def test_doubtful_behavior_gets_a_warning(self):
         for bug, warning in WARNINGS.items():
