@@ -19,6 +19,10 @@ trap 'rm -rf --one-file-system "$work"' EXIT
 root=$work/root added=$work/added
 
 install -D "${RAFTBUS_BIN:-build/raftbus}" "$added/bin/raftbus"
+# The runtime of GCC 16 can be installed outside /usr.
+for library in $(ldd "$added/bin/raftbus" | awk '$2 == "=>" && $3 !~ "^/(usr|lib)/" { print $3 }'); do
+    install -D "$library" "$root$library"
+done
 install -Dm644 launch/raftbus.service "$added/lib/systemd/system/raftbus.service"
 install -Dm644 launch/raftbus.sysusers "$added/lib/sysusers.d/raftbus.conf"
 install -Dm644 launch/raftbus.tmpfiles "$added/lib/tmpfiles.d/raftbus.conf"

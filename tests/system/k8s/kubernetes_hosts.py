@@ -2,9 +2,9 @@
 """A Kubernetes cluster in network namespaces: a real control plane, and a stand-in for the hosts.
 
 The API server, the scheduler and the controllers are real. `Hosts` does the work of the kubelets, the network
-plugin and CoreDNS, and reads only API objects to do so. Every image is this machine's /usr plus the program.
-A Service's name resolves to its ready pods, because there is no kube-proxy. All namespaces are anonymous, so
-they end with their processes. Needs root.
+plugin and CoreDNS, and reads only API objects to do so. Every image is this machine's /usr, plus the program
+and its libraries. A Service's name resolves to its ready pods, because there is no kube-proxy. All namespaces are
+anonymous, so they end with their processes. Needs root.
 
 Owns: what a pod's specification means, as far as the chart uses it. Must not know: the chart.
 """
@@ -43,6 +43,8 @@ PODS = "/api/v1/namespaces/default/pods"
 CONTROLLERS = ["statefulset", "endpointslice", "disruption", "serviceaccount", "persistentvolume-binder",
                "pvc-protection"]
 CLONE_NEWNET = 0x40000000
+# The runtime of GCC 16 can be installed outside /usr.
+LIBRARIES = re.findall(r"=> (/(?!usr/|lib/)\S+)", subprocess.check_output(["ldd", PROGRAM], text=True))
 
 
 def ip(*commands, prefix=()):
@@ -238,6 +240,8 @@ class Pod(threading.Thread):
         for name in "bin", "lib", "lib64":
             words += ["--symlink", f"usr/{name}", f"/{name}"]
         words += ["--ro-bind", os.path.abspath(PROGRAM), "/opt/bin/raftbus"]
+        for path in "/etc/ld.so.cache", *LIBRARIES:
+            words += ["--dir", os.path.dirname(path), "--ro-bind", path, path]
         for name in "hosts", "resolv.conf":
             words += ["--ro-bind", self.folder / name, f"/etc/{name}"]
         for mount in container["volumeMounts"]:

@@ -248,8 +248,8 @@ class Lifecycle(unittest.TestCase):
         """The new cluster is outside Kubernetes, because the hosts run only the pods of one namespace."""
         with Cluster(1) as new:
             new.wait_until_ready()
-            subprocess.run([PROGRAM, "restore", self.home / "last.rbb", "-e", new.node(1).client, "--key-file", "none"],
-                           check=True)
+            subprocess.run([PROGRAM, "restore", self.home / "last.rbb", "-e", new.node(1).client, "--key-file", "none",
+                            "--without", "authentication"], check=True)
             items = new.ask(1, "SCAN", prefix="test/")["items"]
         self.assertEqual({key.decode(): value.decode() for key, value, *_ in items}, self.written)
 
