@@ -11,6 +11,8 @@
 namespace raftbus::cli::moving {
 namespace {
 
+using blocking::ErrorCode;
+
 // How far the target is put ahead of a source whose revisions are above the floor of the clock.
 constexpr std::uint64_t kLeadOfMirror = 1 << 16, kLeadOfImport = 1 << 30;
 

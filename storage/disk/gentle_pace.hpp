@@ -14,6 +14,7 @@
 #include <thread>
 
 #include "base/os/posix_calls.hpp"
+#include "storage/disk/disk.hpp"
 
 namespace raftbus {
 

@@ -7,6 +7,7 @@
 #include "base/check.hpp"
 #include "storage/kv/history/referenced_files.hpp"
 #include "storage/kv/layers.hpp"
+#include "storage/values/packed_values.hpp"
 
 namespace raftbus {
 namespace {
