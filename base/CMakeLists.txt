@@ -4,7 +4,9 @@ target_link_libraries(raftbus_base PUBLIC cppzmq Threads::Threads)
 
 # TCP, TLS and HTTP/1.1 for the ports that do not use ZeroMQ.
 raftbus_library(net ONLY "^net/")
-target_link_libraries(raftbus_net PUBLIC raftbus_base PRIVATE OpenSSL::SSL Boost::headers)
+target_link_libraries(raftbus_net
+    PUBLIC raftbus_base
+    PRIVATE OpenSSL::SSL Boost::headers spdlog::spdlog)
 
 # What the node and the commands share: options, input, output and exit codes.
 raftbus_library(program ONLY "^program/")
