@@ -163,6 +163,7 @@ class Page(unittest.TestCase):
         self.type_in(re.search("`([^`]*)` starts etcd again", section("Verify"))[1])
         self.await_member()
         self.assertEqual(self.type_in(f"etcdctl del {key}"), "1\n")
+        self.type_in("etcdctl snapshot save flushed.db")  # etcd first commits the deletion to its database.
 
     def switch(self):
         self.assertIn("this member is ready", self.type_in(*blocks_under("Check")))
