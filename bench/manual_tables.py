@@ -152,6 +152,7 @@ def readme_regions(page: str) -> dict[str, str]:
 
     writes = number_in(cells("native", "durable SET, 256 in flight(?= \\|)")[0])
     reads = number_in(cells("native", "linearizable GET, 256 in flight(?= \\|)")[0])
+    failover, etcd_failover = map(number_in, cells("native", "failover after kill"))
     pauses = find(r"^\| Slowest update(?s:.*?)^\| Kill and restart the leader \| (.*) \|$", page)[1]
     _, pause, _, etcd_pause = map(number_in, pauses.split(" | "))  # These two stores have the same size.
     count, mean, behind = find(r"of the (\d+) ratios of CPU time is ([\d.]+)\. .* in (\d+) of them", page).groups()
@@ -173,5 +174,6 @@ def readme_regions(page: str) -> dict[str, str]:
             f"It needs more than etcd in {behind} of those {count} measurements, "
             f"and over a third more in {far_behind}.\n"
             f"- With its own protocol, raftbus serves {writes:,.0f} durable writes or {reads:,.0f} linearizable reads "
-            "a second. That load has 256 requests in flight, compressible values of 64 bytes, no encryption, "
-            "and no history."}
+            "a second. That load has 256 requests in flight, random values of 64 bytes, no encryption, "
+            f"and no history. If the leader is killed under that load, writes resume after {failover:,.0f} ms; "
+            f"etcd needs {etcd_failover:,.0f} ms."}
